@@ -1,24 +1,27 @@
-import { readFileSync } from "node:fs";
 import { broadcast, installSql } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import { useOutboxNodes } from "../support/outbox-nodes.js";
 import { psql, startPostgres } from "../support/postgres.js";
-import { moduleOf } from "../support/releases.js";
+import { moduleOf, readStored, releasesWithStores } from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
-const stored = (name: string) =>
-  readFileSync(new URL(`../released/0.2.0/stored/${name}`, import.meta.url), "utf8");
+const dumps: (readonly [version: string, file: string])[] = [
+  ["0.2.0", "outbox-dump.sql"],
+  ...releasesWithStores.map((version) => [version, "postgres.sql"] as const),
+];
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the outbox", () => {
   const { ends, newDatabase, newSession, startNode } = useOutboxNodes();
 
-  it.each([
-    ["as they are", ""],
-    ["after the installation", installSql()],
-  ])("sends the rows that release 0.2.0 has stored, %s", async (_, sql) => {
-    const { url, client } = await newDatabase(undefined, stored("outbox-dump.sql"));
+  const cases = dumps.flatMap(([version, file]) => [
+    [version, "as they are", file, ""] as const,
+    [version, "after the installation", file, installSql()] as const,
+  ]);
+
+  it.each(cases)("sends the rows that release %s has stored, %s", async (version, _, file, sql) => {
+    const { url, client } = await newDatabase(undefined, readStored(version, file));
     await psql(url, sql);
 
     const node = await startNode(url);
@@ -43,7 +46,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the
   });
 
   it("runs through psql over format 1, again and again, beside writers and a node of release 0.2.0", async () => {
-    const { url } = await newDatabase(undefined, stored("outbox-install.sql"));
+    const { url } = await newDatabase(undefined, readStored("0.2.0", "outbox-install.sql"));
     const release: typeof import("simurgh") & typeof import("simurgh/postgres") = await import(
       moduleOf("0.2.0")
     );

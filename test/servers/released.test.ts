@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createElement } from "react";
 import { phoenixToken } from "simurgh";
 import { connect, history } from "simurgh/client";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { compilerFaults, importsOf, isAvailable } from "../support/code-blocks.js";
 import { commandLine, commandsIn } from "../support/command-line.js";
@@ -13,13 +13,16 @@ import { allMetrics } from "../support/metric-list.js";
 import { startMeasured } from "../support/metrics.js";
 import { runLoad, simurgh, startProgram } from "../support/program.js";
 import { openReactPage } from "../support/react-page.js";
+import { releases, releasesWithStores } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
 const folder = join(root, "test/released");
-const releases = ["0.1.0", "0.2.0"];
 
 /** Pages of the manual with a server and a client for Node. */
 const pairs = ["manual/start", "manual/guides/ai-answers"];
+
+/** The auction of the README, since 0.3.0. */
+const auctionPage = "manual/readme";
 
 /** Pages are compiled together with servers here, so they see the timers of Node instead of those of a browser. */
 const isTimerOfPage = (fault: string) =>
@@ -38,12 +41,13 @@ describe.each(releases)("the programs of release %s", (release) => {
   let scripts: string[] = [];
 
   beforeAll(async () => {
-    const ports = new Map(await Promise.all(pairs.map(async (page) => [page, await freePort()] as const)));
+    const pages = [...pairs, auctionPage];
+    const ports = new Map(await Promise.all(pages.map(async (page) => [page, await freePort()] as const)));
     scripts = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((path) =>
       /\.m?js$/.test(path),
     );
     for (const path of scripts) {
-      const port = pairs.find((page) => path.startsWith(page));
+      const port = pages.find((page) => path.startsWith(page));
       const text = readFileSync(join(built, path), "utf8");
       writeFileSync(join(built, path), text.replaceAll(/\b4[01]00\b/g, String(ports.get(port ?? "") ?? 0)));
     }
@@ -57,6 +61,9 @@ describe.each(releases)("the programs of release %s", (release) => {
       SUPABASE_JWT_SECRET: secret,
       SECRET_KEY_BASE: secret,
       SIMURGH_API_KEYS: "a-key-of-20-characters",
+      API_KEY: "a-key-of-20-characters",
+      // A program with an outbox would otherwise connect to the PostgreSQL of this machine.
+      DATABASE_URL: `postgresql://127.0.0.1:${await freePort()}/none`,
     };
     const code = `for (const path of ${JSON.stringify(modules)})
       await import("./" + path).catch((error) => console.log("failed: " + path + ": " + error));
@@ -86,7 +93,7 @@ describe.each(releases)("the programs of release %s", (release) => {
     // The second client exits after the last word of the answer.
     const output = await run(modules, "", ["client", "1", "Why?"], "hello\n");
     expect(output).toContain("> hello");
-    expect(output).toContain("You asked: Why? Here is a long answer to it.");
+    expect(output).toMatch(/You asked: Why\? Here is a long answer( to it)?\./);
   });
 
   it("run with simurgh node", async () => {
@@ -98,6 +105,45 @@ describe.each(releases)("the programs of release %s", (release) => {
     program.child.kill();
     expect(await program.ended).toMatchObject({ code: 0 });
   });
+
+  if (!releasesWithStores.includes(release)) return;
+
+  it("sell the vase of the README", async () => {
+    // The auction closes after a tenth of a second instead of ten seconds.
+    const server = join(built, auctionPage, "server.mjs");
+    writeFileSync(server, readFileSync(server, "utf8").replace("10_000", "100"));
+
+    const modules = ["server.mjs", "client.mjs"].map((file) => `await import("./${file}");`);
+    const flags = ["--input-type=module", "-e", modules.join("")];
+    const program = startProgram(process.execPath, flags, {}, join(built, auctionPage));
+
+    await program.line("sold for");
+    program.child.kill();
+    await program.ended;
+    expect(program.stdout).toMatch(/^highest bid: 50$.*^sold for 50$/ms);
+  });
+
+  it("call a room from the server", async () => {
+    const output = await run(["manual/rooms/program-3.mjs"], "process.exit();");
+    expect(output).toContain("ok { isOpen: false }");
+  });
+
+  it("take bids in the example of an auction", async () => {
+    const program = simurgh(["node", join(built, "examples/auction/src/server.js"), "--port", "0"]);
+    const [, port] = /:(\d+)/.exec(await program.line("n1@127.0.0.1 listens")) ?? [];
+    const client = connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
+    onTestFinished(async () => {
+      client.disconnect();
+      program.child.kill();
+      await program.ended;
+    });
+
+    const vase = client.channel("auction:vase");
+    await vase.join({ name: "Ada" });
+    expect(await vase.push("bid", { amount: 50 })).toEqual({ amount: 50 });
+    await expect(vase.push("bid", { amount: 40 })).rejects.toMatchObject({ reason: "too low" });
+    expect(vase.state).toMatchObject({ bids: [{ amount: 50, by: "Ada" }], isSold: false });
+  });
 });
 
 describe.each(releases)("the tests of release %s", async (release) => {
@@ -107,6 +153,7 @@ describe.each(releases)("the tests of release %s", async (release) => {
     "manual/testing/program-1.mts",
     "manual/testing/program-2.mts",
     "template/test/server.test.ts",
+    ...(releasesWithStores.includes(release) ? ["manual/testing/countdown.test.ts"] : []),
   ];
   for (const path of tests) {
     await import(join(folder, release, path));

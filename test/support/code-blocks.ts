@@ -97,7 +97,7 @@ export function importsOf({ text }: PageFile): string[] {
 export const isAvailable = (name: string) => existsSync(join(root, "node_modules", name));
 
 /** The sockets of the application, which pages import as `./socket.js`. */
-const socketFile = `import { channel, socket } from "simurgh";
+export const socketFile = `import { channel, socket } from "simurgh";
 export const app = socket().channel("room:*", channel().join(() => {}));
 `;
 

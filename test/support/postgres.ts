@@ -2,6 +2,7 @@ import { execFile, execFileSync, spawn } from "node:child_process";
 import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import pg from "pg";
 import { installSql } from "../../src/edges/postgres/install-sql.js";
 import { until } from "./wait.js";
@@ -58,6 +59,15 @@ export function psql(url: string, sql: string): Promise<void> {
     const child = execFile(join(binFolder(), "psql"), args, (error) => (error ? reject(error) : resolve()));
     child.stdin?.end(sql);
   });
+}
+
+/** The tables, functions and rows of a database, as SQL without the headings of `pg_dump` and commands of `psql`. */
+export async function dumpDatabase(url: string): Promise<string> {
+  const args = ["--no-owner", "--column-inserts", url];
+  const { stdout } = await promisify(execFile)(join(binFolder(), "pg_dump"), args);
+
+  // PostgreSQL 16 and older refuse the setting `transaction_timeout`.
+  return stdout.replaceAll(/^(--\n(--.*\n)+|-- Dumped.*|\\.*|SET transaction_timeout.*)\n*/gm, "");
 }
 
 function serverAt(folder: string, more: readonly string[]): PostgresServer {

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
@@ -14,6 +14,25 @@ export type Release = Pick<
   Pick<typeof import("../../src/nats.js"), "nats"> &
   Pick<typeof import("../../src/redis.js"), "redis">;
 
+/** What the bundle of 0.3.0 or a later release exports. */
+export type ReleaseWithStores = typeof import("../../src/index.js") &
+  typeof import("../../src/nats.js") &
+  typeof import("../../src/postgres.js") &
+  typeof import("../../src/redis.js");
+
+/** The frozen releases, the oldest first. */
+export const releases = readdirSync(fixture("releases"))
+  .flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? [])
+  .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+
+/** The releases that have rooms and stores. */
+export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
+
+/** A file of what a release has stored. */
+export function readStored(version: string, file: string): string {
+  return readFileSync(join(root, "test/released", version, "stored", file), "utf8");
+}
+
 /** The address of a release. An earlier one is written where it finds the packages of this repository. */
 export function moduleOf(version: string): string {
   if (version === "this one") return "simurgh";
@@ -28,7 +47,7 @@ export function moduleOf(version: string): string {
 }
 
 /** Loads an earlier release into this process. */
-export function loadRelease(version: string): Promise<Release> {
+export function loadRelease<Exports extends Release = Release>(version: string): Promise<Exports> {
   return import(moduleOf(version));
 }
 

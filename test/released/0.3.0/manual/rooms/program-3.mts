@@ -1,0 +1,15 @@
+import { channel, createEndpoint, socket } from "simurgh";
+
+const poll = channel()
+  .state(() => ({ isOpen: true }))
+  .join(() => {})
+  .internalAction("close", (room) => {
+    room.state.isOpen = false;
+  });
+
+const endpoint = createEndpoint({ sockets: { "/socket": socket().channel("poll:*", poll) } });
+await endpoint.listen(4000);
+
+const room = endpoint.room("poll:lunch");
+const reply = await room.call("close", {}, { id: "closed-by-job-17" });
+console.log(reply.status, await room.state());

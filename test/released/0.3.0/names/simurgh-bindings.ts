@@ -1,0 +1,11 @@
+import type * as released from "simurgh/bindings";
+import type { Accepts, Has } from "../type-checks.js";
+
+export { type Binding, type ChannelBinding, type ConnectionState, type Room, bindChannel, bindConnection } from "simurgh/bindings";
+
+export type Members = [
+  Has<released.Binding<any>, "get" | "initial" | "subscribe">,
+  Has<released.ChannelBinding<any>, "eventList" | "get" | "initial" | "on" | "onHistory" | "presence" | "push" | "rejoin" | "subscribe">,
+  Has<released.ConnectionState, "error" | "status">,
+  Has<released.Room<any>, "error" | "methods" | "push" | "rejoin" | "reply" | "state" | "status" | "topic">,
+];
