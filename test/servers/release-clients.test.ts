@@ -1,15 +1,13 @@
-import { readdirSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import { fixture } from "../support/program.js";
-import { loadRelease, type Release, startRelease } from "../support/releases.js";
+import { loadRelease, type Release, releases, startRelease } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
 const thisOne = "this one";
 const folder = fixture("release-clients");
-const releases = readdirSync(folder).map((file) => file.replace(/\.mjs$/, ""));
 
 /** `simurgh/client` of a release. The types of all releases are those of today. */
 function clientOf(version: string): Promise<typeof import("simurgh/client")> {
@@ -90,7 +88,7 @@ describe.each(
   });
 });
 
-describe("today's client and a released server, which sends no codes", () => {
+describe("today's client and a released server, which up to 0.2.0 sends no codes", () => {
   /** Joins a topic of a server in this process. `join` gets the number of each attempt. */
   async function joinLobby(release: Release, join: (attempt: number) => object) {
     const counts = { joins: 0 };

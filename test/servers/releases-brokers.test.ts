@@ -66,9 +66,11 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two rel
     ["0.1.0", "nats", "without history", false, false],
     ["0.1.0", "nats", "while a deploy adds history", false, true],
     ["0.2.0", "nats", "with history", true, true],
+    ["0.3.0", "nats", "with history", true, true],
     ["0.1.0", "redis", "without history", false, false],
     ["0.1.0", "redis", "with history", true, true],
     ["0.1.0", "redis", "while a deploy adds history", false, true],
+    ["0.3.0", "redis", "with history", true, true],
   ] as const)("exchange messages with %s on %s %s", async (version, engine, _, older, newer) => {
     const before = await loadRelease(version);
     await talk(

@@ -1,14 +1,12 @@
-import { readdirSync } from "node:fs";
 import { Presence, type Socket } from "phoenix";
 import { afterEach, describe, expect, it } from "vitest";
 import { freePort } from "../support/http.js";
 import { collect, outcome, phoenixVariants } from "../support/phoenix-clients.js";
 import { fixture, type Program, startProgram } from "../support/program.js";
-import { moduleOf } from "../support/releases.js";
+import { moduleOf, releases } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
-const versions = readdirSync(fixture("releases")).flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? []);
-const pairs = versions.map((version, at) => [version, versions[at + 1] ?? "this one"] as const);
+const pairs = releases.map((version, at) => [version, releases[at + 1] ?? "this one"] as const);
 
 interface Node {
   readonly name: string;
