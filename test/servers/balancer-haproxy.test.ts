@@ -7,6 +7,7 @@ import type { Address } from "../../src/contracts/network.js";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import { balancerCases } from "../support/balancer/balancer-cases.js";
 import { withHaproxyStatus } from "../support/balancer/haproxy-status.js";
+import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
 import { ask } from "../support/http.js";
 import { requireServer } from "../support/servers.js";
 
@@ -38,6 +39,11 @@ describe.skipIf(haproxy.missing)("the HAProxy balancer", () => {
     }
     const answer = await ask(port, "/work");
     expect(answer).toMatchObject({ status: 200, body: "answered" });
+  });
+
+  test("closes the polls of a server that is down, but no other request", async () => {
+    const { port, n1 } = await setUp(1);
+    await expectOnlyPollsClosed(n1, async (path) => (await ask(port, path)).status);
   });
 
   test("sends a GET to at most two servers", async () => {

@@ -5,6 +5,8 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
+import { startBackend } from "../support/backend.js";
+import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
 import { deployText } from "../support/deployment/files.js";
 import { DnsServer } from "../support/dns-server.js";
 import { ask, freePort } from "../support/http.js";
@@ -61,6 +63,20 @@ describe.skipIf(haproxy.missing)("the config of HAProxy for docker-compose.yml",
       return used.length > 20 && !used.slice(-20).includes("127.0.0.2");
     }, "the node that is not ready is not used");
     expect(new Set(used.slice(-20))).toEqual(new Set(hosts.slice(1)));
+  });
+
+  test("closes the polls of a node that is down, but no other request", async () => {
+    const [port, node, dns] = [await freePort(), await startBackend("n1"), new DnsServer()];
+    await dns.open();
+    cleanUp.push(
+      () => dns.close(),
+      () => node.die(),
+    );
+    dns.replies.set("A node", ["127.0.0.1"]);
+    dns.replies.set("AAAA node", []);
+    startHaproxy(port, node.port, dns.address);
+
+    await expectOnlyPollsClosed(node, async (path) => (await ask(port, path)).status);
   });
 });
 

@@ -9,6 +9,7 @@ import { WebSocket } from "ws";
 import { startGuarded } from "../../src/cli/balancer/haproxy/guarded-child.js";
 import { ask as askHaproxy } from "../../src/cli/balancer/haproxy/runtime-socket.js";
 import { startBackend } from "../support/backend.js";
+import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
 import { Authority } from "../support/certificates.js";
 import { deployText } from "../support/deployment/files.js";
 import { ask, freePort } from "../support/http.js";
@@ -83,6 +84,16 @@ describe.skipIf(haproxy.missing || openssl.missing)("deploy/haproxy/production.c
     await askHaproxy(socketPath, command);
     const weights = ["1_n1", "3_n3"].map((name) => askHaproxy(socketPath, `get weight websocket/${name}`));
     expect(await Promise.all(weights)).toEqual(Array(2).fill("100 (initial 100)\n\n"));
+  });
+
+  test("closes the polls of a node that is down, but no other request", async () => {
+    const node = await startBackend("n1");
+    toFree.push(() => node.die());
+    const { port } = await startProduction([node.port], {
+      [` ssl crt "${certificate}" alpn h2,http/1.1`]: "",
+    });
+
+    await expectOnlyPollsClosed(node, async (path) => (await ask(port, path)).status);
   });
 
   test("accepts clients over TLS, also with WebSockets over HTTP/2", async () => {

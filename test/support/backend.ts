@@ -22,7 +22,7 @@ export interface Backend {
   readyStatus: number | undefined;
   /** Whether it accepts clients although it is not ready, such as a node without links. */
   isServing: boolean;
-  /** Handles requests to `/work`. */
+  /** Handles requests to `/work`, with any query. */
   onWork: (request: IncomingMessage, response: ServerResponse) => void;
   /** Closes the listener and all connections at once, like a killed process. */
   die(): Promise<void>;
@@ -77,7 +77,7 @@ export async function startBackend(name: string, port = 0): Promise<Backend> {
       return;
     }
     requests += 1;
-    if (request.url === "/work") return backend.onWork(request, response);
+    if (request.url?.startsWith("/work")) return backend.onWork(request, response);
     // Responds to an upload after its last byte.
     let bytes = 0;
     request.on("data", (chunk: Buffer) => {

@@ -30,7 +30,7 @@ export function parseServerRows(answer: string): ServerRow[] {
 }
 
 /**
- * The state of a server that two pools check independently. The state changes when both pools
+ * The state of a server that several pools check independently. The state changes when all pools
  * report the new one, which can be up to a second apart.
  */
 function joinedState(

@@ -17,10 +17,10 @@ export interface ConfigSettings {
 }
 
 /**
- * The backends. WebSockets are open for hours and requests for milliseconds, so they are balanced separately. `unlinked`
- * gets both while no server is connected to the others.
+ * The backends. WebSockets are open for hours, polls for seconds and other requests for milliseconds, so they are balanced separately.
+ * `unlinked` gets all of them while no server is connected to the others.
  */
-export const pools = ["web", "websocket", "unlinked"] as const;
+export const pools = ["web", "longpoll", "websocket", "unlinked"] as const;
 
 /** Open files that are not for clients: two for the health checks of each server, and some for logs. */
 const otherFiles = 2 * pools.length * serversMax + 256;
@@ -73,10 +73,9 @@ defaults
     retry-on conn-failure empty-response
     http-error status 503 content-type text/plain string "no node is ready\\n" hdr retry-after 1 hdr cache-control no-store
 
-    # A refused connection starts a check at once. When a server is down, its connections are closed, so that the clients
-    # reconnect to other servers.
+    # A refused connection starts a check at once.
     default-server check inter 1s fastinter 200ms downinter 500ms rise 1 fall ${failedChecksMax}
-    default-server observe layer4 error-limit 1 on-error fastinter on-marked-down shutdown-sessions
+    default-server observe layer4 error-limit 1 on-error fastinter
     default-server slowstart ${slowStartMs}ms
 
 frontend clients
@@ -86,19 +85,29 @@ ${listen.map((address) => `    bind ${formatHostPort(address)}${address.host ===
     http-request disable-l7-retry unless METH_GET
     use_backend unlinked if { req.hdr(Upgrade) -i websocket } { nbsrv(websocket) eq 0 }
     use_backend websocket if { req.hdr(Upgrade) -i websocket }
+    # Phoenix clients send the version of their protocol with each poll.
+    use_backend longpoll if { url_param(vsn) -m found } { nbsrv(longpoll) gt 0 }
     use_backend unlinked if { nbsrv(web) eq 0 }
     default_backend web
 
 backend web
+    # Without shutdown-sessions, which would also close a request that is about to be retried at another server.
+    ${servers}
+
+backend longpoll
+    # When a server is down, its connections are closed, so that the clients reconnect to other servers.
+    default-server on-marked-down shutdown-sessions
     ${servers}
 
 backend websocket
+    default-server on-marked-down shutdown-sessions
     ${servers}
 
 backend unlinked
     # Used when no node is connected to the others, for example because the broker is down.
     option httpchk GET /ready
     http-check expect error-status L7OKC hdr name ${SERVING_HEADER} value yes
+    default-server on-marked-down shutdown-sessions
     ${servers}
 `;
 }

@@ -1,0 +1,29 @@
+import type { ServerResponse } from "node:http";
+import { expect } from "vitest";
+import type { Backend } from "../backend.js";
+import { until } from "../wait.js";
+
+/**
+ * Checks what a config of HAProxy does with the requests of its only server when that is marked as down. `get` resolves with the status
+ * of the answer, and rejects if the connection is closed.
+ */
+export async function expectOnlyPollsClosed(
+  backend: Backend,
+  get: (path: string) => Promise<number>,
+): Promise<void> {
+  await until(async () => (await get("/")) === 200 && (await get("/?vsn=2.0.0")) === 200, "the server is up");
+
+  const held: ServerResponse[] = [];
+  backend.onWork = (_request, response) => void held.push(response);
+  const outcomeOf = (path: string) => get(path).catch(() => "closed");
+  const [page, poll] = [outcomeOf("/work"), outcomeOf("/work?vsn=2.0.0")];
+  await until(() => held.length === 2, "the server has both requests");
+
+  backend.readyStatus = undefined;
+  await until(async () => (await get("/")) === 503, "the server is down");
+  // HAProxy 2.6 first tries another server, and answers with the result.
+  expect(await poll).toBeOneOf(["closed", 502, 503]);
+
+  for (const response of held) response.end();
+  expect(await page).toBe(200);
+}
