@@ -27,6 +27,11 @@ export interface HistoryListener {
 export interface HistoryStore {
   /** Memory of the messages on this node. */
   readonly bytes: number;
+  /**
+   * Whether the guarantee holds with this node. A starting endpoint waits for it, for a limited time, before it accepts clients.
+   * Undefined: it holds at once.
+   */
+  readonly isReady?: boolean;
   /** The topic has subscribers on this node. */
   open(topic: string): void;
   /** The last subscriber left. The messages stay for `ttlMs`. */

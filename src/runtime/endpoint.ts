@@ -56,8 +56,11 @@ import { startLivenessChecks } from "./session/liveness.js";
 import type { AnySocket } from "./socket-definition.js";
 import { ThrottledLogger } from "./throttled-logger.js";
 
-/** Milliseconds between two checks for running callbacks during a stop. */
-const CALLBACKS_CHECK_MS = 20;
+/** Milliseconds between two checks of what a start or a stop waits for. */
+const CHECK_MS = 20;
+
+/** How long a start waits for the history: longer than it takes to give up a silent node, which delays it. */
+const HISTORY_START_MS = 15_000;
 
 export type EndpointState = "idle" | "starting" | "ready" | "draining" | "stopped";
 
@@ -329,9 +332,10 @@ export class EndpointCore {
         this.publicApi !== undefined || this.mounts.some(({ auth }) => auth !== undefined);
       if (acceptsTokens) await this.auth.start();
       await this.statuses?.subscribe();
+      await this.#waitForHistory();
 
       // Last, because it broadcasts at once.
-      await this.outbox?.start(this.#outboxHost);
+      if (this.#state === "starting") await this.outbox?.start(this.#outboxHost);
     } catch (cause) {
       await this.stop();
       throw cause;
@@ -351,6 +355,26 @@ export class EndpointCore {
     this.statuses?.start();
     if (this.#keyConflict !== undefined) this.#cancels.push(this.#keyConflict.start());
     this.#cancels.push(this.#rebalancer.start());
+  }
+
+  /** Whoever sees this node ready may rely on it, and stop another one. So the history must have its copies here by then. */
+  async #waitForHistory(): Promise<void> {
+    const isWaiting = () => this.#state === "starting" && this.pubsub.history?.isReady === false;
+    await this.#waitWhile(isWaiting, HISTORY_START_MS);
+
+    if (isWaiting()) {
+      this.logger.warn("ready before the history has joined the cluster", {
+        seconds: HISTORY_START_MS / 1_000,
+        fix: "check that every node reaches every other one: until then, a failure can lose kept messages",
+      });
+    }
+  }
+
+  async #waitWhile(isWaiting: () => boolean, limitMs: number): Promise<void> {
+    const untilMs = this.#clock.monotonic() + limitMs;
+    while (isWaiting() && this.#clock.monotonic() < untilMs) {
+      await new Promise<void>((resolve) => this.#clock.after(CHECK_MS, resolve));
+    }
   }
 
   #wrongState(call: string): SimurghError {
@@ -433,13 +457,10 @@ export class EndpointCore {
   /** Waits for running callbacks, so that their last messages are sent. `drain.handlersMs` is the limit. */
   async #waitForCallbacks(): Promise<void> {
     const { handlersMs } = this.#drainOptions;
-    const untilMs = this.#clock.monotonic() + handlersMs;
     // A closed connection stays listed while messages of its client wait for a join.
     const countWaiting = () => this.counters.callbacks_waiting + [...this.#connections()].length;
 
-    while (countWaiting() > 0 && this.#clock.monotonic() < untilMs) {
-      await new Promise<void>((resolve) => this.#clock.after(CALLBACKS_CHECK_MS, resolve));
-    }
+    await this.#waitWhile(() => countWaiting() > 0, handlersMs);
 
     const waiting = countWaiting();
     if (waiting > 0) this.logger.warn("stopped with running callbacks", { waiting, handlersMs });

@@ -48,6 +48,11 @@ export class Cluster {
     return this.#earlier.some(({ hasExited }) => !hasExited);
   }
 
+  /** The number of nodes that have been started, including those that have ended. */
+  get startedCount(): number {
+    return this.#started.length;
+  }
+
   get crashed(): readonly NodeProcess[] {
     return this.#started.filter(({ state }) => state === "crashed");
   }
@@ -65,13 +70,19 @@ export class Cluster {
     return `n${this.#lastNumber}`;
   }
 
-  /** Starts nodes that know each other from the beginning, and waits until they are ready. */
+  /** Starts nodes that know each other and the running ones from the beginning, and waits until they are ready. */
   async startTogether(names: readonly string[]): Promise<void> {
+    const all = [...this.nodes.map(({ name }) => name), ...names];
     for (const name of names) {
-      const peers = names.filter((other) => other !== name);
+      const peers = all.filter((other) => other !== name);
       await this.start(name, peers);
     }
     await this.untilReady();
+  }
+
+  /** Starts new nodes until the cluster has this size, and waits until they are ready. */
+  growTo(size: number): Promise<void> {
+    return this.startTogether(Array.from({ length: size - this.nodes.length }, () => this.newName()));
   }
 
   /** Starts a node, and does not wait until it is ready. */

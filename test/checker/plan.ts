@@ -1,4 +1,5 @@
 import { Prng } from "../support/prng.js";
+import { releasesWithStores } from "../support/releases.js";
 import { cutClients, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
 import { kill, killAll, pause, slowReturn, slowStart } from "./faults/nodes.js";
@@ -59,6 +60,8 @@ export interface Plan {
   readonly setups: readonly Setup[];
   readonly faults: readonly Fault[];
   readonly nodes: number;
+  /** Whether the first node serves the clients alone before the others start. */
+  readonly beginsWithOne: boolean;
   readonly hasHealthPorts: boolean;
   /** True breaks the store on purpose. */
   readonly skipsVersionCheck: boolean;
@@ -90,11 +93,10 @@ function chooseFaults(seed: number, setups: readonly Setup[], choices: Choices):
 }
 
 function chooseWorkload(seed: number, { workload, release, clientRelease, deployFrom }: Choices): Workload {
-  // Earlier releases have no rooms.
-  const isCurrent = [release, clientRelease, deployFrom].every(
-    (name = currentRelease) => name === currentRelease,
+  const haveAllRooms = [release, clientRelease, deployFrom].every(
+    (name = currentRelease) => name === currentRelease || releasesWithStores.includes(name),
   );
-  const possible = workloads.filter(({ needsStore }) => isCurrent || !needsStore);
+  const possible = workloads.filter(({ needsStore }) => haveAllRooms || !needsStore);
 
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }
@@ -116,6 +118,8 @@ export function planOf(seed: number, choices: Choices): Plan {
     setups,
     faults: chosenFaults,
     nodes: choices.nodes ?? nodesOfFault ?? pickFrom([3, 3, 3, 4], new Prng(seed, "nodes")),
+    // A node of an earlier release is ready too early, and the deploy would then stop the only one with a copy.
+    beginsWithOne: choices.deployFrom === undefined && new Prng(seed, "beginning").chance(0.5),
     hasHealthPorts: new Prng(seed, "health ports").chance(0.75),
     skipsVersionCheck: choices.skipsVersionCheck === true,
     balancerClosesWhenDown: new Prng(seed, "balancer").chance(0.5),

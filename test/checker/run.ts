@@ -47,14 +47,18 @@ export class Run {
     const { plan, cluster, journal, random } = scene;
     const traffic = await plan.workload.start(scene);
     journal.note("the traffic begins");
+    await cluster.growTo(plan.nodes);
 
     for (const fault of plan.faults) {
-      await lasting(random.between(700, 2_000));
+      const { startedCount } = cluster;
       journal.note(`fault ${fault.name}`);
       // The fault meets messages in transit.
       await lasting(random.between(50, 150));
       await fault.inject(scene);
       await cluster.untilReady();
+
+      // The guarantees hold as soon as a new node is ready. Nothing shows when the cluster has recovered from other faults.
+      if (cluster.startedCount === startedCount) await lasting(random.between(700, 2_000));
     }
 
     await lasting(1_000);
@@ -93,7 +97,7 @@ export class Run {
 
     const cluster = new Cluster(stage, this.#settings, [...services.values()], balancer);
     atEnd(() => cluster.end());
-    await cluster.startTogether(Array.from({ length: plan.nodes }, () => cluster.newName()));
+    await cluster.growTo(plan.beginsWithOne ? 1 : plan.nodes);
 
     return { ...stage, cluster, balancer, services };
   }

@@ -1,34 +1,15 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startNats } from "../support/brokers.js";
+import { startHistoryProcess } from "../support/history-processes.js";
 import { freePort } from "../support/http.js";
-import { fixture, startProgram } from "../support/program.js";
-import { moduleOf } from "../support/releases.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
 const natsServer = requireServer("nats-server");
 
-/** With `0.2.0`, these tests fail. */
-const release = process.env.SIMURGH_HISTORY_RELEASE ?? "this one";
-
 /** Enough topics for each node to lead some of them. */
 const topics = Array.from({ length: 6 }, (_, at) => `room:${at + 1}`);
-
-async function startNode(name: string, env: NodeJS.ProcessEnv) {
-  const program = startProgram(process.execPath, [fixture("history-node.mjs")], {
-    ...env,
-    RELEASE: moduleOf(release),
-    NAME: name,
-  });
-  onTestFinished(async () => {
-    program.child.kill("SIGKILL");
-    await program.ended;
-  });
-
-  const port = Number((await program.line("listens")).split(" ")[1]);
-  return { port, signal: (signal: NodeJS.Signals) => program.child.kill(signal) };
-}
 
 async function startNodes(engine: "the mesh" | "NATS") {
   const broker = engine === "NATS" ? await startNats(natsServer) : undefined;
@@ -38,7 +19,8 @@ async function startNodes(engine: "the mesh" | "NATS") {
   const shared = broker
     ? { NATS: `127.0.0.1:${broker.port}` }
     : { PEERS: ports.map((port) => `127.0.0.1:${port}`).join() };
-  const start = (at: number) => startNode(`n${at + 1}`, { ...shared, MESH_PORT: String(ports[at]) });
+  const start = (at: number) =>
+    startHistoryProcess(`n${at + 1}`, { ...shared, MESH_PORT: String(ports[at]) });
   return Promise.all([start(0), start(1), start(2)]);
 }
 

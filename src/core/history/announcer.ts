@@ -15,6 +15,7 @@ export class Announcer {
   #missingCount = 0;
   /** The tick of the last ping. */
   #ping = 0;
+  #isCopying = false;
 
   constructor(cluster: Cluster, host: HistoryHost) {
     this.#cluster = cluster;
@@ -24,6 +25,13 @@ export class Announcer {
   onChanged(): void {
     this.#outdated = new Set(this.#cluster.links);
     this.#missingCount = this.#cluster.missing.length;
+  }
+
+  /** Whether a log of this node waits for its second copy. New nodes are not ready meanwhile. */
+  setCopying(isCopying: boolean): void {
+    if (isCopying === this.#isCopying) return;
+    this.#isCopying = isCopying;
+    this.onChanged();
   }
 
   /** Asks all peers for an answer. Links keep the order, so the answer arrives after all that the peer had sent before. */
@@ -58,6 +66,7 @@ export class Announcer {
       missing: cluster.missing,
       ping: this.#ping,
       pong: cluster.viewOf(peer)?.ping ?? 0,
+      isCopying: this.#isCopying,
     };
 
     this.#outdated.delete(peer);

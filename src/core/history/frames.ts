@@ -30,6 +30,8 @@ export interface View {
   /** A number that the receiver returns as `pong` whenever it has grown. */
   readonly ping: number;
   readonly pong: number;
+  /** A node has become available, and a log of the sender still lacks a second copy. Undefined in the frames of earlier releases. */
+  readonly isCopying?: boolean;
 }
 
 /** What belongs to one topic. */

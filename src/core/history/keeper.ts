@@ -12,6 +12,11 @@ export class Keeper {
   /** It has removed its copy, perhaps for lack of memory. */
   #hasLeft = false;
 
+  /** Whether it has removed its copy since it was last asked. */
+  get hasLeft(): boolean {
+    return this.#hasLeft;
+  }
+
   /** Whether to send `keep` to this node now. If so, it counts as asked. `lacksCopy`: something waits for a second copy. */
   shouldAsk(name: string, use: Use, lacksCopy: boolean): boolean {
     if (!this.#isDue(name, use, lacksCopy)) return false;

@@ -60,6 +60,15 @@ export class Leadership implements Role {
     return false;
   }
 
+  /** Whether a node that stays has the whole log, or there is no such node. */
+  get hasSecondCopy(): boolean {
+    const last = this.#topic.log?.last;
+    for (const [peer, { at }] of this.#followers) {
+      if (at && last && isSamePosition(at, last) && this.#isAvailable(peer)) return true;
+    }
+    return this.#worksAlone;
+  }
+
   mayReceive({ offset }: Position): boolean {
     const endOffset = this.#end?.offset ?? 0;
     const isInTail = offset <= endOffset && offset > endOffset - this.#tail.size;
@@ -128,12 +137,12 @@ export class Leadership implements Role {
 
   #replicate(): void {
     if (this.#worksAlone) this.#deliverTail(this.#tail.size);
-    if (this.#stage === "copying" && this.#hasSecondCopy()) this.#stage = "serving";
+    if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
       if (follower.isAdmitted) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
-      if (!this.#isLeaving(peer) || this.#hasSecondCopy()) this.#admit(peer, follower);
+      if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
   }
 
@@ -227,15 +236,6 @@ export class Leadership implements Role {
     this.#followers.set(peer, { at, isAdmitted: true });
     for (const frame of catchUpFrames(this.#epoch, log, at, this.#tail.values()))
       this.#topic.send(peer, frame);
-  }
-
-  /** Whether a node that stays has the whole log, or there is no such node. */
-  #hasSecondCopy(): boolean {
-    const last = this.#topic.log?.last;
-    for (const [peer, { at }] of this.#followers) {
-      if (at && last && isSamePosition(at, last) && this.#isAvailable(peer)) return true;
-    }
-    return this.#worksAlone;
   }
 
   #onAck(peer: string, at: Position): void {

@@ -25,6 +25,10 @@ export class TopicCopies {
   readonly #topics: TopicTable;
   readonly #differing: DifferingPeers;
   readonly #earlierReleases: EarlierReleases;
+  /** The last tick before this node became available. */
+  #startedAfterTick = 0;
+  /** The topics that have not had a second copy since another node last became available. */
+  #uncopied: TopicCopy[] = [];
 
   /** `expectsPeers`: false for an engine that has only one node. */
   constructor(host: HistoryHost, limits: HistoryLimits, expectsPeers = true) {
@@ -58,14 +62,26 @@ export class TopicCopies {
   tick(): void {
     this.#cluster.tick();
     this.#earlierReleases.tick();
-    if (this.#cluster.state === "starting" && this.#hasFoundCluster()) this.#setState("available");
+    if (this.#cluster.state === "starting" && this.#hasFoundCluster()) this.#becomeAvailable();
 
     this.#retention.expire(this.#host.now());
     this.#topics.tick();
+    this.#setUncopied(this.#uncopied.filter(({ awaitsCopy }) => awaitsCopy));
     this.#announcer.flush();
   }
 
   // ---- starting and stopping
+
+  /**
+   * Whether this node counts for the guarantees: all peers know that it is available, so none of them works alone, and each of their
+   * logs is on two nodes. It SHOULD NOT accept clients before.
+   */
+  get isReady(): boolean {
+    const cluster = this.#cluster;
+    if (cluster.state !== "available" || !this.#announcer.isAnsweredAfter(this.#startedAfterTick))
+      return false;
+    return !cluster.links.some((peer) => cluster.viewOf(peer)?.isCopying);
+  }
 
   /** This node is about to stop: others lead its topics. It SHOULD stop when `isHandedOver`. */
   leave(): void {
@@ -92,6 +108,18 @@ export class TopicCopies {
     const { ticks, isComplete, established } = this.#cluster;
     if (ticks < startTicks || !isComplete) return false;
     return established.length > 0 || !this.#host.isSearching() || ticks >= missingTicks;
+  }
+
+  /** The announcement has a ping, so an answer shows that the peer knows. */
+  #becomeAvailable(): void {
+    this.#startedAfterTick = this.#cluster.ticks - 1;
+    this.#announcer.ping();
+    this.#setState("available");
+  }
+
+  #setUncopied(topics: TopicCopy[]): void {
+    this.#uncopied = topics;
+    this.#announcer.setCopying(topics.length > 0);
   }
 
   #setState(state: NodeState): void {
@@ -192,6 +220,8 @@ export class TopicCopies {
 
     const hasChanged = cluster.stateOf(peer) !== stateBefore;
     if (hasChanged) this.#announcer.onChanged();
+    // Before the pong, which would otherwise tell a new node that it is ready.
+    if (hasChanged && announcement.isAvailable) this.#setUncopied([...this.#topics.all()]);
     if (view.ping > pingBefore) this.#announcer.announce(peer);
 
     if (stateBefore === undefined) this.#onFirstAnnouncement(peer, announcement);

@@ -65,6 +65,17 @@ export class TopicCopy implements Replica {
     return this.#role?.isIdle === true && !this.#isWaiting && this.#heldUntilMs === undefined;
   }
 
+  /** Whether clients may still need the log, and a second node is going to get it but does not have it yet. */
+  get awaitsCopy(): boolean {
+    const { host, retention } = this.#node;
+    const hasExpired = !this.isUsed && host.now() - this.usedAtMs > retention.limits.ttlMs;
+    if (this.log === undefined || hasExpired) return false;
+
+    const leadership = this.#leadership;
+    if (leadership === undefined) return !this.isReady;
+    return !leadership.hasSecondCopy && !this.#keeper.hasLeft;
+  }
+
   get #isWaiting(): boolean {
     return (this.#pushes?.size ?? 0) > 0 || this.#joins.length > 0;
   }

@@ -122,6 +122,11 @@ export class NodeHistory {
     throw new SimurghError("endpoint_state", "topics with history need a started endpoint");
   }
 
+  /** Whether the guarantees of the history hold with this node. */
+  get isReady(): boolean {
+    return this.#store?.isReady ?? true;
+  }
+
   get bytes(): number {
     return this.#store?.bytes ?? 0;
   }

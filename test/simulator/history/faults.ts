@@ -1,7 +1,7 @@
 import type { HistoryWorld } from "./history-world.js";
 import type { SimNode } from "./sim-node.js";
 
-/** One fault, in stages. Each stage yields how long it lasts, in milliseconds. */
+/** One fault, in stages. Each stage yields how long it lasts, in milliseconds. The pause before the next fault is its last stage. */
 type Fault = Generator<number, void>;
 
 /** How long a node may be busy, beside the node that has the fault. */
@@ -13,12 +13,15 @@ const busyPauseMs = 6_000;
 /** The earliest and latest time after which the others close their links to a suspended node. */
 const dropMs = [1_500, 2_500] as const;
 
-/** The time after a fault in which all links are up again and the copies are restored, although nodes are busy. */
+/**
+ * The time after a fault in which all links are up again and the copies are restored, although nodes are busy. After a fault that starts
+ * a node, the next one begins as soon as that node is ready.
+ */
 const recoveryMs = 6_000;
 
 const nodesMax = 6;
 
-/** Chooses faults: one at a time, and meanwhile any node can be busy. */
+/** Starts the cluster, and chooses faults from the moment that it is ready: one at a time, and meanwhile any node can be busy. */
 export class Faults {
   readonly #world: HistoryWorld;
   readonly #hasSplits: boolean;
@@ -26,13 +29,13 @@ export class Faults {
   readonly #busyRate: number;
   readonly #busyAtMs = new Map<SimNode, number>();
   #fault: Fault | undefined;
-  #nextStageAtMs: number;
+  #nextStageAtMs = 0;
 
   constructor(world: HistoryWorld) {
     this.#world = world;
     this.#hasSplits = world.chance(0.25);
     this.#busyRate = world.pick([0, 0.02, 0.1]) ?? 0;
-    this.#nextStageAtMs = world.nowMs + world.between(3_000, 6_000);
+    this.#fault = this.#startCluster();
   }
 
   /** Whether a fault is in progress. */
@@ -48,12 +51,27 @@ export class Faults {
 
     if (mayBegin) this.#fault ??= this.#choose();
     const stage = this.#fault?.next();
-    if (stage?.done === false) {
-      this.#nextStageAtMs = world.nowMs + stage.value;
-    } else {
-      this.#fault = undefined;
-      this.#nextStageAtMs = world.nowMs + recoveryMs;
+    if (stage?.done === false) this.#nextStageAtMs = world.nowMs + stage.value;
+    else this.#fault = undefined;
+  }
+
+  /** The nodes start together, or the first one has served clients alone for a while. */
+  *#startCluster(): Fault {
+    const world = this.#world;
+    const count = world.pick([2, 3, 3, 3, 4, 5]) ?? 3;
+
+    world.start();
+    if (world.chance(0.5)) {
+      yield* this.#untilReady();
+      yield world.between(0, 4_000);
     }
+
+    while (world.nodes.length < count) world.start();
+    yield* this.#untilReady();
+  }
+
+  *#untilReady(): Fault {
+    while (!this.#world.nodes.every(({ isReady }) => isReady)) yield 0;
   }
 
   #choose(): Fault | undefined {
@@ -70,7 +88,7 @@ export class Faults {
     ];
     faults.push(this.#deploy());
     if (world.nodes.length < nodesMax) faults.push(this.#grow());
-    if (world.nodes.length > 2) faults.push(this.#stop(node));
+    if (world.nodes.length > 2) faults.push(this.#shrink(node));
     if (this.#hasSplits) faults.push(this.#split(), this.#split());
     return world.pick(faults);
   }
@@ -127,6 +145,7 @@ export class Faults {
     yield durationMs;
 
     this.#makeOthersBusy(node);
+    yield recoveryMs;
   }
 
   *#crash(node: SimNode): Fault {
@@ -135,10 +154,14 @@ export class Faults {
     yield* this.#delayOthers(node);
 
     world.end(node, "crash");
-    if (!isPair && world.chance(0.2)) return;
+    if (!isPair && world.chance(0.2)) {
+      yield recoveryMs;
+      return;
+    }
     yield world.between(0, 3_000);
 
     this.#makeOthersBusy(world.start(world.chance(0.5) ? node.name : undefined));
+    yield* this.#untilReady();
   }
 
   /** Cuts some links of a node, and keeps them down for a moment. */
@@ -152,6 +175,7 @@ export class Faults {
     yield durationMs;
 
     world.block(undefined);
+    yield recoveryMs;
   }
 
   *#grow(): Fault {
@@ -159,6 +183,12 @@ export class Faults {
       this.#makeOthersBusy(this.#world.start());
       yield this.#world.between(0, 300);
     }
+    yield* this.#untilReady();
+  }
+
+  *#shrink(node: SimNode): Fault {
+    yield* this.#stop(node);
+    yield recoveryMs;
   }
 
   *#stop(node: SimNode): Fault {
@@ -176,6 +206,7 @@ export class Faults {
       yield this.#world.between(0, 1_000);
       yield* this.#stop(old);
     }
+    yield* this.#untilReady();
   }
 
   *#split(): Fault {
@@ -188,5 +219,6 @@ export class Faults {
     yield durationMs;
 
     world.block(undefined);
+    yield recoveryMs;
   }
 }

@@ -65,7 +65,6 @@ export class HistoryWorld {
     this.storeOf = storeOf;
     this.messagesMax = this.pick([40, 1_000, 1_000]) ?? 1_000;
 
-    for (let count = this.pick([2, 3, 3, 3, 4, 5]) ?? 3; count > 0; count--) this.start();
     this.#faults = new Faults(this);
 
     // In some runs the topic is first used during a fault, and in some it has hardly any messages.
@@ -97,9 +96,9 @@ export class HistoryWorld {
     return this.pushes.get(messageId.split("/")[0] ?? "");
   }
 
-  /** The nodes that accept clients. A new node does so at once. */
+  /** The nodes that accept clients. */
   get staying(): SimNode[] {
-    return this.nodes.filter(({ isLeaving }) => !isLeaving);
+    return this.nodes.filter(({ isReady, isLeaving }) => isReady && !isLeaving);
   }
 
   // ---- for faults
@@ -188,7 +187,7 @@ export class HistoryWorld {
 
     for (const node of this.nodes) {
       if (!node.isRunning) continue;
-      node.clock.runDueTimers();
+      node.step();
       if (this.#mayStop(node)) this.end(node, "stop");
     }
 

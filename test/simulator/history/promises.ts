@@ -8,6 +8,9 @@ export class BrokenPromise extends Error {}
 /** The time after a split in which the nodes are linked again, and compare their logs. */
 const reunionMs = 8_000;
 
+/** A push may wait for 10 s. After a longer pause of its own node, the rest is too short for busy nodes to answer. */
+const ownPauseMsMax = 6_000;
+
 /** Checks the documented guarantees for clients of topics with history. */
 export class HistoryPromises {
   readonly #world: HistoryWorld;
@@ -40,9 +43,9 @@ export class HistoryPromises {
   }
 
   /** A node answered a push with an error. The message may be lost, or may still arrive. */
-  onTimeout(id: string): void {
+  onTimeout(id: string, ownPauseMs: number): void {
     this.check(
-      this.#world.nowMs <= this.#splitUntilMs,
+      this.#world.nowMs <= this.#splitUntilMs || ownPauseMs > ownPauseMsMax,
       () => `${id} was answered with an error without a split`,
     );
 

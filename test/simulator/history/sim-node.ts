@@ -23,11 +23,15 @@ export class SimNode {
   readonly clock: NodeClock;
   state: "running" | "suspended" | "ended" = "running";
   resumesAtMs = 0;
+  /** Whether it has begun to accept clients. */
+  isReady = false;
   /** When the node began to stop. */
   leftAtMs: number | undefined;
   readonly #world: HistoryWorld;
   /** The peers whose link is open at this end. */
   readonly #linked = new Set<string>();
+  /** The sum of all suspensions. */
+  #suspendedMs = 0;
 
   constructor(world: HistoryWorld, name: string) {
     this.#world = world;
@@ -61,10 +65,20 @@ export class SimNode {
     return this.leftAtMs !== undefined;
   }
 
+  /** Runs the timers that are due. Like an endpoint, the node is ready from the moment that its history is. */
+  step(): void {
+    this.clock.runDueTimers();
+    if (this.isReady || (this.#world.spoil.waitsUntilReady && !this.history.isReady)) return;
+
+    this.#world.log(() => `ready ${this.name}`);
+    this.isReady = true;
+  }
+
   /** The process stops in the middle of a turn: some of its last frames are not written yet. */
   suspend(durationMs: number): void {
     this.state = "suspended";
     this.resumesAtMs = this.#world.nowMs + durationMs;
+    this.#suspendedMs += durationMs;
     for (const pipe of this.#outgoing) pipe.unwritten = this.#world.between(0, pipe.queue.length);
   }
 
@@ -102,8 +116,9 @@ export class SimNode {
 
   publish(session: Session, id: string): void {
     const data = new Uint8Array(this.#world.chance(0.02) ? largeBytes : 1);
+    const suspendedBeforeMs = this.#suspendedMs;
     this.history.publish(topic, { id: this.#world.spoil.id(id), data }, (isKept) => {
-      if (!isKept) this.#world.promises.onTimeout(id);
+      if (!isKept) this.#world.promises.onTimeout(id, this.#suspendedMs - suspendedBeforeMs);
       session.send({ kind: isKept ? "ok" : "failed", id });
     });
   }

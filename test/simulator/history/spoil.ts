@@ -8,6 +8,7 @@ export interface Spoil {
   forge(frame: NodeFrame): readonly NodeFrame[];
   id(id: string): string;
   readonly tellsMissed: boolean;
+  readonly waitsUntilReady: boolean;
   readonly waitsForHandover: boolean;
 }
 
@@ -17,5 +18,6 @@ export const nothing: Spoil = {
   forge: () => [],
   id: (id) => id,
   tellsMissed: true,
+  waitsUntilReady: true,
   waitsForHandover: true,
 };
