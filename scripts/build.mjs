@@ -1,11 +1,13 @@
 /**
- * Builds the package, the bench and the examples; with `--package` only the package. Prints nothing on success.
+ * Builds the package, the bench and the examples. Prints nothing on success.
+ * - `--package`: only the package.
+ * - `--demo`: only the chat, and the ES modules of the package.
  */
 import { chmodSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeCommonJs, writeRootEntries } from "./lib/compatible-entries.mjs";
-import { buildAndStamp, consumers } from "./lib/freshness.mjs";
+import { buildAndStamp, consumers, demoFolder, scopeOf } from "./lib/freshness.mjs";
 import { run } from "./lib/run.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
@@ -41,14 +43,17 @@ async function runScript(path) {
   if (existsSync(path)) await step(process.execPath, [path]);
 }
 
-const packageOnly = process.argv.includes("--package");
+const scope = scopeOf(process.argv);
+const project = { all: ".", package: "src", demo: demoFolder }[scope];
 
-await buildAndStamp(packageOnly ? "package" : "all", async () => {
+await buildAndStamp(scope, async () => {
   prune();
-  await step(join("node_modules", ".bin", "tsc"), packageOnly ? ["-b", "src"] : ["-b"]);
+  await step(join("node_modules", ".bin", "tsc"), ["-b", project]);
   await runScript(join("src", "dashboard", "web", "build.mjs"));
-  await writeCommonJs();
-  writeRootEntries();
-  for (const folder of packageOnly ? [] : consumers()) await runScript(join(folder, "build.mjs"));
+  if (scope !== "demo") {
+    await writeCommonJs();
+    writeRootEntries();
+  }
+  for (const folder of consumers(scope)) await runScript(join(folder, "build.mjs"));
   chmodSync("dist/cli/main.js", 0o755);
 });

@@ -2,13 +2,14 @@
  * Installs the packages of the lockfile and builds, if needed. Prints nothing if everything is up to date.
  * - `--packages-only`: does not build.
  * - `--build-only`: does not install.
- * - `--package`: builds only this package. npm, pnpm and Yarn call this when they pack it, also to install it from a git
+ * - `--demo`: only what `npm start` needs.
+ * - `--package`: only what this package needs. npm, pnpm and Yarn call this when they pack it, also to install it from a git
  *   address.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, symlinkSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
-import { isBuilt, isInstalled } from "./lib/freshness.mjs";
+import { hasWorkspaces, isBuilt, isInstalled, ownLink, scopeOf } from "./lib/freshness.mjs";
 import { exclusively } from "./lib/lock.mjs";
 import { run } from "./lib/run.mjs";
 
@@ -16,6 +17,7 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 const hasFlag = (/** @type {string} */ name) => process.argv.includes(name);
 const { engines } = JSON.parse(readFileSync("package.json", "utf8"));
+const scope = scopeOf(process.argv);
 const isPrepareHook = process.env.npm_lifecycle_event === "prepare";
 
 /**
@@ -55,20 +57,36 @@ async function step(activity, [command = "", ...args]) {
   process.exit(1);
 }
 
+/** @param {string[]} args of npm */
+const installWith = (...args) => step("installing packages", [...npm(), ...args, "--include=dev"]);
+
+/** Installs what the scope needs. An installation with the workspaces keeps them. */
+async function install() {
+  if (hasWorkspaces()) return installWith("ci");
+
+  if (scope === "all") {
+    // `npm ci` would first delete the packages of the demo, which may be running.
+    return isInstalled("demo") ? installWith("install", "--no-save") : installWith("ci");
+  }
+
+  // With `--workspace examples/chat`, npm would follow the chat's link to this package, and from there install every workspace. So
+  // the root of the repository has the chat's dependencies too, and the link is made here.
+  await installWith("ci", "--workspaces=false");
+  symlinkSync("..", ownLink);
+}
+
 if (isAfterInstallation()) process.exit();
 checkNodeVersion();
 
 // Before the hook `prepare`, the package manager has installed the packages.
 const mayInstall = !isPrepareHook && !hasFlag("--build-only");
-const needsPackages = () => mayInstall && !isInstalled();
-const needsBuild = () => !hasFlag("--packages-only") && !isBuilt(hasFlag("--package") ? "package" : "all");
+const needsPackages = () => mayInstall && !isInstalled(scope);
+const needsBuild = () => !hasFlag("--packages-only") && !isBuilt(scope);
 
 if (needsPackages() || needsBuild()) {
   await exclusively(".simurgh/prepare.lock", async () => {
     // Checked again, because another process may have done the work while this one waited for the lock.
-    if (needsPackages()) await step("installing packages", [...npm(), "ci", "--include=dev"]);
-
-    const scope = hasFlag("--package") ? ["--package"] : [];
-    if (needsBuild()) await step("building", [process.execPath, "scripts/build.mjs", ...scope]);
+    if (needsPackages()) await install();
+    if (needsBuild()) await step("building", [process.execPath, "scripts/build.mjs", `--${scope}`]);
   });
 }

@@ -3,18 +3,42 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 
 /**
- * What a build makes: everything in this repository, or only this package, which other projects install.
+ * What a build makes: everything in this repository, only this package as other projects install it, or only what `npm start` runs.
  *
- * @typedef {"all" | "package"} Scope
+ * @typedef {"all" | "package" | "demo"} Scope
  */
 
-const stampFile = (/** @type {Scope} */ scope) =>
-  scope === "all" ? ".simurgh/built" : ".simurgh/built-package";
+/** @type {readonly Scope[]} */
+const scopes = ["all", "package", "demo"];
+export const demoFolder = "examples/chat";
+
+/** Has a line with the fingerprint of each scope that is built. */
+const stampFile = ".simurgh/built";
+/** Where npm lists what it has installed. */
+const npmListing = "node_modules/.package-lock.json";
+/** The link through which the examples import this package. */
+export const ownLink = "node_modules/simurgh";
+
 const generated = new Set(["dist", "node_modules"]);
 const inputs = ["package-lock.json", "tsconfig.base.json", "tsconfig.json", "scripts/build.mjs", "src"];
 
-/** Folders of the other packages of this repository, which are built together. */
-export function consumers() {
+/**
+ * The scope that the arguments of a script ask for, with `--package` or `--demo`.
+ *
+ * @param {readonly string[]} args
+ * @returns {Scope}
+ */
+export const scopeOf = (args) => scopes.find((scope) => args.includes(`--${scope}`)) ?? "all";
+
+/**
+ * Folders of the other packages of this repository that are built with this package.
+ *
+ * @param {Scope} [scope]
+ */
+export function consumers(scope = "all") {
+  if (scope === "package") return [];
+  if (scope === "demo") return [demoFolder];
+
   const examples = existsSync("examples")
     ? readdirSync("examples").map((name) => join("examples", name))
     : [];
@@ -39,8 +63,8 @@ function filesOf(path) {
 
 /** A hash of all source files of the build. */
 function fingerprint(/** @type {Scope} */ scope) {
-  const hash = createHash("sha256");
-  const folders = scope === "all" ? ["src", ...consumers()] : ["src"];
+  const hash = createHash("sha256").update(scope);
+  const folders = ["src", ...consumers(scope)];
   const files = [...inputs.filter((path) => path !== "src"), ...folders.flatMap(filesOf)];
   for (const file of files) hash.update(`${file}\0`).update(readFileSync(file)).update("\0");
   return hash.digest("hex");
@@ -53,26 +77,27 @@ function fingerprint(/** @type {Scope} */ scope) {
  * @returns {boolean}
  */
 export function isBuilt(scope) {
-  if (scope === "package" && isBuilt("all")) return true;
-  const others = scope === "all" ? consumers().map((folder) => join(folder, "dist")) : [];
-  const stamp = stampFile(scope);
-  if (![stamp, "dist/cli/main.js", ...others].every((path) => existsSync(path))) return false;
-  return readFileSync(stamp, "utf8") === fingerprint(scope);
+  const others = consumers(scope).map((folder) => join(folder, "dist"));
+  if (![stampFile, "dist/cli/main.js", ...others].every((path) => existsSync(path))) return false;
+  return readFileSync(stampFile, "utf8").includes(fingerprint(scope));
 }
 
 /**
  * Runs a build and stores the hash of its sources. The hash is computed first, so that a change during the build makes
- * it outdated.
+ * it outdated. All scopes write to `dist`, so the hashes of outdated scopes are dropped: their sources may return, but their output
+ * is gone.
  *
  * @param {Scope} scope
  * @param {() => Promise<void>} build
  */
 export async function buildAndStamp(scope, build) {
   mkdirSync(".simurgh", { recursive: true });
-  const before = fingerprint(scope);
-  writeFileSync(stampFile(scope), "");
+  const upToDate = scopes.filter((other) => scope === "all" || other === scope || isBuilt(other));
+  const stamp = upToDate.map(fingerprint).join("\n");
+
+  writeFileSync(stampFile, "");
   await build();
-  writeFileSync(stampFile(scope), before);
+  writeFileSync(stampFile, stamp);
 }
 
 /**
@@ -81,9 +106,17 @@ export async function buildAndStamp(scope, build) {
  */
 const packagesIn = (path) => new Map(Object.entries(JSON.parse(readFileSync(path, "utf8")).packages));
 
-/** Whether `node_modules` has the dependencies of each workspace, and all its packages have the versions of the lockfile. */
-export function isInstalled() {
-  const npmListing = "node_modules/.package-lock.json";
+/** Whether npm has installed the workspaces, even if they are outdated now. Only then does it list the link to this package. */
+export const hasWorkspaces = () => existsSync(npmListing) && packagesIn(npmListing).has(ownLink);
+
+/**
+ * Whether `node_modules` has the dependencies that a scope needs, and all its packages have the versions of the lockfile. Only the
+ * scope `all` needs those of the workspaces.
+ *
+ * @param {Scope} [scope]
+ */
+export function isInstalled(scope = "all") {
+  if (scope === "demo" && !existsSync(ownLink)) return false;
   if (!existsSync(npmListing)) return false;
   const installed = packagesIn(npmListing);
 
@@ -94,6 +127,9 @@ export function isInstalled() {
         found === undefined || (found.version === wanted.version && found.integrity === wanted.integrity)
       );
     }
+
+    const isWorkspace = folder !== "";
+    if (isWorkspace && scope !== "all") return true;
 
     // The files for an image do not include every workspace.
     if (!existsSync(join(folder, "package.json"))) return true;

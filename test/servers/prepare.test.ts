@@ -5,6 +5,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  realpathSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -20,13 +21,14 @@ const scripts = fileURLToPath(new URL("../../scripts", import.meta.url));
 /** Replaces the compiler. It records each run, and fails if the source contains `mistake`. */
 const compiler = `#!/usr/bin/env node
 const fs = require("node:fs");
-fs.appendFileSync("compiled", "x");
+fs.appendFileSync("compiled", process.argv.at(-1) + "\\n");
 if (fs.readFileSync("src/index.ts", "utf8").includes("mistake")) {
   console.log("src/index.ts: a mistake");
   process.exit(1);
 }
 fs.mkdirSync("dist/cli", { recursive: true });
 fs.writeFileSync("dist/cli/main.js", "");
+if (process.argv.at(-1) !== "src") fs.mkdirSync("examples/chat/dist", { recursive: true });
 `;
 
 describe("scripts/prepare.mjs", () => {
@@ -36,14 +38,20 @@ describe("scripts/prepare.mjs", () => {
   let firstResult = {};
   const write = (path: string, text: string | object) =>
     writeFileSync(join(folder, path), typeof text === "string" ? text : JSON.stringify(text));
-  const prepare = async () => {
+  const prepareWith = async (variables: NodeJS.ProcessEnv, flags: readonly string[]) => {
     // The script runs npm, which may ask its registry for advisories.
-    const env = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
-    const program = startProgram(process.execPath, [join(folder, "scripts/prepare.mjs")], env, folder);
+    const env = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS, ...variables };
+    const program = startProgram(
+      process.execPath,
+      [join(folder, "scripts/prepare.mjs"), ...flags],
+      env,
+      folder,
+    );
     const { code } = await program.ended;
     expect(program.stdout).toBe("");
     return { code, output: program.stderr };
   };
+  const prepare = (...flags: string[]) => prepareWith({}, flags);
   beforeAll(async () => {
     prepared = mkdtempSync(join(tmpdir(), "simurgh-test-"));
     folder = prepared;
@@ -53,24 +61,40 @@ describe("scripts/prepare.mjs", () => {
       "scripts/lib/compatible-entries.mjs",
       "export function writeCommonJs() {}\nexport function writeRootEntries() {}",
     );
-    for (const path of ["src", "compiler"]) mkdirSync(join(folder, path));
-    // The package is a local folder, so that npm needs no registry.
-    const dependencies = { compiler: "file:compiler" };
-    const root = { name: "clone", version: "1.0.0", engines: { node: ">=20.19" }, dependencies };
+    for (const path of ["src", "compiler", "examples/chat", "test"])
+      mkdirSync(join(folder, path), { recursive: true });
+    // The packages are local folders, so that npm needs no registry.
+    const root = {
+      name: "simurgh",
+      version: "1.0.0",
+      engines: { node: ">=20.19" },
+      workspaces: ["examples/chat", "test"],
+      devDependencies: { compiler: "file:compiler" },
+    };
     const local = { name: "compiler", version: "1.0.0", bin: { tsc: "tsc.cjs" } };
+    const chat = { name: "chat", dependencies: { simurgh: "file:../.." } };
+    const tests = { name: "tests", devDependencies: { chat: "*" } };
     write("package.json", root);
     write("compiler/package.json", local);
     write("compiler/tsc.cjs", compiler);
+    write("examples/chat/package.json", chat);
+    write("test/package.json", tests);
     write("package-lock.json", {
-      ...root,
+      name: root.name,
       lockfileVersion: 3,
       packages: {
         "": root,
-        compiler: { version: local.version, bin: local.bin },
+        compiler: { version: local.version, bin: local.bin, dev: true },
+        "examples/chat": chat,
+        test: tests,
+        "node_modules/chat": { resolved: "examples/chat", link: true },
         "node_modules/compiler": { resolved: "compiler", link: true },
+        "node_modules/simurgh": { resolved: "", link: true },
+        "node_modules/tests": { resolved: "test", link: true },
       },
     });
-    for (const path of ["tsconfig.json", "tsconfig.base.json"]) write(path, {});
+    for (const path of ["tsconfig.json", "tsconfig.base.json", "examples/chat/tsconfig.json"])
+      write(path, {});
     write("src/index.ts", "");
     firstResult = await prepare();
   });
@@ -84,7 +108,10 @@ describe("scripts/prepare.mjs", () => {
   const remove = (...paths: string[]) => {
     for (const path of paths) rmSync(join(folder, path), { recursive: true });
   };
-  const timesCompiled = () => readFileSync(join(folder, "compiled"), "utf8").length;
+  const has = (path: string) => existsSync(join(folder, path));
+  const read = (path: string) => readFileSync(join(folder, path), "utf8");
+  const compiledProjects = () => read("compiled").trimEnd().split("\n");
+  const timesCompiled = () => compiledProjects().length;
 
   test("installs and builds once, and then prints nothing", async () => {
     expect(firstResult).toEqual({ code: 0, output: "installing packages …\nbuilding …\n" });
@@ -158,13 +185,75 @@ describe("scripts/prepare.mjs", () => {
     ]);
   });
 
+  describe("with --demo", () => {
+    const nothing = { code: 0, output: "" };
+    const built = { code: 0, output: "building …\n" };
+    const installed = { code: 0, output: "installing packages …\n" };
+    const installedAndBuilt = { code: 0, output: installed.output + built.output };
+    const makeFresh = () => remove("node_modules", "dist", "examples/chat/dist", ".simurgh", "compiled");
+
+    test.each(["development", "production"])(
+      "installs no workspace and builds only the chat, with NODE_ENV=%s",
+      async (NODE_ENV) => {
+        makeFresh();
+        expect(await prepareWith({ NODE_ENV }, ["--demo"])).toEqual(installedAndBuilt);
+
+        expect(has("node_modules/tests")).toBe(false);
+        expect(realpathSync(join(folder, "node_modules/simurgh"))).toBe(realpathSync(folder));
+        expect(compiledProjects()).toEqual(["examples/chat"]);
+        expect(await prepare("--demo")).toEqual(nothing);
+      },
+    );
+
+    test("leaves the rest to other commands, which keep the demo's packages and the lockfile", async () => {
+      makeFresh();
+      const lockfile = read("package-lock.json");
+      await prepare("--demo");
+      write("node_modules/.in-use", "");
+
+      expect(await prepare("--package")).toEqual(built);
+      expect(await prepare("--demo")).toEqual(nothing);
+      expect(await prepare("--packages-only")).toEqual(installed);
+      expect(await prepare("--build-only")).toEqual(built);
+      expect(await prepare()).toEqual(nothing);
+
+      expect(compiledProjects()).toEqual(["examples/chat", "src", "."]);
+      expect(has("node_modules/tests")).toBe(true);
+      expect(has("node_modules/.in-use")).toBe(true);
+      expect(read("package-lock.json")).toBe(lockfile);
+    });
+
+    test("does nothing after a full installation and build", async () => {
+      expect(await prepare("--demo")).toEqual(nothing);
+    });
+
+    test("keeps the workspaces when it updates a full installation", async () => {
+      const listing = "node_modules/.package-lock.json";
+      const { packages } = JSON.parse(read(listing));
+      write(listing, { packages: { ...packages, "node_modules/compiler": { version: "0.9.0" } } });
+
+      expect(await prepare("--demo")).toEqual(installed);
+      expect(has("node_modules/tests")).toBe(true);
+    });
+
+    test("builds again if the chat has changed", async () => {
+      write("examples/chat/server.ts", "");
+      expect(await prepare("--demo")).toEqual(built);
+    });
+
+    test("outdates the full build, even if the change that it built is undone", async () => {
+      write("src/index.ts", "// more\n");
+      await prepare("--demo");
+      write("src/index.ts", "");
+      expect(await prepare()).toEqual(built);
+    });
+  });
+
   test("npm packs and installs the package from a git address, and does not change package.json", async () => {
     remove("node_modules", "dist", ".simurgh");
     const hooks = { prepare: "node scripts/prepare.mjs --package" };
     const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-    write("package.json", { ...manifest, files: ["dist"], workspaces: ["load"], scripts: hooks });
-    mkdirSync(join(folder, "load"));
-    write("load/package.json", { name: "load", version: "1.0.0", dependencies: { clone: "file:.." } });
+    write("package.json", { ...manifest, files: ["dist"], scripts: hooks });
     write(".gitignore", "node_modules\ndist\n.simurgh\ncompiled\n");
     const before = readFileSync(join(folder, "package.json"), "utf8");
     await runIn(folder, "git", ["init", "-q"]);
@@ -176,7 +265,7 @@ describe("scripts/prepare.mjs", () => {
     try {
       const { code, stderr } = await runIn(target, "npm", ["install", "--offline", `git+file://${folder}`]);
       expect(code, stderr).toBe(0);
-      const installed = join(target, "node_modules", "clone");
+      const installed = join(target, "node_modules", "simurgh");
       expect(existsSync(join(installed, "dist/cli/main.js"))).toBe(true);
       expect(readFileSync(join(installed, "package.json"), "utf8")).toBe(before);
     } finally {
@@ -187,4 +276,16 @@ describe("scripts/prepare.mjs", () => {
     expect((await runIn(folder, "npm", ["pack", "--offline"])).code).toBe(0);
     expect(readFileSync(join(folder, "package.json"), "utf8")).toBe(before);
   });
+});
+
+test("the root has the dependencies of the chat, because npm start installs no workspace", () => {
+  const dependenciesOf = (path: string) => {
+    const { dependencies, devDependencies } = JSON.parse(
+      readFileSync(new URL(path, import.meta.url), "utf8"),
+    );
+    return { ...dependencies, ...devDependencies };
+  };
+  const { simurgh: _link, ...ofChat } = dependenciesOf("../../examples/chat/package.json");
+
+  expect(dependenciesOf("../../package.json")).toMatchObject(ofChat);
 });
