@@ -1,4 +1,4 @@
-/** How the search of the site ranks the sections of the pages. The site and a test of the search use this. */
+/** How the search of the site ranks the sections of the pages. */
 
 /**
  * How much a section counts: the beginning of a page more than its other sections, and pages about the inside of Simurgh less than

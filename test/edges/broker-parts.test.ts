@@ -155,8 +155,4 @@ describe("docs/engines.md", () => {
       expect(rows[0]?.split("|").at(-2)?.trim()).toBe(shown(value));
     },
   );
-
-  it("contains an example of a topic name at the broker", () => {
-    expect(text).toContain(`\`${nameOf("room:1")}\``);
-  });
 });

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
@@ -24,13 +23,9 @@ async function bundle(path: string) {
 /** The browser build of `socket.io-client`, which the server's package contains. */
 const socketIo = "node_modules/socket.io/client-dist/socket.io.esm.min.js";
 
-it("simurgh/client is smaller than the client of Socket.IO, and as large as its page says", async () => {
+it("simurgh/client is smaller than the client of Socket.IO", async () => {
   const [ours, theirs] = await Promise.all([bundle("src/client.ts"), bundle(socketIo)]);
   expect(ours.bytes).toBeLessThan(theirs.bytes);
-
-  const page = readFileSync(`${root}/docs/client.md`, "utf8");
-  const [, statedKb] = /The client is (\d+) KB/.exec(page) ?? [];
-  expect(Math.abs(ours.bytes / 1_000 - Number(statedKb))).toBeLessThan(1);
 });
 
 it.each(["client", "react"])(

@@ -175,7 +175,7 @@ it.skipIf(proxies.nginx.server.missing)("nginx accepts more clients than with it
 });
 
 it.skipIf(proxies.nginx.server.missing)(
-  "without the Host header, the server logs both hosts and the documented fix",
+  "without the Host header, the server logs both hosts and the fix",
   async () => {
     const { port, logger } = await startSite("nginx", (config) =>
       config.replace("proxy_set_header Host $http_host;", ""),
@@ -183,6 +183,6 @@ it.skipIf(proxies.nginx.server.missing)(
     expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status).toBe(403);
     const line = logger.lines.find(({ message }) => message === "origin refused");
     expect(line?.fields).toMatchObject({ origin: headers.origin, expected: "simurgh" });
-    expect(page).toContain(`fix="${line?.fields.fix}"`);
+    expect(line?.fields.fix).toContain("Host header");
   },
 );

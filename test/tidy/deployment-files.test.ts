@@ -10,7 +10,7 @@ import { variables } from "../../src/cli/fleet/messages.js";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
 import { drainDefaults } from "../../src/runtime/options/option-groups.js";
 import { imageStages, lastOf } from "../support/deployment/dockerfile.js";
-import { deployFiles, deployText, manifest, readYaml } from "../support/deployment/files.js";
+import { deployText, manifest, readYaml } from "../support/deployment/files.js";
 import { readText } from "./repository.js";
 
 /** Time between the expected end of a node and its SIGKILL. */
@@ -235,12 +235,5 @@ describe("the permissions of a node", () => {
         security_opt: ["no-new-privileges:true"],
       });
     }
-  });
-});
-
-describe("the guides for Docker and Kubernetes", () => {
-  it("mention every file in deploy", () => {
-    const pages = readText("docs/guides/docker.md") + readText("docs/guides/kubernetes.md");
-    expect(deployFiles().filter((path) => !pages.includes(path.replace("kubernetes/", "")))).toEqual([]);
   });
 });

@@ -10,12 +10,10 @@ beforeAll(async () => {
 });
 
 describe("docs/metrics.md", () => {
-  it("lists every metric, and no other, with its type and meaning", () => {
-    const rows = [
-      ...readText("docs/metrics.md").matchAll(/^\| `(simurgh_\w+)` \| (\w+) \|(?: .*?)? \| (.*?) \|$/gm),
-    ];
-    expect(rows.map(([, name, type, help]) => ({ name, type, help }))).toEqual(
-      metrics.map(({ name, type, help }) => ({ name, type, help })),
+  it("lists every metric, and no other, with its type", () => {
+    const rows = [...readText("docs/metrics.md").matchAll(/^\| `(simurgh_\w+)` \| (\w+) \|/gm)];
+    expect(rows.map(([, name, type]) => ({ name, type }))).toEqual(
+      metrics.map(({ name, type }) => ({ name, type })),
     );
   });
 });

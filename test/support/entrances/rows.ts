@@ -1,7 +1,4 @@
-/**
- * The checks for the table of entrances in SECURITY.md: one for each cell. To add an entrance, add its row to the table, and an object
- * with the same name to `rows`. A cell with `–` has no check.
- */
+/** Checks the rules that SECURITY.md gives for each entrance. */
 
 import type pg from "pg";
 import { expect } from "vitest";
