@@ -155,8 +155,10 @@ describe("the React hooks", () => {
         createElement(Any, { topic: `room:${from + i}`, key: i }),
       );
       await page.render(createElement(StrictMode, null, createElement(Fragment, null, some)));
+      // The next render releases these topics, and a topic that is left before there is a connection is never joined.
+      await until(() => joins.length === from + 50, "the rendered topics are joined");
     }
-    await until(() => joins.length === 200, "all topics are joined");
+    expect(new Set(joins).size).toBe(200);
     await page.render(null);
     await until(() => endpoint.stats().channels === 0, "all topics are left");
   });
