@@ -19,8 +19,8 @@ const replaced: Record<string, string> = JSON.parse(process.env.SIMURGH_TEST_PAC
 for (const [name, replacement] of Object.entries(replaced))
   alias.push({ find: new RegExp(`^${name}$`), replacement });
 
-/** Many tests wait for sockets and timers, so two cores need three workers. */
-const sharedWorkers = Math.max(3, availableParallelism() - 1);
+/** More workers than cores would starve the tests that use real timers. */
+const sharedWorkers = Math.max(2, availableParallelism() - 1);
 
 /** Vitest runs the projects of one group together, with one pool of workers, and the groups one after the other. */
 function schedulingOf({ workers }: Layer, index: number) {
@@ -51,6 +51,7 @@ export default defineConfig({
         include: [`test/${layer.name}/**/*.test.ts`],
         testTimeout: layer.testTimeoutMs,
         hookTimeout: layer.testTimeoutMs,
+        setupFiles: "test/support/seed-properties.ts",
         // Tests leave nothing behind, so files may share a process: loading everything anew for each is half the work.
         isolate: false,
         ...schedulingOf(layer, index),

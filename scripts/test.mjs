@@ -1,6 +1,8 @@
 /**
- * `npm test`: installs what is missing, builds, checks types, lints, audits, and runs all tests.
- * `npm test -- ARGUMENTS`: installs what is missing, and runs `vitest run ARGUMENTS`. `core` stands for `test/core/`.
+ * `npm test`: installs the packages, builds, lints, checks types, and runs the tests that need only Node.
+ * - `--all`: also installs servers and a browser, audits, and runs the other tests. This is `npm run test:all`.
+ * - `--added`: with `--all`, leaves out what `npm test` does.
+ * - Other arguments: installs what is missing, and runs only `vitest run ARGUMENTS`. `core` stands for `test/core/`.
  *
  * The last line of the output has the totals.
  */
@@ -11,10 +13,16 @@ import { fileURLToPath } from "node:url";
 import { auditPackages } from "./lib/audit.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
 import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
-import { inProcessLayers, lanes, layers } from "./lib/layers.mjs";
+import { addedLayers, basicLayers, layers } from "./lib/layers.mjs";
 import { run } from "./lib/run.mjs";
+import { readReport } from "./lib/vitest-report.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
+
+const given = process.argv.slice(2);
+const isAll = given.includes("--all");
+const isOnlyAdded = isAll && given.includes("--added");
+const selection = given.filter((word) => word !== "--all" && word !== "--added");
 
 const scratch = mkdtempSync(join(tmpdir(), "simurgh-test-"));
 process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
@@ -25,6 +33,8 @@ const color = process.stdout.isTTY ? { FORCE_COLOR: "1" } : { NO_COLOR: "1" };
 /** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env, ...color, SIMURGH_SKIP_NOTES: skipNotes };
 const totals = { passed: 0, failed: 0, skipped: 0 };
+/** @type {string[]} a command for each failure */
+const repeats = [];
 /** Ends a run of Vitest that hangs. */
 const vitestLimitMs = 30 * 60_000;
 
@@ -58,13 +68,14 @@ function commandStage(name, command, args) {
   return stage(name, async () => {
     const { code, output } = await run(command, args, { env });
     if (code === 0) return { failed: 0, output: "" };
-    return { failed: 1, output: `${command} ${args.join(" ")}\n${output}` };
+
+    repeats.push(`${command} ${args.join(" ")}`);
+    return { failed: 1, output };
   });
 }
 
 function packagesStage() {
-  if (!isInstalled())
-    console.log("installing into node_modules, with npm ci: the packages of package-lock.json");
+  if (!isInstalled()) console.log("installing into node_modules: the packages of package-lock.json");
   return commandStage("packages", process.execPath, ["scripts/prepare.mjs", "--packages-only"]);
 }
 
@@ -111,7 +122,7 @@ function describeCounts({ passed, failed, skipped }) {
 }
 
 /**
- * Runs Vitest. Without `echo`, it prints only the measurements of the tests, unless a test fails.
+ * Runs Vitest. It prints the measurements of the tests, and for each failure its reason and the command that repeats it.
  *
  * @param {string} name
  * @param {readonly string[]} args
@@ -120,74 +131,83 @@ function vitestStage(name, args, { echo = false } = {}) {
   return stage(name, async () => {
     const results = join(scratch, `${name}.json`);
     const measurements = join(scratch, `${name}.report`);
-    const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${results}`];
+    const reporters = [
+      `--reporter=${echo ? "default" : "minimal"}`,
+      "--reporter=json",
+      `--outputFile.json=${results}`,
+    ];
     const { code, output } = await run(bin("vitest"), ["run", ...reporters, ...args], {
       env: echo ? env : { ...env, SIMURGH_REPORT: measurements },
       limitMs: vitestLimitMs,
       echo,
     });
 
-    const report = JSON.parse(readIfExists(results) || "{}");
-    const { numPassedTests: passed = 0, numFailedTests = 0, numPendingTests = 0, numTodoTests = 0 } = report;
-    // A file that cannot be loaded, or an error outside of a test, is a failure without a failed test.
-    const failed = code === 0 ? numFailedTests : Math.max(1, numFailedTests);
-    const skipped = numPendingTests + numTodoTests;
-    totals.passed += passed;
-    totals.skipped += skipped;
+    const report = readReport(results, env.SIMURGH_SEED);
+    totals.passed += report.passed;
+    totals.skipped += report.skipped;
 
-    const failures = failed > 0 && !echo ? output : "";
+    // An error outside of all tests, or a crash of Vitest, belongs to no file.
+    const isOutsideTests = code !== 0 && report.failed === 0;
+    const failed = isOutsideTests ? 1 : report.failed;
+    repeats.push(...(isOutsideTests ? [`npx vitest run ${args.join(" ")}`] : report.repeats));
+
+    const reasons = failed > 0 && !echo ? output : "";
     return {
       failed,
-      note: describeCounts({ passed, failed, skipped }),
-      output: readIfExists(measurements) + failures,
+      note: describeCounts({ ...report, failed }),
+      output: readIfExists(measurements) + reasons,
     };
   });
 }
 
-/** @param {readonly string[]} names of folders */
-const projects = (names) => names.map((name) => `--project=${name}`);
-
-/** @param {readonly string[]} names of folders, which run one after the other */
-async function runLane(names) {
-  for (const name of names) await vitestStage(name, projects([name]));
-}
-
 /**
- * Tests with real processes mostly wait, and the others mostly compute. One Vitest would run the folders one after the other, so
- * several run side by side.
+ * Tests with real processes check promises about time, so each of their folders has the machine to itself.
+ *
+ * @param {readonly import("./lib/layers.mjs").Layer[]} chosen
  */
-async function runEverything() {
-  if (!(await packagesStage())) return;
-  const [isBuilt] = await Promise.all([
-    commandStage("build", process.execPath, ["scripts/build.mjs"]),
-    commandStage("lint", bin("biome"), ["check", "."]),
-    programsStage(),
-    auditStage(),
-  ]);
-  if (!isBuilt) return;
+async function runLayers(chosen) {
+  const inProcess = chosen.filter(({ workers }) => workers === undefined);
+  if (inProcess.length > 0)
+    await vitestStage(
+      "in-process",
+      inProcess.map(({ name }) => `--project=${name}`),
+    );
 
-  const computing = async () => {
-    // The build has checked the types of all other folders. Several checkers would repeat each other's work on busy cores.
-    await commandStage("types", bin("tsc"), ["-p", "test/tsconfig.json", "--checkers", "1"]);
-    await vitestStage("in-process", projects(inProcessLayers.map(({ name }) => name)));
-  };
-  await Promise.all([computing(), ...lanes.map(runLane)]);
+  for (const { name, workers } of chosen) {
+    if (workers !== undefined) await vitestStage(name, [`--project=${name}`]);
+  }
 }
 
-/** @param {readonly string[]} given the arguments of `npm test` */
+async function runBasic() {
+  await commandStage("lint", bin("biome"), ["check", "."]);
+  // The build has checked the types of all other folders.
+  await commandStage("types", bin("tsc"), ["-p", "test/tsconfig.json"]);
+  await runLayers(basicLayers);
+}
+
+async function runAdded() {
+  await Promise.all([programsStage(), auditStage()]);
+  await runLayers(addedLayers);
+}
+
+/** @param {readonly string[]} given arguments for Vitest */
 async function runSelection(given) {
   const args = given.map((word, index) => {
     const mayBeValue = given[index - 1]?.startsWith("-") ?? false;
     return !mayBeValue && layers.some(({ name }) => name === word) ? `test/${word}/` : word;
   });
-  if (!(await packagesStage())) return;
 
-  // Each line has the form "[servers] test/servers/up.test.ts".
-  const { output: files } = await run(bin("vitest"), ["list", ...args, "--filesOnly"], { env });
-  if (layers.some(({ name, needsPrograms }) => needsPrograms && files.includes(`[${name}] `)))
-    await programsStage();
-
+  if (isAll) await programsStage();
   await vitestStage("tests", args, { echo: true });
+}
+
+async function runStages() {
+  if (!(await packagesStage())) return;
+  if (selection.length > 0) return runSelection(selection);
+
+  if (!(await commandStage("build", process.execPath, ["scripts/prepare.mjs", "--build-only"]))) return;
+  if (!isOnlyAdded) await runBasic();
+  if (isAll) await runAdded();
 }
 
 /** The time of all cores of the machine, since it was started. */
@@ -201,13 +221,13 @@ function readCoreTimes() {
 }
 
 const before = readCoreTimes();
-const given = process.argv.slice(2);
-await (given.length === 0 ? runEverything() : runSelection(given));
+await runStages();
 
 const after = readCoreTimes();
 const busyShare = 1 - (after.idleMs - before.idleMs) / (after.allMs - before.allMs);
 const skipReasons = new Set(readIfExists(skipNotes).split("\n").filter(Boolean));
 for (const reason of skipReasons) console.log(`skipped: ${reason}`);
+for (const command of repeats) console.log(`repeat: ${command}`);
 console.log(
   `${"total".padEnd(17)} ${secondsOf(performance.now())}  cores busy: ${Math.round(100 * busyShare)} %`,
 );

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { cacheFolder, debianProgram } from "./debian-program.mjs";
-import { layers } from "./layers.mjs";
+import { basicLayers } from "./layers.mjs";
 import { nodeRelease, npmPackage } from "./npm-package.mjs";
 import { run } from "./run.mjs";
 
@@ -83,7 +83,7 @@ function phoenix(wanted, alias = "phoenix") {
 }
 
 const redisTests = [
-  "contracts/brokers",
+  "servers/contract-pubsub",
   "servers/redis-setups",
   "servers/history-redis",
   "servers/store-history",
@@ -122,7 +122,7 @@ export const parts = {
   nats: {
     name: "nats-server",
     tests: [
-      "contracts/brokers",
+      "servers/contract-pubsub",
       "servers/nats-setups",
       "servers/store-history",
       "servers/store-nats",
@@ -140,7 +140,7 @@ export const parts = {
       "edges/handshake",
       "edges/http-listener",
       "edges/longpoll-post",
-      "edges/mesh-tls",
+      "servers/mesh-tls",
       "servers/up-embedded",
       "servers/young-generation",
     ],
@@ -149,13 +149,7 @@ export const parts = {
       ["22", node("22")],
       ["24", node("24")],
       // The current release runs all tests that need no other programs.
-      [
-        "26",
-        node(
-          "26",
-          layers.flatMap(({ name, needsPrograms }) => (needsPrograms ? [] : [`test/${name}/`])),
-        ),
-      ],
+      ["26", node("26", [...basicLayers.map(({ name }) => `test/${name}/`), "test/load/"])],
     ],
   },
   phoenix: {

@@ -1,33 +1,9 @@
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { HistoryStore } from "../../src/contracts/history-store.js";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import { nats } from "../../src/edges/pubsub/broker/nats/nats.js";
-import { redis } from "../../src/edges/pubsub/broker/redis/redis.js";
 import { local } from "../../src/edges/pubsub/local.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../src/testing/index.js";
-import { type Broker, startNats, startRedis } from "../support/brokers.js";
+import { storesOf } from "../support/history-stores.js";
 import { startCluster } from "../support/mesh-node.js";
-import { systemParts } from "../support/pubsub-engines.js";
-import { requireServer } from "../support/servers.js";
-
-const server = requireServer("redis-server");
-const natsServer = requireServer("nats-server");
-
-/** A new node knows the others after their next announcements, so each test would wait for seconds. */
-const timing = { announcePeriodMs: 50 };
-
-/** Starts one adapter for each listener, and returns their stores. */
-function storesOf(createAdapter: () => PubSubAdapter): CreateHistoryStores {
-  return (listeners, limits) =>
-    Promise.all(
-      listeners.map(async (listener, at) => {
-        const adapter = createAdapter();
-        onTestFinished(() => adapter.stop());
-        await adapter.start({ ...systemParts, nodeName: `n${at}`, deliver: () => {}, changed: () => {} });
-        return adapter.history?.(listener, limits) ?? expect.fail("no history");
-      }),
-    );
-}
 
 describe("the history store of a single node", () => {
   it.each(historyStoreCases(storesOf(local), 1))("$name", ({ run }) => run());
@@ -66,40 +42,4 @@ describe("the history store of the mesh", () => {
     await c.resume("room:1", position);
     expect(c.replay("room:1", position)).toMatchObject({ recovered: true, messages: [{ id: "m1" }] });
   });
-});
-
-describe.skipIf(server.missing)("the history store of Redis", () => {
-  let broker: Broker;
-  let clusters = 0;
-  beforeAll(async () => {
-    broker = await startRedis(server);
-  });
-  afterAll(() => broker.end());
-
-  const createStores: CreateHistoryStores = (listeners, limits) => {
-    const prefix = `c${++clusters}`;
-    return storesOf(() => redis({ url: `redis://127.0.0.1:${broker.port}`, prefix, timing }))(
-      listeners,
-      limits,
-    );
-  };
-
-  it.each(historyStoreCases(createStores))("$name", ({ run }) => run());
-});
-
-describe.skipIf(natsServer.missing)("the history store of NATS", () => {
-  let broker: Broker;
-  let clusters = 0;
-  beforeAll(async () => {
-    // Frames with more bytes are sent in parts.
-    broker = await startNats(natsServer, "max_payload: 1000");
-  });
-  afterAll(() => broker.end());
-
-  const createStores: CreateHistoryStores = (listeners, limits) => {
-    const prefix = `c${++clusters}`;
-    return storesOf(() => nats({ servers: `127.0.0.1:${broker.port}`, prefix, timing }))(listeners, limits);
-  };
-
-  it.each(historyStoreCases(createStores))("$name", ({ run }) => run());
 });

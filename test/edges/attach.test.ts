@@ -1,17 +1,14 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
-import { createServer as createSecureServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import { WebSocket, WebSocketServer } from "ws";
+import { type WebSocket, WebSocketServer } from "ws";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
 import type { AnyEvents } from "../support/any-events.js";
-import { Authority } from "../support/certificates.js";
 import { ask, askRaw, nextMessage, openSocket } from "../support/http.js";
 import { MemoryLogger } from "../support/node.js";
 import { handshakeText } from "../support/raw-websocket.js";
-import { requireServer } from "../support/servers.js";
 
 const users = socket();
 const room = channel<AnyEvents>()
@@ -201,21 +198,6 @@ describe("an attached endpoint", () => {
     await expect(openSocket(port, TARGET)).rejects.toThrow("503");
     expect((await ask(port, "/ready")).status).toBe(503);
     expect((await ask(port, "/page")).body).toBe("GET /page 0");
-  });
-});
-
-const openssl = requireServer("openssl");
-
-describe.skipIf(openssl.missing)("an endpoint attached to an HTTPS server", () => {
-  it("accepts wss connections", async () => {
-    const authority = new Authority(openssl.path);
-    running.push(async () => authority.dispose());
-    const server = createSecureServer(authority.issue("IP:127.0.0.1"), application);
-    await makeEndpoint().attach(server);
-    const port = await listen(server);
-    const client = new WebSocket(`wss://127.0.0.1:${port}${TARGET}`, { ca: authority.ca });
-    await once(client, "open");
-    await expectChannels(client);
   });
 });
 

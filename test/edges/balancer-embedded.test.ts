@@ -10,7 +10,7 @@ import { startBackend } from "../support/backend.js";
 import { balancerCases } from "../support/balancer/balancer-cases.js";
 import { startBalancer } from "../support/balancer/fixture.js";
 import { withStatus } from "../support/balancer/status.js";
-import { ask, openSocket } from "../support/http.js";
+import { ask, freePort, openSocket } from "../support/http.js";
 import { until } from "../support/wait.js";
 
 type Limits = Partial<EmbeddedBalancerOptions>;
@@ -85,7 +85,7 @@ describe("an embedded load balancer", () => {
 
   test("rejects with balancer_bind_failed if an address is in use, and closes its other listeners", async () => {
     const { port } = await setUp({});
-    const free = { host: "127.0.0.2", port };
+    const free = { host: "127.0.0.1", port: await freePort() };
     const second = embeddedBalancer({ listen: [free, { host: "127.0.0.1", port }], logger: silentLogger });
     await expect(second.start([])).rejects.toMatchObject({ code: "balancer_bind_failed" });
     const third = embeddedBalancer({ listen: [free], logger: silentLogger });

@@ -5,6 +5,7 @@ import { useEndpoints } from "../support/endpoints.js";
 import { Prng } from "../support/prng.js";
 import { answerTo, pieces, randomFrames, randomRequest } from "../support/random-requests.js";
 import { frame } from "../support/raw-websocket.js";
+import { seed } from "../support/seed.js";
 
 /** Set `SIMURGH_REQUESTS` for longer runs. */
 const CASES = Number(process.env.SIMURGH_REQUESTS ?? 100);
@@ -27,7 +28,6 @@ describe("the two readers of requests and frames", () => {
 
   it("give the same answers to random clients", async () => {
     const { port, endpoint } = await start({ name: "n1@test", sockets });
-    const seed = Number(process.env.SIMURGH_SEED ?? 1);
     const compare = async (at: number) => {
       const random = new Prng(seed + at, "requests");
       const request = randomRequest(random);

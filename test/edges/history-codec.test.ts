@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { NodeFrame } from "../../src/core/history/frames.js";
 import { decodeNodeFrame, encodeNodeFrame } from "../../src/edges/pubsub/history-codec.js";
 import { Prng } from "../support/prng.js";
+import { seed } from "../support/seed.js";
 
 const at = { epoch: "e1", offset: 2 ** 33 + 1 };
 const entries = [
@@ -28,7 +29,7 @@ describe("an encoded history frame", () => {
   });
 
   it("is refused if it is truncated or has extra bytes; random bytes cause no exception", () => {
-    const random = new Prng(1, "frames");
+    const random = new Prng(seed, "frames");
     for (const frame of frames) {
       const bytes = encodeNodeFrame("room:1", frame);
       for (let length = 0; length < bytes.length; length++) {

@@ -1,18 +1,16 @@
 import { describe, expect, it } from "vitest";
 import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
 import { type MeshNode, startCluster } from "../support/mesh-node.js";
+import { Prng } from "../support/prng.js";
 import { dialLinked, dialRaw, encodeHello, rawHello } from "../support/raw-peer.js";
+import { seeds } from "../support/seed.js";
 import { until } from "../support/wait.js";
 
 /** Returns pseudo-random numbers and bytes that depend only on the seed. */
 function seeded(seed: number) {
-  let state = seed;
-  const next = () => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 2 ** 32;
-  };
-  const below = (limit: number) => Math.floor(next() * limit);
-  const bytes = (length: number) => Buffer.from(Array.from({ length }, () => below(256)));
+  const prng = new Prng(seed, "mesh frames");
+  const below = (limit: number) => prng.between(0, limit - 1);
+  const bytes = (length: number) => Buffer.from(prng.bytes(length));
   return { below, bytes };
 }
 
@@ -47,10 +45,8 @@ async function untilOnlyLinked(nodes: readonly MeshNode[]): Promise<void> {
   }
 }
 
-const seeds = Array.from({ length: 12 }, (_, i) => 1_000 + i);
-
 describe("random data from an unknown client", () => {
-  it.each(seeds)("with seed %d does not affect the nodes", async (seed) => {
+  it.each(seeds(12))("with seed %d does not affect the nodes", async (seed) => {
     const random = seeded(seed);
     const nodes = await startCluster(["a", "b"], { timing: { handshakeTimeoutMs: 300 } });
     const [a, b] = nodes as [MeshNode, MeshNode];
@@ -70,7 +66,7 @@ describe("random data from an unknown client", () => {
 });
 
 describe("random frames from an authenticated peer", () => {
-  it.each(seeds)("with seed %d do not affect the other nodes", async (seed) => {
+  it.each(seeds(12))("with seed %d do not affect the other nodes", async (seed) => {
     const random = seeded(seed);
     const nodes = await startCluster(["a", "b"]);
     const [a, b] = nodes as [MeshNode, MeshNode];

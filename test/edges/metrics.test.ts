@@ -3,6 +3,8 @@ import { closeCodes } from "../../src/core/protocol/close-codes.js";
 import { connectChannels, replyFrame } from "../support/channel-client.js";
 import { ask } from "../support/http.js";
 import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/metrics.js";
+import { Prng } from "../support/prng.js";
+import { seed } from "../support/seed.js";
 import { until } from "../support/wait.js";
 import { openWire } from "../support/wire-client.js";
 
@@ -114,16 +116,17 @@ describe("GET /metrics at the health port", () => {
     const client = await connectChannels(node.port, "name=a");
     await client.join("room:a");
     await client.join("open:a");
+    const random = new Prng(seed, "names");
     const sendRandomNames = async () => {
       for (let i = 0; i < 50; i++) {
-        const name = Math.random().toString(36);
+        const name = random.fraction().toString(36);
         await client.send("9", "9", `open:${name}`, "phx_join", { name });
         await client.send("9", "9", `${name}:x`, "phx_join", {});
         await client.send("1", "9", "open:a", name, {});
         await client.send("1", "9", "room:a", name, {});
       }
-      await connectChannels(node.port, `name=${Math.random()}`);
-      await connectChannels(node.port, `name=${Math.random()}`);
+      await connectChannels(node.port, `name=${random.fraction()}`);
+      await connectChannels(node.port, `name=${random.fraction()}`);
     };
     // On a busy machine, any call can count as blocking. Its series stays in the list if it has a random name, such as `0.4fz`.
     const isByChance = (line: string) =>

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { HostCluster, promised, seconds } from "../support/hosts/host-cluster.js";
+import { HostCluster, seconds } from "../support/hosts/host-cluster.js";
 import { HostNetwork } from "../support/hosts/host-network.js";
 import { Load } from "../support/hosts/load.js";
 import { NameServer } from "../support/hosts/name-server.js";
@@ -59,7 +59,7 @@ describe.skipIf(hosts.missing || dnsmasq.missing)(
       const tookMs = cluster.lastUp(cluster.all, Math.max(...cluster.all.map(({ beganMs }) => beganMs)));
       const discovery = `SRV records and a latency of ${delayMs} ms`;
       cluster.chronicle.figure(`five nodes are linked with ${discovery}`, seconds(tookMs));
-      expect(tookMs).toBeLessThan(promised(3_000));
+      expect(tookMs).toBeLessThan(3_000);
     });
 
     test("receive each message once and in order with lost packets and without DNS", async () => {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { HostCluster, promised, seconds } from "../support/hosts/host-cluster.js";
+import { HostCluster, seconds } from "../support/hosts/host-cluster.js";
 import { HostNetwork } from "../support/hosts/host-network.js";
 import type { HostNode } from "../support/hosts/host-node.js";
 import { Load } from "../support/hosts/load.js";
@@ -40,7 +40,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
     const lastMs = Math.max(...nodes.map(({ beganMs }) => beganMs));
     const tookMs = cluster.lastUp(nodes, lastMs);
     cluster.chronicle.figure("five nodes are linked", seconds(tookMs));
-    expect(tookMs).toBeLessThan(promised(3_000));
+    expect(tookMs).toBeLessThan(3_000);
   });
 
   test("links a sixth node under load, and loses or duplicates no message between the other nodes", async () => {
@@ -54,7 +54,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
     await cluster.untilWhole(nodes, 40_000);
     const tookMs = cluster.lastUp(nodes, sixth.beganMs);
     cluster.chronicle.figure("a sixth node joins under load", seconds(tookMs));
-    expect(tookMs).toBeLessThan(promised(3_000));
+    expect(tookMs).toBeLessThan(3_000);
     await load.join([sixth]);
     load.clients.at(-1)?.begin(10);
     await load.more(50);
@@ -78,7 +78,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
     nodes = rest;
     await cluster.untilWhole(nodes);
     cluster.chronicle.figure("two killed nodes are detected by all others", seconds(tookMs));
-    expect(tookMs).toBeLessThan(promised(3_000));
+    expect(tookMs).toBeLessThan(3_000);
     const back = start(5);
     await cluster.untilWhole(nodes, 40_000);
     cluster.chronicle.figure(
@@ -99,7 +99,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
       "a failure in one direction is detected by the receiver, by the sender",
       ends.map(seconds).join(", "),
     );
-    expect(Math.max(...ends)).toBeLessThan(promised(5_000));
+    expect(Math.max(...ends)).toBeLessThan(5_000);
     const affected = others(node(1), node(2)).flatMap((one) => one.since(cutMs, "mesh node lost"));
     expect(affected).toEqual([]);
     await heal("a failure in one direction");
@@ -247,7 +247,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
     await cluster.untilDirect(nodes);
     const tookMs = cluster.lastUp(nodes, healedMs);
     cluster.chronicle.figure(`${what} heals`, seconds(tookMs));
-    expect(tookMs).toBeLessThan(promised(5_000));
+    expect(tookMs).toBeLessThan(5_000);
     await checkDelivery(what);
   }
 

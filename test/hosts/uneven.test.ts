@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { HostCluster, promised, seconds } from "../support/hosts/host-cluster.js";
+import { HostCluster, seconds } from "../support/hosts/host-cluster.js";
 import { HostNetwork } from "../support/hosts/host-network.js";
 import type { HostNode } from "../support/hosts/host-node.js";
 import { Load } from "../support/hosts/load.js";
@@ -47,7 +47,7 @@ describe.skipIf(hosts.missing)("three hosts with a list of peers", () => {
       "two nodes are linked through a third one",
       seconds(cluster.lastUp(nodes, cutMs)),
     );
-    expect(cluster.lastUp(nodes, cutMs)).toBeLessThan(promised(8_000));
+    expect(cluster.lastUp(nodes, cutMs)).toBeLessThan(8_000);
     expect(await Promise.all(nodes.map((node) => node.isReady()))).toEqual([true, true, true]);
     await load.more(20);
     const unkept = new Load("load:room");
@@ -79,7 +79,7 @@ describe.skipIf(hosts.missing)("three hosts with a list of peers", () => {
     await last.kill();
     const restarted = start(1);
     await restarted.name();
-    await until(() => restarted.isReady(), "the last node is ready", promised(20_000));
+    await until(() => restarted.isReady(), "the last node is ready", 20_000);
     cluster.chronicle.figure("a last node that restarts is ready", seconds(Date.now() - restarted.beganMs));
     const alone = new Load("kept:alone");
     await alone.join([restarted]);

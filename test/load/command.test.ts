@@ -65,7 +65,7 @@ describe("phoenix-load", () => {
 
   it("measures as many clients as the process may have open files, and names the limit", async () => {
     const scenario = join(folder, "many.json");
-    const many = { url, connections: 150, duration: "1s", limits: { ramp: "6s" } };
+    const many = { url, connections: 150, duration: "1s", limits: { ramp: "1s" } };
     await writeFile(scenario, JSON.stringify(many));
     const limited = `ulimit -n 100 && exec "$0" load/dist/main.js "$@"`;
     const { code, stdout } = await runIn(root, "sh", [

@@ -3,9 +3,9 @@ import { Hostile } from "../support/hostile.js";
 import { Prng } from "../support/prng.js";
 import { randomRequest } from "../support/random-requests.js";
 import { frame as makeFrame, RawWebSocket } from "../support/raw-websocket.js";
+import { seed as firstSeed } from "../support/seed.js";
 import { until } from "../support/wait.js";
 
-const SEED = Number(process.env.FUZZ_SEED ?? 20_241_124);
 /** `FUZZ_FRAMES=10000` sends more. */
 const FRAMES = Number(process.env.FUZZ_FRAMES ?? 3_000);
 /** The server ignores all frames after the first invalid one, so more would not be read. */
@@ -191,9 +191,9 @@ beforeAll(async () => {
 
 afterAll(() => hostile.stop());
 
-describe(`10,000 random frames (FUZZ_SEED=${SEED})`, () => {
+describe("random frames", () => {
   it("cause only documented close codes, and no resources leak", async () => {
-    const codes = await fuzz(hostile.port, SEED, FRAMES);
+    const codes = await fuzz(hostile.port, firstSeed, FRAMES);
     expect([...codes.keys()].filter((code) => !CODES.has(code))).toEqual([]);
     for (const code of [1002, 1007, 1011]) expect(codes.get(code), `closes with ${code}`).toBeGreaterThan(0);
     await hostile.expectNothingLeft(4_000_000);
@@ -205,7 +205,7 @@ describe(`10,000 random frames (FUZZ_SEED=${SEED})`, () => {
 });
 
 it("1,000 random requests leak no resources", async () => {
-  const random = new Random(SEED);
+  const random = new Random(firstSeed);
   for (let i = 0; i < 1_000; i++) {
     const raw = new RawWebSocket(hostile.port);
     const bytes = mutated(random, Buffer.from(randomRequest(random), "latin1"));

@@ -3,6 +3,7 @@ import { nats } from "../../src/edges/pubsub/broker/nats/nats.js";
 import { startNats } from "../support/brokers.js";
 import { startFleet } from "../support/fleet.js";
 import { useHistoryNodes } from "../support/history-nodes.js";
+import { historyStartCases } from "../support/history-start-cases.js";
 import { freePort } from "../support/http.js";
 import { Relay } from "../support/relay.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../support/resuming-client.js";
@@ -12,6 +13,10 @@ import { until } from "../support/wait.js";
 const server = requireServer("nats-server");
 /** Kills of nodes and of the NATS server. More of them find rarer faults. */
 const rounds = Number(process.env.HISTORY_ROUNDS ?? 1);
+
+describe.skipIf(server.missing)("as soon as three nodes on NATS are ready", () => {
+  historyStartCases(() => startNats(server));
+});
 
 describe.skipIf(server.missing)("a topic with history on NATS", () => {
   const { startBusy, ends } = useHistoryNodes();

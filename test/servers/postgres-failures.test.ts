@@ -14,11 +14,11 @@ import {
   copyServer,
   createDatabase,
   type PostgresServer,
-  postgresUser,
   startPostgres,
   type TestDatabase,
   urlOf,
 } from "../support/postgres.js";
+import { postgresUser } from "../support/postgres-user.js";
 import { isRunning } from "../support/program.js";
 import { ResumingClient } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";

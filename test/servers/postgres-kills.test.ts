@@ -4,7 +4,9 @@ import { afterEach, describe, expect, test } from "vitest";
 import { startNats, startRedis } from "../support/brokers.js";
 import { type Fleet, startFleet } from "../support/fleet.js";
 import { createDatabase, type TestDatabase } from "../support/postgres.js";
+import { Prng } from "../support/prng.js";
 import { ResumingClient } from "../support/resuming-client.js";
+import { seed } from "../support/seed.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -28,17 +30,19 @@ describe.skipIf(isMissing)("broadcasts from PostgreSQL while nodes are killed", 
     for (const end of ends.splice(0).reverse()) await end();
   });
 
+  const random = new Prng(seed, "transactions");
+
   /** Commits or rolls back until `isOver`. The number of a message is the version of a row that its transaction wrote. */
   async function write({ url }: TestDatabase, isOver: () => boolean): Promise<void> {
     const client = new pg.Client(url);
     await client.connect();
     while (!isOver()) {
       await client.query("begin");
-      const from = names[Math.floor(Math.random() * names.length)] ?? "a";
+      const from = random.pick(names) ?? "a";
       const text = "update versions set n = n + 1 where name = $1 returning n";
       const { rows } = await client.query(text, [from]);
       await broadcast(client, "room:1", "new_msg", { from, n: rows[0].n });
-      await client.query(Math.random() < 0.5 ? "commit" : "rollback");
+      await client.query(random.chance(0.5) ? "commit" : "rollback");
       await client.query("select pg_sleep(random() / 100)");
     }
     await client.end();

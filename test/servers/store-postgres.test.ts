@@ -4,14 +4,8 @@ import { installSql, postgresStore } from "simurgh/postgres";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits } from "../../src/core/history/limits.js";
-import {
-  copyServer,
-  createDatabase,
-  postgresUser,
-  startPostgres,
-  type TestDatabase,
-  urlOf,
-} from "../support/postgres.js";
+import { copyServer, createDatabase, startPostgres, type TestDatabase, urlOf } from "../support/postgres.js";
+import { postgresUser } from "../support/postgres-user.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";

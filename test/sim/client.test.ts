@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { simulateClient } from "../simulator/client/simulate.js";
+import { seeds } from "../support/seed.js";
 
 /** `CLIENT_SEEDS=20000` searches longer. */
-const seeds = Number(process.env.CLIENT_SEEDS ?? 200);
+const seedCount = Number(process.env.CLIENT_SEEDS ?? 200);
 
 describe("the client, with a server that delays, refuses, fails and dies", () => {
   // The client reports the outages.
@@ -13,7 +14,7 @@ describe("the client, with a server that delays, refuses, fails and dies", () =>
 
   it("joins every topic in time or says why not, settles each push once, and delivers each kept event once and in order", async () => {
     const total = { pushes: 0, answered: 0, received: 0 };
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (const seed of seeds(seedCount)) {
       const { violations, ...counts } = await simulateClient(seed);
       expect(violations, `seed ${seed}`).toEqual([]);
       total.pushes += counts.pushes;

@@ -1,12 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { type BrokerFaults, BrokerWorld } from "../simulator/broker/broker-world.js";
+import { seeds } from "../support/seed.js";
 
 /** More seeds find rarer faults. */
-const seeds = Number(process.env.BROKER_SEEDS ?? 4);
+const seedCount = Number(process.env.BROKER_SEEDS ?? 4);
 
 async function run(faults: BrokerFaults) {
   const total = { broken: [] as string[], lost: 0, messages: 0 };
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds(seedCount)) {
     const world = new BrokerWorld(seed);
     total.broken.push(...(await world.run(faults)).map((text) => `${seed}: ${text}`));
     total.lost += world.broker.lost;
@@ -23,7 +24,7 @@ describe("the history of nodes with a simulated broker", () => {
     const { broken, lost, messages } = await run(faults);
     expect(broken).toEqual([]);
     // The runs must contain enough faults and messages.
-    expect(lost).toBeGreaterThan(10 * seeds);
-    expect(messages).toBeGreaterThan(300 * seeds);
+    expect(lost).toBeGreaterThan(10 * seedCount);
+    expect(messages).toBeGreaterThan(300 * seedCount);
   });
 });

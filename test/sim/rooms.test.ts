@@ -8,6 +8,7 @@ import {
   type RoomNode,
   useRoomCluster,
 } from "../support/room-cluster.js";
+import { seeds } from "../support/seed.js";
 
 const cluster = useRoomCluster();
 
@@ -140,11 +141,12 @@ function judge(users: readonly User[]): string[] {
 }
 
 describe("a room with random faults", () => {
-  const seeds = Array.from({ length: seedCount }, (_, index) => index + 1);
-
-  it.each(seeds)("counts each push once, and shows all clients one history: seed %i", async (seed) => {
-    expect(await simulate(cluster(), seed)).toEqual([]);
-  });
+  it.each(seeds(seedCount))(
+    "counts each push once, and shows all clients one history: seed %i",
+    async (seed) => {
+      expect(await simulate(cluster(), seed)).toEqual([]);
+    },
+  );
 
   it("does not if the store writes without a condition", async () => {
     cluster().checksTags = false;

@@ -83,7 +83,8 @@ export async function freePort(): Promise<number> {
   for (;;) {
     const port = randomInt(lowestPort, portsEnd);
     if (refusedPorts.includes(port)) continue;
-    if ((await tryBind({ host: "127.0.0.1", port })) === undefined && (await claim(port))) return port;
+    // The claim comes first: to try a port of another test could take it just when that test begins to listen.
+    if ((await claim(port)) && (await tryBind({ host: "127.0.0.1", port })) === undefined) return port;
   }
 }
 

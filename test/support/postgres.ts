@@ -1,19 +1,12 @@
-import { execFile, execFileSync, spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import pg from "pg";
 import { installSql } from "../../src/edges/postgres/install-sql.js";
+import { postgresUser } from "./postgres-user.js";
 import { until } from "./wait.js";
-
-/** PostgreSQL refuses to run as root. Undefined: the current user runs it. */
-export const postgresUser = process.getuid?.() === 0 ? idsOf("postgres") : undefined;
-
-function idsOf(name: string): { readonly uid: number; readonly gid: number } {
-  const id = (flag: string) => Number(execFileSync("id", [flag, name], { encoding: "utf8" }));
-  return { uid: id("-u"), gid: id("-g") };
-}
 
 /** The programs of the newest version. `SIMURGH_POSTGRES_BIN` selects another one. */
 function binFolder(): string {

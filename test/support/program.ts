@@ -7,8 +7,8 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 /** The built program `simurgh`. */
 export const main = `${root}dist/cli/main.js`;
 
-/** A node needs about a second of CPU time to start. When the whole suite shares the cores, it can wait a minute for that. */
-const lineMsMax = 120_000;
+/** Enough for a fleet to start. */
+const lineMsMax = 30_000;
 
 /** Returns the path of a file in `test/fixtures`. */
 export const fixture = (name: string): string => `${root}test/fixtures/${name}`;

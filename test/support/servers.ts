@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { findChromium, findProgram, serverPackages } from "../../scripts/lib/servers.mjs";
 import { whyNoContainers } from "./deployment/container.js";
 import { whyNoNetwork } from "./hosts/host-network.js";
+import { isRoot, postgresUser } from "./postgres-user.js";
 
 /** A program that some tests need in addition to Node. */
 export type ServerName = keyof typeof serverPackages;
@@ -16,8 +17,8 @@ export interface Server {
 }
 
 /**
- * Finds a program. The report of `npm test` lists a missing program, and its suites must be skipped. With `CI=true`
- * it throws instead.
+ * Finds a program. The report of the run lists a missing program, and its suites must be skipped. With `CI=true`,
+ * `npm run test:all` fails if it cannot install a program.
  *
  * ```ts
  * const haproxy = requireServer("haproxy");
@@ -26,10 +27,13 @@ export interface Server {
  */
 export function requireServer(name: ServerName): Server {
   const path = findProgram(name);
-  if (path !== undefined) return { path, missing: false };
-  const reason = `${name} is not installed (Debian package ${serverPackages[name]})`;
-  if (process.env.CI === "true") throw new Error(reason);
-  return skipped(name, reason);
+  if (path === undefined)
+    return skipped(name, `${name} is not installed (Debian package ${serverPackages[name]})`);
+
+  const lacksUser = name === "pg_ctlcluster" && isRoot && postgresUser === undefined;
+  return lacksUser
+    ? skipped(name, "PostgreSQL refuses to run as root, and there is no user postgres")
+    : { path, missing: false };
 }
 
 /** Like `requireServer`, for either build of Chromium. */
@@ -73,11 +77,11 @@ export function requireKubectl(): { readonly path: string; readonly missing: boo
   return { path: path ?? "kubectl", missing: path === undefined };
 }
 
-/** Finds Bun, which `npm test` installs. Without it, its suites are skipped. */
+/** Finds Bun, which `npm run test:all` installs. Without it, its suites are skipped. */
 export function requireBun(): { readonly path: string; readonly missing: boolean } {
   const path = fileURLToPath(new URL("../../node_modules/.bin/bun", import.meta.url));
   const missing = spawnSync(path, ["--version"]).status !== 0;
-  if (missing) note("bun is not installed: npm test installs it");
+  if (missing) note("bun is not installed: npm run test:all installs it");
   return { path, missing };
 }
 

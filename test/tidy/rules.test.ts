@@ -6,7 +6,7 @@ import { layerImports, publicEntries, reExports } from "./rules/imports.js";
 import { localReferences } from "./rules/local-references.js";
 import { runtimeImports } from "./rules/runtime-folders.js";
 import { syntax } from "./rules/syntax.js";
-import { noSkips, noSleep, testLayers } from "./rules/test-habits.js";
+import { noPrograms, noSkips, noSleep, testLayers } from "./rules/test-habits.js";
 import { timeAndRandom } from "./rules/time-and-random.js";
 import { typeHoles } from "./rules/type-safety.js";
 import { type Rule, sourceFile } from "./source-file.js";
@@ -81,6 +81,7 @@ const violations: readonly Violation[] = [
   [noSleep, "test/core/a.test.ts", 'import { setTimeout } from "node:timers/promises";', 1],
   [noSleep, "test/core/a.test.ts", "const sleep = promisify(setTimeout);", 1],
   [noSleep, "test/core/a.test.ts", "Atomics.wait(a, 0, 0, 10);", 1],
+  [noPrograms(["core"]), "test/core/a.test.ts", 'import { requireServer } from "../support/servers.js";', 1],
   [noSkips, "test/core/a.test.ts", 'it.skip("x", f);', 1],
   [noSkips, "test/core/a.test.ts", 'f();\ndescribe.only("x", f);', 2],
   [noSkips, "test/core/a.test.ts", 'it.concurrent.only("x", f);', 1],

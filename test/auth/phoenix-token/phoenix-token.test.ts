@@ -175,7 +175,7 @@ describe("an invalid token", () => {
       fc.property(fc.oneof(any, fc.anything()), (value) => {
         expect(tokens.verify(value)).toEqual(value === null || value === undefined ? missing : invalid);
       }),
-      { numRuns: 3_000, seed: 3 },
+      { numRuns: 3_000 },
     );
   });
 });
@@ -248,7 +248,7 @@ describe("any data in a token", () => {
         const data = JSON.parse(JSON.stringify(json)) as Json;
         expect(tokens.verify(tokens.sign(data))).toEqual(ok(data));
       }),
-      { numRuns: 500, seed: 4 },
+      { numRuns: 500 },
     );
   });
 });

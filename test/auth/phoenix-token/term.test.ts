@@ -61,7 +61,7 @@ describe("invalid bytes of a term", () => {
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeTerm(Uint8Array.from([131, ...bytes]));
       }),
-      { numRuns: 20_000, seed: 1 },
+      { numRuns: 20_000 },
     );
     expect(decodeHex(`83${"6801".repeat(30_000)}6101`)).toBeUndefined();
   });
@@ -83,7 +83,7 @@ describe("any JSON value", () => {
         const data = JSON.parse(JSON.stringify(json)) as Json;
         expect(decodeTerm(encodeTuple([data]))).toEqual([data]);
       }),
-      { numRuns: 2_000, seed: 2 },
+      { numRuns: 2_000 },
     );
   });
 

@@ -76,10 +76,7 @@ export function refsOf(entries: readonly Entry[]): string[] {
   return entries.map(({ ref }) => ref.replace(/0+/, "")).sort();
 }
 
-/**
- * Checks a property with a fixed seed. PROPERTY_RUNS sets the number of runs, and PROPERTY_SEED another seed
- * ("random" for a new one).
- */
+/** Checks a property. PROPERTY_RUNS sets the number of runs. */
 export function check<T>(property: fc.IProperty<T>, runs = 200): void {
   fc.assert(property, parameters(runs));
 }
@@ -89,8 +86,6 @@ export function checkAsync<T>(property: fc.IAsyncProperty<T>, runs = 200): Promi
   return fc.assert(property, parameters(runs));
 }
 
-function parameters(runs: number): { numRuns: number; seed?: number } {
-  const { PROPERTY_RUNS, PROPERTY_SEED } = process.env;
-  const numRuns = PROPERTY_RUNS === undefined ? runs : Number(PROPERTY_RUNS);
-  return PROPERTY_SEED === "random" ? { numRuns } : { numRuns, seed: Number(PROPERTY_SEED ?? 20_240_601) };
+function parameters(runs: number): { numRuns: number } {
+  return { numRuns: Number(process.env.PROPERTY_RUNS ?? runs) };
 }

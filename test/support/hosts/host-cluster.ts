@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { availableParallelism, loadavg } from "node:os";
 import { until } from "../wait.js";
 import { Chronicle } from "./chronicle.js";
 import type { Host, HostNetwork } from "./host-network.js";
@@ -94,15 +93,6 @@ export class HostCluster {
 
 function sameNames(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && b.every((name) => a.includes(name));
-}
-
-/**
- * The time limit for a documented duration. It is longer if the load average of this machine is higher than its number of
- * processors.
- */
-export function promised(ms: number): number {
-  const [busy = 0] = loadavg();
-  return ms * Math.max(1, busy / availableParallelism());
 }
 
 /** Formats a duration for the summary. */

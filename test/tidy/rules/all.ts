@@ -1,4 +1,4 @@
-import { layers } from "../../../scripts/lib/layers.mjs";
+import { basicLayers, layers } from "../../../scripts/lib/layers.mjs";
 import { readText } from "../repository.js";
 import type { Rule, SourceFile } from "../source-file.js";
 import { exportDocs } from "./export-docs.js";
@@ -6,7 +6,7 @@ import { layerImports, publicEntries, reExports } from "./imports.js";
 import { localReferences } from "./local-references.js";
 import { runtimeImports } from "./runtime-folders.js";
 import { syntax } from "./syntax.js";
-import { noSkips, noSleep, testLayers } from "./test-habits.js";
+import { noPrograms, noSkips, noSleep, testLayers } from "./test-habits.js";
 import { timeAndRandom } from "./time-and-random.js";
 import { typeHoles } from "./type-safety.js";
 
@@ -37,6 +37,7 @@ export function allRules(): Rule[] {
     exportDocs,
     noSleep,
     noSkips,
+    noPrograms(basicLayers.map(({ name }) => name)),
     testLayers(layers.map(({ name }) => name)),
     localReferences,
   ];

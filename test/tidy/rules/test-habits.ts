@@ -93,6 +93,19 @@ export const noSkips: Rule = {
   },
 };
 
+/** The tests of `npm test` need only Node. */
+export const noPrograms = (layers: readonly string[]): Rule => ({
+  name: "no programs",
+  applies: (path) => layers.some((layer) => path.startsWith(`test/${layer}/`)),
+  check: (file) =>
+    importsOf(file)
+      .filter(({ specifier }) => /support\/servers\.js$/.test(specifier))
+      .map(({ start }) => ({
+        line: file.lineOf(start),
+        what: "a test that needs a program belongs in test/servers",
+      })),
+});
+
 /** Tests are in a folder of the test runner. */
 export const testLayers = (layers: readonly string[]): Rule => ({
   name: "test layers",

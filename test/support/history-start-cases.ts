@@ -1,13 +1,12 @@
-import { describe, expect, onTestFinished, test } from "vitest";
-import { startNats } from "../support/brokers.js";
-import { startHistoryProcess } from "../support/history-processes.js";
-import { freePort } from "../support/http.js";
-import { lasting } from "../support/lasting.js";
-import { ResumingClient } from "../support/resuming-client.js";
-import { requireServer } from "../support/servers.js";
-import { until } from "../support/wait.js";
+import { expect, onTestFinished, test } from "vitest";
+import type { Broker } from "./brokers.js";
+import { startHistoryProcess } from "./history-processes.js";
+import { freePort } from "./http.js";
+import { lasting } from "./lasting.js";
+import { ResumingClient } from "./resuming-client.js";
+import { until } from "./wait.js";
 
-const natsServer = requireServer("nats-server");
+type StartNats = () => Promise<Broker>;
 
 async function join(name: string, port: number) {
   const client = new ResumingClient(name, port);
@@ -17,8 +16,8 @@ async function join(name: string, port: number) {
 }
 
 /** Starts a node with a client. `grow` starts two more nodes, and resolves as soon as they are ready. */
-async function startAlone(engine: "the mesh" | "NATS") {
-  const broker = engine === "NATS" ? await startNats(natsServer) : undefined;
+async function startAlone(startNats: StartNats | undefined) {
+  const broker = await startNats?.();
   onTestFinished(() => broker?.end());
 
   const ports = [await freePort(), await freePort(), await freePort()];
@@ -48,11 +47,10 @@ async function missedSince(position: string, port: number) {
   return reader.received.slice(0, -1);
 }
 
-describe.for(["the mesh", "NATS"] as const)("as soon as three nodes on %s are ready", (engine) => {
-  const testOnEngine = test.skipIf(engine === "NATS" && natsServer.missing);
-
-  testOnEngine("a push with the reply ok survives the first node", async () => {
-    const { first, sender, grow } = await startAlone(engine);
+/** The guarantees of history hold as soon as three nodes are ready. Without `startNats`, they form a mesh. */
+export function historyStartCases(startNats?: StartNats): void {
+  test("a push with the reply ok survives the first node", async () => {
+    const { first, sender, grow } = await startAlone(startNats);
     const { position } = sender;
     const [second] = await grow();
 
@@ -62,8 +60,8 @@ describe.for(["the mesh", "NATS"] as const)("as soon as three nodes on %s are re
     expect(await missedSince(position, second.port)).toEqual([{ from: "sender", n: 1 }]);
   });
 
-  testOnEngine("what the first node has kept alone survives it", async () => {
-    const { first, sender, grow } = await startAlone(engine);
+  test("what the first node has kept alone survives it", async () => {
+    const { first, sender, grow } = await startAlone(startNats);
     const { position } = sender;
     await pushOne(sender);
 
@@ -73,8 +71,8 @@ describe.for(["the mesh", "NATS"] as const)("as soon as three nodes on %s are re
     expect(await missedSince(position, second.port)).toEqual([{ from: "sender", n: 1 }]);
   });
 
-  testOnEngine("no push gets the reply ok while the new nodes are busy", async () => {
-    const { sender, grow } = await startAlone(engine);
+  test("no push gets the reply ok while the new nodes are busy", async () => {
+    const { sender, grow } = await startAlone(startNats);
     const others = await grow();
 
     for (const node of others) node.signal("SIGSTOP");
@@ -85,4 +83,4 @@ describe.for(["the mesh", "NATS"] as const)("as soon as three nodes on %s are re
     for (const node of others) node.signal("SIGCONT");
     await until(() => sender.answered.has(1), "the push has the reply ok");
   });
-});
+}
