@@ -31,11 +31,11 @@ export interface Contestant {
   readonly missing?: () => string | undefined;
 }
 
-/** `npm test` puts Bun here. */
+/** `npm run test:all` puts Bun here. */
 const bun = fileURLToPath(new URL("../../node_modules/.bin/bun", import.meta.url));
 const onBun = {
   runtime: bun,
-  missing: () => (existsSync(bun) ? undefined : "Bun, which `npm test` installs"),
+  missing: () => (existsSync(bun) ? undefined : "Bun, which `npm run test:all` installs"),
 };
 
 /** The program of the release in `bench/phoenix`. */

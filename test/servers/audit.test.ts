@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { auditPackages } from "../../scripts/lib/audit.mjs";
 
-/** Runs the audit of `npm test` with a registry that sends the given response. */
+/** Runs the audit of `npm run test:all` with a registry that sends the given response. */
 async function auditWith(answer: RequestListener) {
   const server = createServer((request, response) => {
     request.resume();

@@ -54,7 +54,7 @@ export class Chronicle {
     this.#figures.push([what, figure]);
   }
 
-  /** Prints the timeline and the summary. `npm test` without arguments prints only the summary. */
+  /** Prints the timeline and the summary. `npm run test:all` without arguments prints only the summary. */
   publish(): void {
     this.end();
     const summary = table(this.#figures.map(([what, figure]) => ["", what, figure]));
