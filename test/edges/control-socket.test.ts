@@ -21,7 +21,8 @@ describe("the control socket of a fleet", () => {
   const { TMPDIR: temporary } = process.env;
   let port = 0;
   beforeEach(async () => {
-    const folder = await mkdtemp(join(tmpdir(), "simurgh-test-"));
+    // The temporary folder of macOS leaves room for only a short name in the path of a socket.
+    const folder = await mkdtemp(join(tmpdir(), "s-"));
     process.env.TMPDIR = folder;
     port = await freePort();
     await makeFleetFolder(fleetFolder(port));
