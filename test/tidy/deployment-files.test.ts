@@ -5,6 +5,7 @@ import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisrup
 import type { IService } from "kubernetes-models/v1/Service";
 import type { IServiceAccount } from "kubernetes-models/v1/ServiceAccount";
 import { describe, expect, it } from "vitest";
+import { pools } from "../../src/cli/balancer/haproxy/config.js";
 import { addNode } from "../../src/cli/commands/node.js";
 import { variables } from "../../src/cli/fleet/messages.js";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
@@ -133,9 +134,10 @@ describe("the ports in deployment files", () => {
     const { options } = readArguments(filledIn(service?.command));
     expect(options.meshPort).toBe(meshPort);
     expect(service?.command).toContain(`--discover=dns:node:${meshPort}`);
-    expect(haproxy.match(/server-template node \d+ node:(\d+)$/gm)).toHaveLength(2);
-    expect([...haproxy.matchAll(/ node:(\d+)$/gm)].map(([, at]) => Number(at))).toEqual([port, port]);
-    expect([...haproxy.matchAll(/ node:(\d+)/g)].map(([, at]) => Number(at))).toEqual([port, port, port]);
+    const ofBackends = [...haproxy.matchAll(/server-template node \d+ node:(\d+)/g)].map(([, at]) =>
+      Number(at),
+    );
+    expect(ofBackends).toEqual(pools.map(() => port));
     expect(haproxy).toContain(`check port ${healthPort} `);
     const [, listenPort] = /bind :(\d+)/.exec(haproxy) ?? [];
     expect(compose.services.haproxy?.ports?.[0]).toMatch(new RegExp(`:${listenPort}$`));

@@ -7,6 +7,8 @@ import { Prng } from "../../support/prng.js";
 import { LossyBroker } from "./lossy-broker.js";
 
 const topic = "room:1";
+/** How long an endpoint waits for its history. */
+const startMsMax = 15_000;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 interface Message {
@@ -22,7 +24,8 @@ interface Node {
   readonly name: string;
   readonly engine: BrokerEngine;
   readonly store: HistoryStore;
-  readonly openedAtMs: number;
+  /** Its client must receive the messages from after this time. */
+  readonly joinedAtMs: number;
   readonly told: Told[];
 }
 
@@ -68,10 +71,23 @@ export class BrokerWorld {
       deliver: (_topic, { id }, position) => void told.push({ id, position }),
       missed: () => void told.push({ missedAtMs: clock.monotonic() }),
     });
-    const node = { name, engine, store, told, openedAtMs: clock.monotonic() };
-    this.nodes.push(node);
+    await this.#passUntil(() => store.isReady === true, `${name} is not ready`);
+
+    let isJoined = false;
     store.open(topic);
-    await this.#pass(1_500);
+    void store.resume(topic).then(() => {
+      isJoined = true;
+    });
+    await this.#passUntil(() => isJoined, `${name} answers no join`);
+    this.nodes.push({ name, engine, store, told, joinedAtMs: clock.monotonic() });
+  }
+
+  async #passUntil(condition: () => boolean, otherwise: string): Promise<void> {
+    const untilMs = this.#clock.monotonic() + startMsMax;
+    while (!condition()) {
+      if (this.#clock.monotonic() > untilMs) throw new Error(otherwise);
+      await this.#pass(50);
+    }
   }
 
   /** Lets time pass. The broker delivers meanwhile. */
@@ -150,7 +166,7 @@ export class BrokerWorld {
     return this.nodes.flatMap(({ told }) => told.filter((one) => "missedAtMs" in one)).length;
   }
 
-  #faultsOf({ name, told, openedAtMs }: Node): string[] {
+  #faultsOf({ name, told, joinedAtMs }: Node): string[] {
     const faults: string[] = [];
     let since = new Set<string>();
     for (const one of told) {
@@ -161,7 +177,7 @@ export class BrokerWorld {
     const ids = new Set(told.flatMap((one) => ("id" in one ? one.id : [])));
     const missedAtMs = Math.max(0, ...told.flatMap((one) => ("missedAtMs" in one ? one.missedAtMs : [])));
     for (const { id, isKept, atMs } of this.messages)
-      if (isKept && !ids.has(id) && atMs > Math.max(openedAtMs, missedAtMs))
+      if (isKept && !ids.has(id) && atMs > Math.max(joinedAtMs, missedAtMs))
         faults.push(`${name} lost ${id}`);
     return faults;
   }
