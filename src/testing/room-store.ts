@@ -93,6 +93,24 @@ const checks: Readonly<Record<string, Check>> = {
     assert.equal((await first.read(ROOM)).epoch, (await second.read(ROOM)).epoch);
   },
 
+  "keeps its epoch while it loses nothing": async (first, second) => {
+    const old = await commit(first, undefined);
+    const { epoch } = await first.read(ROOM);
+
+    await commit(second, old);
+    assert.equal((await first.read(ROOM)).epoch, epoch);
+  },
+
+  "has the tags of 250 rooms, with up to 64 characters each": async (first, second) => {
+    const rooms = Array.from({ length: 250 }, (_, index) => `room:${index}`);
+    const tag = "0123456789-abcdefghijklmnopqrstuvwxyz".padEnd(64, "-");
+    const write = await commit(first, undefined, { room: "room:249", tag });
+
+    const tags = rooms.map((room) => (room === write.room ? tag : undefined));
+    assert.deepEqual(await second.tags(rooms), tags);
+    await commit(second, write);
+  },
+
   "refuses a write that expects another record": async (first, second) => {
     const old = await commit(first, undefined);
     const current = await commit(first, old);
@@ -152,6 +170,14 @@ const checks: Readonly<Record<string, Check>> = {
     for (const afterVersion of [0, 1, 127, 128, 139])
       await assertInLog(second, afterVersion, writes.slice(afterVersion));
     assert.ok(!(await second.log(ROOM, 0)).includes(other.entry), "the log has an entry of another room");
+  },
+
+  "keeps the entry of a write when it refuses another one with that version": async (first, second) => {
+    const old = await commit(first, undefined);
+    const current = await commit(first, old);
+
+    assert.equal(await second.write(nextWrite(old)), false);
+    await assertInLog(second, 0, [old, current]);
   },
 
   "keeps rooms with any topic apart": async (first, second) => {

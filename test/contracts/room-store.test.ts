@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
 import { type OpenRoomStores, roomStoreCases } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { systemParts } from "../support/pubsub-engines.js";
+import { newStoreFolder } from "../support/room-stores.js";
 import { until } from "../support/wait.js";
 
 function opener(createStore: () => Store): OpenRoomStores {
@@ -14,21 +14,15 @@ function opener(createStore: () => Store): OpenRoomStores {
   };
 }
 
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "simurgh-store-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  return folder;
-}
-
 describe("the room store in memory", () => {
   it.each(roomStoreCases(opener(memoryStore)))("$name", ({ run }) => run());
 });
 
 describe("the room store in files", () => {
-  it.each(roomStoreCases(opener(() => fileStore({ folder: newFolder() }))))("$name", ({ run }) => run());
+  it.each(roomStoreCases(opener(() => fileStore({ folder: newStoreFolder() }))))("$name", ({ run }) => run());
 
   it("leaves no file of a removed room", async () => {
-    const folder = newFolder();
+    const folder = newStoreFolder();
     const store = await fileStore({ folder }).rooms({ ...systemParts, logMs: 100 });
     onTestFinished(() => store.close());
 
@@ -77,6 +71,11 @@ describe("the cases", () => {
     }),
     "lists the latest due rooms first": (store) => ({
       due: async (...range) => (await store.due(...range)).toReversed(),
+    }),
+    "has the tags of only 100 rooms": (store) => ({ tags: (rooms) => store.tags(rooms.slice(0, 100)) }),
+    "cuts tags": (store) => ({ write: (write) => store.write({ ...write, tag: write.tag.slice(0, 32) }) }),
+    "changes its epoch with each write": (store) => ({
+      read: async (room) => ({ ...(await store.read(room)), epoch: String(await store.tags([room])) }),
     }),
     "has a fixed identity": () => ({ identity: "fixed" }),
   };

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { RoomStore, RoomWrite, Store } from "simurgh";
 import type { OpenRoomStores } from "simurgh/testing";
 import { onTestFinished } from "vitest";
@@ -9,6 +12,13 @@ let lastId = 0;
 export function newPrefix(): string {
   lastId++;
   return `test${lastId}`;
+}
+
+/** An empty folder for a file store, until the test ends. */
+export function newStoreFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "simurgh-store-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
 }
 
 /** For `roomStoreCases`: each case gets a prefix of its own. */

@@ -1,0 +1,85 @@
+/** The rules of `RoomStore` that take minutes. `roomStoreCases` cannot test them, because it does not control the clock of a store. */
+
+import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { FakeClock } from "../support/fake-clock.js";
+import { systemParts } from "../support/pubsub-engines.js";
+import { newStoreFolder, writeAfter } from "../support/room-stores.js";
+
+const logMs = 150_000;
+
+/** Lets a node use a store and close it, which waits for the store's own work. */
+async function withNode<Result>(
+  store: Store,
+  clock: FakeClock,
+  work: (rooms: RoomStore) => Promise<Result>,
+): Promise<Result> {
+  const rooms = await store.rooms({ clock, logger: systemParts.logger, logMs });
+  try {
+    return await work(rooms);
+  } finally {
+    await rooms.close();
+  }
+}
+
+describe.each([
+  ["memory", memoryStore],
+  ["files", () => fileStore({ folder: newStoreFolder() })],
+])("the room store in %s", (_name, createStore) => {
+  function setUp() {
+    const store = createStore();
+    const clock = new FakeClock();
+    // Files have the real time.
+    clock.skip(Date.now() - clock.now());
+
+    const use = <Result>(work: (rooms: RoomStore) => Promise<Result>) => withNode(store, clock, work);
+
+    /** A node runs until this time, and asks for due rooms as nodes do. */
+    const runUntil = (timeMs: number) =>
+      use(async (rooms) => {
+        clock.skip(timeMs - clock.now());
+        clock.pass(0);
+        await rooms.due(0, timeMs, 10);
+      });
+
+    return { clock, use, runUntil };
+  }
+
+  it("keeps an entry for logMs, removes it within a minute more, and keeps the record", async () => {
+    const { clock, use, runUntil } = setUp();
+    const write = writeAfter();
+    const beforeWriteMs = clock.now();
+    await use((rooms) => rooms.write(write));
+    const afterWriteMs = Date.now();
+
+    // Some file systems round their times.
+    await runUntil(beforeWriteMs + logMs - 3_000);
+    expect(await use((rooms) => rooms.log("room:1", 0))).toEqual([write.entry]);
+
+    await runUntil(afterWriteMs + logMs + 60_000);
+    expect(await use((rooms) => rooms.log("room:1", 0))).toEqual([]);
+    expect(await use((rooms) => rooms.read("room:1"))).toMatchObject({ record: write.record });
+  });
+
+  it("does not name a removed room, or the time of a refused write, as due for ever", async () => {
+    const { clock, use, runUntil } = setUp();
+    await use(async (rooms) => {
+      const removed = writeAfter(undefined, { room: "room:removed", dueAtMs: 5 });
+      await rooms.write(removed);
+      await rooms.remove(removed.room, removed.tag);
+
+      await rooms.write(writeAfter());
+      expect(await rooms.write(writeAfter(undefined, { dueAtMs: 5 }))).toBe(false);
+    });
+
+    await runUntil(clock.now() + 3_600_000);
+    expect(await use((rooms) => rooms.due(0, 10, 10))).toEqual([]);
+  });
+
+  it("leaves no timer after close", async () => {
+    const { clock, use } = setUp();
+
+    await use((rooms) => rooms.write(writeAfter()));
+    expect(clock.pending).toBe(0);
+  });
+});

@@ -1,0 +1,51 @@
+import { appendFileSync, cpSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { fileStore } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
+
+function filesIn(folder: string): string[] {
+  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
+  return paths.filter((path) => statSync(path).isFile());
+}
+
+describe("the file store", () => {
+  it("returns no entry whose writer has died in the middle, and all entries around it", async () => {
+    const folder = newStoreFolder();
+    const store = await openRooms(fileStore({ folder }));
+    const first = writeAfter();
+    await store.write(first);
+
+    const [log = ""] = filesIn(join(folder, "logs"));
+    appendFileSync(log, readFileSync(log).subarray(0, -1));
+    const second = writeAfter(first);
+    await store.write(second);
+
+    expect((await store.log("room:1", 0)).toSorted()).toEqual([first.entry, second.entry].toSorted());
+  });
+
+  it("has its rooms, its identity and its epoch again after a restart", async () => {
+    const folder = newStoreFolder();
+    const before = await openRooms(fileStore({ folder }));
+    const write = writeAfter(undefined, { dueAtMs: 5 });
+    await before.write(write);
+    const { epoch } = await before.read("room:1");
+    await before.close();
+
+    const after = await openRooms(fileStore({ folder }));
+    expect(after.identity).toBe(before.identity);
+    expect(await after.read("room:1")).toEqual({ record: write.record, epoch });
+    expect(await after.log("room:1", 0)).toEqual([write.entry]);
+    expect(await after.due(0, 10, 10)).toEqual([{ room: "room:1", dueAtMs: 5 }]);
+  });
+
+  it("has another identity and epoch in a copy of its folder, which may lack writes", async () => {
+    const [folder, backup] = [newStoreFolder(), newStoreFolder()];
+    const original = await openRooms(fileStore({ folder }));
+    cpSync(folder, backup, { recursive: true });
+
+    const copy = await openRooms(fileStore({ folder: backup }));
+    expect(copy.identity).not.toBe(original.identity);
+    expect((await copy.read("room:1")).epoch).not.toBe((await original.read("room:1")).epoch);
+  });
+});
