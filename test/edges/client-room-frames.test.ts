@@ -1,0 +1,201 @@
+import { connect } from "simurgh/client";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+
+interface App {
+  "room:*": { state: unknown };
+}
+
+/** What a server of this release answers to the first heartbeat, as far as rooms depend on it. */
+const hello = { revision: 1, frame_bytes: 1_000_000 };
+
+/** A client in a room whose server is the test. That server answers heartbeats and joins, and no push. */
+async function joinRoom() {
+  const sockets: ScriptedSocket[] = [];
+
+  class ScriptedSocket {
+    onopen = () => {};
+    onmessage = (_event: { data: string }) => {};
+    onclose = (_event: { code: number }) => {};
+    joinRef = "";
+
+    constructor() {
+      sockets.push(this);
+      queueMicrotask(() => this.onopen());
+    }
+
+    send(frame: string): void {
+      const [joinRef, ref, topic, event] = JSON.parse(frame);
+      if (event === "phx_join") this.joinRef = joinRef;
+      if (event !== "phx_join" && event !== "heartbeat") return;
+
+      const reply = { status: "ok", response: event === "heartbeat" ? hello : {} };
+      queueMicrotask(() =>
+        this.onmessage({ data: JSON.stringify([joinRef, ref, topic, "phx_reply", reply]) }),
+      );
+    }
+
+    close(): void {}
+  }
+
+  const client = connect<App>("ws://scripted/socket", { transport: ScriptedSocket });
+  onTestFinished(() => client.disconnect());
+
+  const handle = client.channel("room:1");
+  const seen: unknown[] = [];
+  handle.onState((state) => seen.push(state));
+  handle.on("room_gap", () => seen.push("gap"));
+  await handle.join();
+
+  const send = (event: string, payload: object) => {
+    const socket = sockets.at(-1);
+    socket?.onmessage({ data: JSON.stringify([socket.joinRef, null, "room:1", event, payload]) });
+  };
+  const cut = () => sockets.at(-1)?.onclose({ code: 1006 });
+
+  return {
+    handle,
+    seen,
+    cut,
+    sendState: (state: unknown, fields: object = {}) =>
+      send("room_state", { state, version: 5, epoch: "first", recovered: true, ...fields }),
+    sendDiff: (changes: unknown[], version = 6) => send("room_diff", { changes, version }),
+    async reconnect() {
+      cut();
+      await vi.advanceTimersByTimeAsync(1_000);
+      expect(handle.status).toBe("joined");
+    },
+  };
+}
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
+afterEach(() => void vi.useRealTimers());
+
+describe("room_gap", () => {
+  it.each([
+    ["the same version", { version: 5 }],
+    ["a higher version", { version: 9 }],
+  ])("does not follow a rejoin at %s", async (_what, fields) => {
+    const { seen, sendState, reconnect } = await joinRoom();
+    sendState("before");
+
+    await reconnect();
+    sendState("before", fields);
+    expect(seen).not.toContain("gap");
+  });
+
+  it.each([
+    ["a lower version", { version: 4 }],
+    ["another epoch", { version: 9, epoch: "second" }],
+  ])("follows the state of a rejoin at %s", async (_what, fields) => {
+    const { seen, sendState, reconnect } = await joinRoom();
+    sendState("before");
+
+    await reconnect();
+    sendState("after", fields);
+    expect(seen).toEqual(["before", "after", "gap"]);
+  });
+
+  it.each([
+    [6, true],
+    [7, false],
+  ])(
+    "counts the versions of diffs: after version 7, a rejoin at %i has a gap: %s",
+    async (version, hasGap) => {
+      const { seen, sendState, sendDiff, reconnect } = await joinRoom();
+      sendState("before");
+      sendDiff([["set", [], "after"]], 7);
+
+      await reconnect();
+      sendState("after", { version });
+      expect(seen.includes("gap")).toBe(hasGap);
+    },
+  );
+
+  it("follows a state with recovered: false, and not the next one", async () => {
+    const { seen, sendState } = await joinRoom();
+
+    sendState("before");
+    sendState("after", { version: 6, recovered: false });
+    sendState("next", { version: 7 });
+    expect(seen).toEqual(["before", "after", "gap", "next"]);
+  });
+});
+
+describe("the state of a handle", () => {
+  it("is undefined until the first one arrives, and stays while the connection is lost", async () => {
+    const { handle, sendState, cut } = await joinRoom();
+    expect(handle.state).toBeUndefined();
+
+    sendState({ count: 1 });
+    cut();
+    expect(handle.status).not.toBe("joined");
+    expect(handle.state).toEqual({ count: 1 });
+  });
+
+  it("does not reach a listener that was removed", async () => {
+    const { handle, sendState, sendDiff } = await joinRoom();
+    const heard: unknown[] = [];
+    const remove = handle.onState((state) => heard.push(state));
+
+    sendState(0);
+    remove();
+    sendDiff([["set", [], 1]]);
+    expect(heard).toEqual([0]);
+  });
+
+  it.each<[unknown, unknown[], unknown]>([
+    [{ a: 1 }, ["set", [], null], null],
+    [{ a: 1 }, ["set", ["b"], 2], { a: 1, b: 2 }],
+    [
+      [{ a: 1 }, { a: 2 }],
+      ["set", [0, "a"], 3],
+      [{ a: 3 }, { a: 2 }],
+    ],
+    [{ a: { b: 1, c: 2 } }, ["delete", ["a", "b"]], { a: { c: 2 } }],
+    [{ text: "Hel" }, ["append", ["text"], "lo"], { text: "Hello" }],
+    [
+      [1, 2, 2, 3],
+      ["splice", [], 2, 1, []],
+      [1, 2, 3],
+    ],
+    [{ list: [1, 2, 3, 4] }, ["splice", ["list"], 1, 2, [7, 8, 9]], { list: [1, 7, 8, 9, 4] }],
+  ])("goes from %j by %j to %j", async (before, change, after) => {
+    const { seen, sendState, sendDiff } = await joinRoom();
+
+    sendState(before);
+    sendDiff([change]);
+    expect(seen).toEqual([before, after]);
+  });
+
+  it("is a new, frozen object after a diff, with the same objects for unchanged parts", async () => {
+    const { handle, sendState, sendDiff } = await joinRoom();
+    sendState({ players: [{ cards: [] }, { cards: [] }] });
+    const before = Object(handle.state);
+
+    sendDiff([["splice", ["players", 1, "cards"], 0, 0, [{ rank: 7 }]]]);
+    const after = Object(handle.state);
+
+    expect(after).not.toBe(before);
+    expect(after.players[0]).toBe(before.players[0]);
+    expect([after, after.players, after.players[1].cards[0]].map(Object.isFrozen)).toEqual([
+      true,
+      true,
+      true,
+    ]);
+  });
+});
+
+describe("a push in a room", () => {
+  it("waits 60 s for its reply", async () => {
+    const { handle, sendState } = await joinRoom();
+    sendState({});
+
+    const failures: unknown[] = [];
+    handle.push("add").catch((cause: unknown) => failures.push(cause));
+
+    await vi.advanceTimersByTimeAsync(59_999);
+    expect(failures).toEqual([]);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(failures).toMatchObject([{ status: "timeout" }]);
+  });
+});
