@@ -22,9 +22,11 @@ export const auction = channel<
     return { amount };
   });
 
+let lastSeed = 0;
+
 /** Each change counts up and says so. `seed` differs each time that a first state is made. */
 export const counter = channel<{ counted: { count: number } }>()
-  .state(() => ({ count: 0, seed: Math.random() }))
+  .state(() => ({ count: 0, seed: ++lastSeed }))
   .join(() => {})
   .action("add", (room) => {
     room.state.count++;

@@ -81,7 +81,7 @@ export type WriteFault = (write: RoomWrite, passOn: () => Promise<boolean>) => P
 /** A node whose ways to the other nodes and to the store can fail. Each way takes a millisecond. */
 export class RoomNode {
   readonly name: string;
-  readonly endpoint: Pick<Endpoint, "room" | "stats" | "stop" | "subscribe">;
+  readonly endpoint: Pick<Endpoint, "drain" | "room" | "stats" | "stop" | "subscribe">;
   readonly log: string[] = [];
   readonly topics = new Set<string>();
   host: PubSubHost | undefined;
@@ -95,6 +95,8 @@ export class RoomNode {
   requests = 0;
   /** Milliseconds that the store needs for the whole log of a room, as if it were large. */
   wholeLogMs = 0;
+  /** Milliseconds until the other nodes know of a new subscription. */
+  subscribeMs = 0;
   /** Undefined if no channel has history. */
   history: MemoryHistory | undefined;
   readonly #cluster: RoomCluster;
@@ -224,6 +226,11 @@ export class RoomNode {
   #engine(): PubSubAdapter {
     const linked = () => this.#cluster.live.filter((other) => other !== this && other.side === this.side);
     const subscribed = (topic: string) => linked().filter((other) => other.topics.has(topic));
+    const announce = (topic: string) => {
+      this.topics.add(topic);
+      for (const other of linked())
+        void this.#send(other, () => other.history?.onSubscribed(this.name, topic));
+    };
 
     return {
       engine: "test",
@@ -235,9 +242,9 @@ export class RoomNode {
       },
       stop: async () => this.kill(),
       subscribe: (topic) => {
-        this.topics.add(topic);
-        for (const other of linked())
-          void this.#send(other, () => other.history?.onSubscribed(this.name, topic));
+        if (this.subscribeMs > 0) return delay(this.subscribeMs).then(() => announce(topic));
+
+        announce(topic);
         return undefined;
       },
       unsubscribe: (topic) => void this.topics.delete(topic),
@@ -284,6 +291,8 @@ export class RoomClient implements Sink {
   bytesReceived = 0;
   /** All but the replies. */
   readonly events: { readonly event: string; readonly payload: Record<string, unknown> }[] = [];
+  /** The names of all events, with the replies. */
+  readonly order: string[] = [];
   /** The position of the last event with history. */
   position = "";
   closeCode: number | undefined;
@@ -325,6 +334,7 @@ export class RoomClient implements Sink {
     if (this.#node.isDead) return true;
 
     const [, ref, , event, payload] = JSON.parse(text);
+    this.order.push(event);
     if (event === "phx_reply") this.#waiting.get(ref)?.(payload);
     else this.events.push({ event, payload });
 

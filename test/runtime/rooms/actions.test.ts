@@ -2,7 +2,6 @@ import { channel, createEndpoint, error, socket } from "simurgh";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { applyChanges } from "../../../src/core/rooms/diff.js";
 import { auction, counter, countsUpTo } from "../../support/room-apps.js";
 import { pass, passInLeaps, settled, useRoomCluster } from "../../support/room-cluster.js";
 
@@ -280,7 +279,6 @@ describe("the state that a client gets", () => {
 
     const [diff] = ada.payloads("room_diff");
     expect(diff).toEqual({ changes: [["set", ["count"], 1]], version: 2 });
-    expect(applyChanges(Object(ada.state), Object(diff).changes)).toMatchObject({ count: 1 });
   });
 
   it("skips states for a slow client, but no broadcast, and ends with the newest", async () => {

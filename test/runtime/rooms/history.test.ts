@@ -1,4 +1,4 @@
-import { channel } from "simurgh";
+import { channel, type EndpointOptions } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { pass, type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
@@ -17,8 +17,8 @@ const counter = channel<{ plain: { count: number }; kept: { count: number; text?
   });
 
 /** Three nodes with the counter at 1. */
-async function startCounter() {
-  const [node] = await cluster().startThree(counter);
+async function startCounter(options: Partial<EndpointOptions> = {}) {
+  const [node] = await cluster().startThree(counter, options);
   const nodes = await cluster().ownerAndOthers(() => settled(node.endpoint.room("room:1").call("add")));
 
   // The history finds its leader.
@@ -92,9 +92,12 @@ describe("a room with history", () => {
 
     // The nodes have not noticed the split, so the history waits.
     cluster().split([second]);
-    await settled(owner.endpoint.room("room:1").call("add"));
-    await pass(8_000);
+    void owner.endpoint.room("room:1").call("add");
+    await pass(4_900);
+    expect(heardBy(ada)).toBe("state 1");
 
+    // The 5 s begin when the node finds the commit in the store.
+    await pass(1_700);
     expect(heardBy(ada)).toBe("state 1, plain 2, state 2!");
   });
 
@@ -113,6 +116,17 @@ describe("a room with history", () => {
       expect(["state 1, plain 2, kept 2, state 2", "state 2"]).toContain(heardBy(ada));
     },
   );
+
+  it("refuses a change while too many broadcasts wait for the history", async () => {
+    const [owner] = await startCounter({ rooms: { stateBytesMax: 300 } });
+    const room = owner.endpoint.room("room:1");
+    const add = () => settled(room.call("add", { text: "x".repeat(250) }));
+
+    cluster().split([owner]);
+    expect(await add()).toMatchObject({ status: "ok" });
+    expect(await add()).toMatchObject({ status: "error", response: { reason: "history not available" } });
+    expect(await settled(room.state())).toEqual({ count: 2 });
+  });
 
   it("goes on after a broadcast that is too large for the history", async () => {
     const [owner] = await startCounter();

@@ -18,6 +18,7 @@ function roomWithTask(work: (task: Task<State, Sends>) => Promise<unknown>) {
       return work(task);
     })
     .action("ask", (room) => room.start("answer", "first"))
+    .action("ask_another", (room) => room.start("answer", "second"))
     .action("cancel", (room) => room.cancel("answer", "first"))
     .action("end", (room) => room.end());
   return { room, attempts };
@@ -164,6 +165,28 @@ describe("a task", () => {
     await ada.ask(action);
     await pass(10_000);
     expect(attempts.map(({ signal }) => signal.aborted)).toEqual(action === "ask" ? [true, false] : [true]);
+  });
+
+  it("runs beside one with another key, which is cancelled alone", async () => {
+    const { attempts, ada } = await startTask(forEver);
+
+    await ada.ask("ask_another");
+    await ada.ask("cancel");
+    await pass(50);
+    expect(attempts).toMatchObject([
+      { key: "first", signal: { aborted: true } },
+      { key: "second", signal: { aborted: false } },
+    ]);
+  });
+
+  it("goes on when one with another key ends", async () => {
+    const { attempts, ada } = await startTask((task) =>
+      task.key === "first" ? forEver() : say(task, "done"),
+    );
+
+    await ada.ask("ask_another");
+    await pass(8_000);
+    expect(attempts).toMatchObject([{ key: "first", signal: { aborted: false } }, { key: "second" }]);
   });
 
   it("that throws is tried ten times, with growing pauses", async () => {
