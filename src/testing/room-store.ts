@@ -167,7 +167,7 @@ const checks: Readonly<Record<string, Check>> = {
     for (let count = 0; count < 140; count++) writes.push(await commit(first, writes.at(-1)));
     const other = await commit(first, undefined, { room: "room:2" });
 
-    for (const afterVersion of [0, 1, 127, 128, 139])
+    for (const afterVersion of [0, 1, 126, 127, 128, 139])
       await assertInLog(second, afterVersion, writes.slice(afterVersion));
     assert.ok(!(await second.log(ROOM, 0)).includes(other.entry), "the log has an entry of another room");
   },

@@ -9,7 +9,8 @@ interface App {
 const hello = { revision: 1, frame_bytes: 1_000_000 };
 
 /** A client in a room whose server is the test. That server answers heartbeats and joins, and no push. */
-async function joinRoom() {
+async function joinRoom(greeting: object = hello) {
+  const sent: string[] = [];
   const sockets: ScriptedSocket[] = [];
 
   class ScriptedSocket {
@@ -25,10 +26,11 @@ async function joinRoom() {
 
     send(frame: string): void {
       const [joinRef, ref, topic, event] = JSON.parse(frame);
+      sent.push(event);
       if (event === "phx_join") this.joinRef = joinRef;
       if (event !== "phx_join" && event !== "heartbeat") return;
 
-      const reply = { status: "ok", response: event === "heartbeat" ? hello : {} };
+      const reply = { status: "ok", response: event === "heartbeat" ? greeting : {} };
       queueMicrotask(() =>
         this.onmessage({ data: JSON.stringify([joinRef, ref, topic, "phx_reply", reply]) }),
       );
@@ -55,6 +57,7 @@ async function joinRoom() {
   return {
     handle,
     seen,
+    sent,
     cut,
     sendState: (state: unknown, fields: object = {}) =>
       send("room_state", { state, version: 5, epoch: "first", recovered: true, ...fields }),
@@ -182,6 +185,27 @@ describe("the state of a handle", () => {
       true,
       true,
     ]);
+  });
+});
+
+describe("a client", () => {
+  it("asks for diffs once after each join", async () => {
+    const { sent, sendState, reconnect } = await joinRoom();
+    sendState(0);
+    sendState(1, { version: 6 });
+
+    await reconnect();
+    sendState(1, { version: 6 });
+    const requests = sent.filter((event) => event !== "heartbeat");
+    expect(requests).toEqual(["phx_join", "phx_room_diffs", "phx_join", "phx_room_diffs"]);
+  });
+
+  it("takes no room_state of a server without rooms for a state", async () => {
+    const { handle, sent, sendState } = await joinRoom({});
+
+    sendState(0);
+    expect(handle.state).toBeUndefined();
+    expect(sent).not.toContain("phx_room_diffs");
   });
 });
 

@@ -1,4 +1,4 @@
-import { appendFileSync, cpSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { appendFileSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
@@ -22,6 +22,30 @@ describe("the file store", () => {
     await store.write(second);
 
     expect((await store.log("room:1", 0)).toSorted()).toEqual([first.entry, second.entry].toSorted());
+  });
+
+  it("leaves no file open", async () => {
+    const folder = newStoreFolder();
+    const store = await openRooms(fileStore({ folder }));
+    const countOpenFiles = () => readdirSync("/dev/fd").length;
+    let write = writeAfter();
+    await store.write(write);
+    const before = countOpenFiles();
+
+    for (let count = 0; count < 10; count++) {
+      write = writeAfter(write);
+      await store.write(write);
+    }
+
+    // The process may open a few for its own purposes.
+    expect(countOpenFiles()).toBeLessThan(before + 10);
+  });
+
+  it("refuses a folder that a later release has written", async () => {
+    const folder = newStoreFolder();
+    writeFileSync(join(folder, "store"), JSON.stringify({ layout: 99, id: "later" }));
+
+    await expect(openRooms(fileStore({ folder }))).rejects.toThrow("upgrade Simurgh");
   });
 
   it("has its rooms, its identity and its epoch again after a restart", async () => {

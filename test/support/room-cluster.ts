@@ -88,6 +88,8 @@ export class RoomNode {
   /** Nodes hear each other if they are on the same side. */
   side = 0;
   isDead = false;
+  /** True: the engine loses its messages to this node. The history still works. */
+  missesMessages = false;
   storeAccess: "ok" | "fails" | "hangs" = "ok";
   writeFault: WriteFault | undefined;
   writes = 0;
@@ -251,7 +253,8 @@ export class RoomNode {
       publish: (topic, data) => {
         this.requests++;
         const copy = data.slice();
-        for (const other of subscribed(topic)) void this.#send(other, () => other.host?.deliver(topic, copy));
+        const receivers = subscribed(topic).filter((other) => !other.missesMessages);
+        for (const other of receivers) void this.#send(other, () => other.host?.deliver(topic, copy));
       },
       history: (listener, limits) => {
         if (this.host === undefined) throw new Error("the engine has not started");

@@ -31,6 +31,22 @@ describe("a new version of the state", () => {
     expect(await stateAt(next)).toEqual({ from: [1] });
   });
 
+  it("is what a task of the old release finds when it starts again", async () => {
+    const states: unknown[] = [];
+    const withTask = (version: number) =>
+      release(version)
+        .task("work", (task) => new Promise(() => void states.push(task.state)))
+        .action("begin", (room) => room.start("work"));
+
+    const old = await cluster().start(withTask(1));
+    await settled(old.endpoint.room("room:1").call("begin"));
+    await settled(old.endpoint.stop());
+    await cluster().start(withTask(2));
+    await pass(1_000);
+
+    expect(states).toEqual([{ from: [] }, { from: [1] }]);
+  });
+
   it("is not written until the old node drains", async () => {
     const old = await cluster().start(release(1));
     const next = await cluster().start(release(2));

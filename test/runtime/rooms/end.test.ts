@@ -32,6 +32,43 @@ describe("room.end()", () => {
     expect([ada.state, bob.state]).toEqual([{ score: 10 }, { score: 10 }]);
   });
 
+  it("sends the last state also to a client that reads slowly", async () => {
+    const node = await cluster().start(match());
+    const slow = await node.join("room:1");
+    const fast = await node.join("room:1", "Bob");
+
+    slow.isReading = false;
+    await fast.ask("score");
+    await fast.ask("win");
+    slow.isReading = true;
+    slow.session.writer.drained();
+    await pass(600);
+
+    expect(slow.state).toEqual({ score: 10 });
+  });
+
+  it("closes the channels of a node that hears of it only when the next room has begun", async () => {
+    const [node] = await cluster().startThree(match());
+    const [owner, second] = await cluster().ownerAndOthers(() =>
+      settled(node.endpoint.room("room:1").call("score")),
+    );
+    const ada = await second.join("room:1");
+
+    cluster().split([second]);
+    for (const action of ["win", "score", "score"]) await settled(owner.endpoint.room("room:1").call(action));
+    await pass(2_000);
+
+    expect(ada.order.at(-1)).toBe("phx_close");
+    expect(ada.state).not.toEqual({ score: 2 });
+  });
+
+  it("lets a call of the server that waits behind it begin a new room", async () => {
+    const room = (await cluster().start(match())).endpoint.room("room:1");
+
+    await settled(Promise.all([room.call("win"), room.call("score")]));
+    expect(await settled(room.state())).toEqual({ score: 1 });
+  });
+
   it("leaves the next room neither its state, nor its timers, nor its epoch", async () => {
     const node = await cluster().start(match());
     const ada = await node.join("room:1");

@@ -14,7 +14,8 @@ const counter = channel<{ plain: { count: number }; kept: { count: number; text?
     const count = ++room.state.count;
     room.broadcast("plain", { count });
     room.broadcast("kept", { count, text });
-  });
+  })
+  .on("say", (ch) => ch.broadcast("kept", { count: 0 }));
 
 /** Three nodes with the counter at 1. */
 async function startCounter(options: Partial<EndpointOptions> = {}) {
@@ -116,6 +117,19 @@ describe("a room with history", () => {
       expect(["state 1, plain 2, kept 2, state 2", "state 2"]).toContain(heardBy(ada));
     },
   );
+
+  it("keeps the order of its broadcasts and those of handlers on a node that hears late of a commit", async () => {
+    const [owner, second] = await startCounter();
+    const ada = await second.join("room:1", "Ada", { since: "" });
+    const bob = await owner.join("room:1", "Bob");
+
+    second.missesMessages = true;
+    await bob.ask("add");
+    void bob.push("say");
+    await pass(2_000);
+
+    expect(heardBy(ada)).toBe("state 1, plain 2, kept 2, state 2, kept 0");
+  });
 
   it("refuses a change while too many broadcasts wait for the history", async () => {
     const [owner] = await startCounter({ rooms: { stateBytesMax: 300 } });

@@ -85,6 +85,24 @@ describe("a room refuses", () => {
   });
 });
 
+describe("a room at its limits", () => {
+  it("can shrink after stateBytesMax was lowered", async () => {
+    const before = await cluster().start(note);
+    await settled(before.endpoint.room("room:1").call("write", { text: "x".repeat(300) }));
+    await settled(before.endpoint.stop());
+
+    const room = (await cluster().start(note, { rooms: { stateBytesMax: 100 } })).endpoint.room("room:1");
+    expect(await settled(room.call("write", { text: "x".repeat(200) }))).toMatchObject({ status: "ok" });
+  });
+
+  it("can move a timer", async () => {
+    const ada = await (await cluster().start(counter, { rooms: { timersMax: 1 } })).join("room:1");
+
+    await ada.ask("tick", { until: 1 });
+    expect(await ada.ask("tick", { until: 1 })).toMatchObject({ status: "ok" });
+  });
+});
+
 describe("a node", () => {
   it("does not end a room with clients as idle, although the store was away for longer than idleMs", async () => {
     const idle = channel()

@@ -90,3 +90,32 @@ describe("a task whose node dies", () => {
     expect(attempts).toEqual([2, 3, 5, 6, 7]);
   });
 });
+
+describe("a task whose node lives", () => {
+  it("is not dropped, although the store is away five times when a node would take it over", async () => {
+    let attempts = 0;
+    const room = base
+      .task("work", () => {
+        attempts++;
+        return new Promise(() => {});
+      })
+      .action("begin", (room) => room.start("work"));
+    const [node] = await cluster().startThree(room);
+    await settled(node.endpoint.room("room:1").call("begin"));
+    await pass(10);
+
+    for (let outage = 0; outage < 5; outage++) {
+      const runner = cluster().live.find(({ endpoint }) => endpoint.stats().rooms?.tasks_running === 1);
+      for (const one of cluster().live) one.storeAccess = "fails";
+      await pass(6_000);
+
+      // The node of the task reaches the store last, so it cannot renew its claim.
+      for (const one of cluster().live) if (one !== runner) one.storeAccess = "ok";
+      await pass(4_000);
+      for (const one of cluster().live) one.storeAccess = "ok";
+      await pass(2_000);
+    }
+
+    expect(attempts).toBe(6);
+  });
+});

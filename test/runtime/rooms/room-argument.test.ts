@@ -41,6 +41,16 @@ describe("the room that an action gets", () => {
     expect(node.log.join()).toContain(logged);
   });
 
+  it("throws when it is used after the action, because that could not count", async () => {
+    const rooms: AnyRoom[] = [];
+    const ada = await (await cluster().start(base.action("keep", (room) => void rooms.push(room)))).join(
+      "room:1",
+    );
+
+    await ada.ask("keep");
+    expect(() => rooms[0]?.broadcast("said", {})).toThrow("after the action had returned");
+  });
+
   it("refuses broadcasts that exceed stateBytesMax together", async () => {
     const loud = base.action("say", z.object({ times: z.number() }), (room, { times }) => {
       for (let count = 0; count < times; count++) room.broadcast("said", { text: "€".repeat(20) });

@@ -1,4 +1,4 @@
-import { channel, type Room } from "simurgh";
+import { channel, error, type Room } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { counter } from "../../support/room-apps.js";
@@ -9,13 +9,13 @@ const cluster = useRoomCluster();
 type Bell = Room<{ rung: string[] }, object>;
 
 /** A room that notes the key of each timer that fires, and then does what the test says. */
-async function startBell(onRing: (room: Bell, key: string) => void = () => {}) {
+async function startBell(onRing: (room: Bell, key: string) => unknown = () => {}) {
   const bell = channel()
     .state(() => ({ rung: [] as string[] }))
     .join(() => {})
     .timer("ring", (room, key) => {
       room.state.rung.push(key);
-      onRing(room, key);
+      return onRing(room, key);
     })
     .action("set", z.record(z.string(), z.number()), (room, delaysMs) => {
       for (const [key, delayMs] of Object.entries(delaysMs)) room.after(delayMs, "ring", key);
@@ -46,6 +46,46 @@ describe("a timer", () => {
     expect(await rung()).toEqual([]);
     await pass(100);
     expect(await rung()).toEqual(["a"]);
+  });
+
+  it("fires on time in a room that no node has open, although a later one is set", async () => {
+    const keys = new Set<string>();
+    const { set, goDownFor } = await startBell((_room, key) => void keys.add(key));
+    await set({ late: 60_000, early: 2_000 });
+
+    await goDownFor(0);
+    await pass(1_100);
+    expect([...keys]).toEqual(["early"]);
+  });
+
+  it("is not the timer whose name and key make the same text", async () => {
+    const seats = channel<{ freed: { seat: string } }>()
+      .state(() => ({}))
+      .join(() => {})
+      .timer("row", (room, key) => room.broadcast("freed", { seat: `row ${key}` }))
+      .timer("row1", (room, key) => room.broadcast("freed", { seat: `row1 ${key}` }))
+      .action("hold", (room) => {
+        room.after(100, "row", "12");
+        room.after(200, "row1", "2");
+      });
+    const ada = await (await cluster().start(seats)).join("room:1");
+
+    await ada.ask("hold");
+    await pass(300);
+    expect(ada.payloads("freed")).toEqual([{ seat: "row 12" }, { seat: "row1 2" }]);
+  });
+
+  it("that returns error(…) changes nothing, and does not fire again", async () => {
+    const timesMs = new Set<number>();
+    const { set, rung } = await startBell((room) => {
+      timesMs.add(room.now);
+      return error({ reason: "too late" });
+    });
+
+    await set({ a: 100 });
+    await pass(5_000);
+    expect(await rung()).toEqual([]);
+    expect(timesMs.size).toBe(1);
   });
 
   it("is at most two seconds late if its node has died, and nobody has noticed", async () => {

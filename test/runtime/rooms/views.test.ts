@@ -58,6 +58,18 @@ describe("a view", () => {
     expect(ada.state).toEqual({ cardsLeft: 2, name: "Eve" });
   });
 
+  it("cannot change what the next client sees", async () => {
+    const careless = channel<object, { name: string }>()
+      .state(() => ({ deck: [1, 2, 3] }))
+      .join(() => {})
+      .view(({ deck }, { name }) => ({ deck: name === "Eve" ? Object(deck).reverse() : deck }));
+    const node = await cluster().start(careless);
+
+    // Whether Eve's view may throw is not the question here.
+    await node.join("room:1", "Eve").catch(() => {});
+    expect((await node.join("room:1", "Ada")).state).toEqual({ deck: [1, 2, 3] });
+  });
+
   it("leaves the changes that it hides in the version", async () => {
     const ada = await (await cluster().start(game)).join("room:1");
 
