@@ -2,7 +2,7 @@ import { connect } from "simurgh/client";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 interface App {
-  "room:*": { state: unknown };
+  "room:*": { state: unknown; push: { add(): void } };
 }
 
 /** What a server of this release answers to the first heartbeat, as far as rooms depend on it. */

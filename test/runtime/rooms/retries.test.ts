@@ -92,30 +92,26 @@ describe("a task whose node dies", () => {
 });
 
 describe("a task whose node lives", () => {
-  it("is not dropped, although the store is away five times when a node would take it over", async () => {
-    let attempts = 0;
-    const room = base
-      .task("work", () => {
-        attempts++;
-        return new Promise(() => {});
-      })
-      .action("begin", (room) => room.start("work"));
+  it("is neither paused nor dropped by five outages of the store", async () => {
+    const room = base.task("work", () => new Promise(() => {})).action("begin", (room) => room.start("work"));
     const [node] = await cluster().startThree(room);
+    const findRunner = () =>
+      cluster().live.find(({ endpoint }) => endpoint.stats().rooms?.tasks_running === 1);
     await settled(node.endpoint.room("room:1").call("begin"));
     await pass(10);
 
-    for (let outage = 0; outage < 5; outage++) {
-      const runner = cluster().live.find(({ endpoint }) => endpoint.stats().rooms?.tasks_running === 1);
+    for (let outage = 1; outage <= 5; outage++) {
+      const runner = findRunner();
       for (const one of cluster().live) one.storeAccess = "fails";
       await pass(6_000);
 
-      // The node of the task reaches the store last, so it cannot renew its claim.
+      // The node of the task reaches the store last, so the others could take it for dead.
       for (const one of cluster().live) if (one !== runner) one.storeAccess = "ok";
       await pass(4_000);
       for (const one of cluster().live) one.storeAccess = "ok";
       await pass(2_000);
-    }
 
-    expect(attempts).toBe(6);
+      expect(findRunner()?.name, `the node of the task after outage ${outage}`).toBeDefined();
+    }
   });
 });

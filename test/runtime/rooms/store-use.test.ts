@@ -101,7 +101,7 @@ describe("a node", () => {
 
       await lobby.join();
       expect(await lobby.push("ping")).toEqual({ pong: true });
-      expect(endpoint.state).toBe("ready");
+      expect(endpoint.ready).toBe(true);
     } finally {
       await settled(endpoint.stop());
     }

@@ -1,4 +1,4 @@
-import { channel, error, type Room } from "simurgh";
+import { channel, error, type HandlerResult, type Room } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { counter } from "../../support/room-apps.js";
@@ -9,7 +9,7 @@ const cluster = useRoomCluster();
 type Bell = Room<{ rung: string[] }, object>;
 
 /** A room that notes the key of each timer that fires, and then does what the test says. */
-async function startBell(onRing: (room: Bell, key: string) => unknown = () => {}) {
+async function startBell(onRing: (room: Bell, key: string) => HandlerResult = () => {}) {
   const bell = channel()
     .state(() => ({ rung: [] as string[] }))
     .join(() => {})
