@@ -303,6 +303,21 @@ describe("a node that stops", () => {
     await until(() => a.mesh.peers()[0]?.state === "linked", "the peer is listed as linked");
   });
 
+  it("is dialled at once when it has returned to another node", async () => {
+    const timing = { ...quick, redialAfterLeaveMs: 600_000 };
+    const a = await startNode("a", { timing });
+    const b = await startNode("b", { timing, peers: [a.address] });
+    const c = await startNode("c", { timing, peers: [a.address, b.address] });
+    await untilMeshed([a, b, c]);
+    const port = Number(b.address.split(":")[1]);
+    await b.mesh.stop();
+    await until(() => [a, c].every(({ mesh }) => mesh.nodes().length === 1), "the peer has left");
+
+    // It does not know the address of c.
+    const restarted = await startNode("b", { timing, listen: { port }, peers: [a.address] });
+    await untilMeshed([a, restarted, c]);
+  });
+
   it("is dialled again after redialAfterLeaveMs", async () => {
     const b = await startNode("b", { timing: quick });
     const port = Number(b.address.split(":")[1]);

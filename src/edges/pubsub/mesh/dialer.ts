@@ -144,6 +144,13 @@ export class Dialer {
     for (const target of this.targets) if (leadsTo(target, name)) target.onTried();
   }
 
+  /** Another node has reached `name`. If that node had left, it is dialled now. */
+  onRunning(name: string): void {
+    for (const target of this.targets) {
+      if (target.problem === "left" && leadsTo(target, name)) this.#schedule(target, 0);
+    }
+  }
+
   /** The link to `name` closed. A short-lived link counts as a failed attempt. */
   onUnlinked(name: string, hasLeft: boolean, lastedMs: number): void {
     const { clock, settings } = this.#context;

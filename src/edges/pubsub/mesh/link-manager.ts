@@ -7,6 +7,7 @@ import type { Refusal } from "./handshake.js";
 import { logUnreachable } from "./link-log.js";
 import { type LinkOwner, PeerLink } from "./peer-link.js";
 import { Relays } from "./relay.js";
+import { encodeFrame, kinds, peerUpVersion } from "./wire.js";
 
 /** Manages all connections of a node and decides which of them become links. */
 export class LinkManager implements LinkOwner {
@@ -21,6 +22,8 @@ export class LinkManager implements LinkOwner {
   readonly #cancelTick: Cancel;
   /** Whether this node does not know any address, because discovery has never worked. */
   readonly #hasNoAddress: () => boolean;
+  /** When a peer last left. */
+  #leftAtMs = Number.NEGATIVE_INFINITY;
   #wasAlone = false;
   #stopping = false;
 
@@ -178,7 +181,26 @@ export class LinkManager implements LinkOwner {
     log.forget(`unreachable ${remote}`);
 
     this.dialer.onUp(name);
+    this.#tellOthers(name);
     changed({ type: "node_up", node: name });
+  }
+
+  onPeerUp(name: string): void {
+    this.dialer.onRunning(name);
+  }
+
+  /**
+   * A node that returns may not know the addresses of all others, and those would wait before they dial it. They wait only after a leave,
+   * so the many links of a cluster that starts cause no such frames.
+   */
+  #tellOthers(name: string): void {
+    const { clock, settings } = this.#context;
+    if (clock.monotonic() - this.#leftAtMs > settings.timing.redialAfterLeaveMs) return;
+
+    const frame = encodeFrame(kinds.peerUp, name);
+    for (const [other, link] of this.links) {
+      if (other !== name && (link.peer?.version ?? 0) >= peerUpVersion) link.sendFrame(frame);
+    }
   }
 
   onClosed(link: PeerLink, reason: string, wasOpen: boolean): void {
@@ -192,6 +214,7 @@ export class LinkManager implements LinkOwner {
     this.links.delete(name);
     this.relays.onLost(link);
     history?.onLost(name);
+    if (reason === "left") this.#leftAtMs = clock.monotonic();
 
     const lastedMs = link.up ? clock.monotonic() - link.upAtMs : 0;
     // Another link takes its place.

@@ -38,6 +38,8 @@ export interface LinkOwner {
   onAccepted(link: PeerLink, offeredRelay: string): void;
   /** Both sides know each other's interest. */
   onUp(link: PeerLink): void;
+  /** The peer has a new link to the node with this name. */
+  onPeerUp(name: string): void;
   /** `wasOpen`: it was the link to the peer. */
   onClosed(link: PeerLink, reason: string, wasOpen: boolean): void;
   readonly relays: { receive(link: PeerLink, kind: number, body: Buffer): boolean };
@@ -383,6 +385,9 @@ export class PeerLink implements LinkHandler, InterestedPeer {
       case kinds.relay:
       case kinds.relayOpen:
         if (!this.#owner.relays.receive(this, kind, body)) this.#fault("malformed relay");
+        break;
+      case kinds.peerUp:
+        this.#owner.onPeerUp(body.toString());
         break;
       case kinds.leave:
         this.close("left");

@@ -1,15 +1,18 @@
 /**
- * Wire format, version 2. Each direction is a sequence of frames: a 32-bit big-endian length, one byte for the kind, and the
+ * Wire format, version 3. Each direction is a sequence of frames: a 32-bit big-endian length, one byte for the kind, and the
  * body. `kinds` describes the bodies.
  *
  * The dialling node sends `hello`, receives `hello`, sends `proof`, and receives `proof` and `accept`. If both nodes have
  * dialled, they keep the connection that the smaller name has dialled. Then both send their interest. The link is up when both
  * have acknowledged it.
  */
-export const wireVersion = 2;
+export const wireVersion = 3;
 
 /** Nodes relay connections from this version on. */
 export const relayVersion = 2;
+
+/** Nodes understand `peerUp` from this version on. */
+export const peerUpVersion = 3;
 
 /** Bytes of the length at the beginning of each frame. The length does not count them. */
 export const lengthBytes = 4;
@@ -48,6 +51,8 @@ export const kinds = {
   relay: 22,
   /** The last frame on a relayed link. The next ones take the direct connection. */
   moved: 23,
+  /** The name of a node whose link to the sender has come up. */
+  peerUp: 24,
   /** The length of the topic (2 bytes), the topic and the data. */
   message: 32,
 } as const;
