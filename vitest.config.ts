@@ -7,6 +7,12 @@ import { type Layer, layers } from "./scripts/lib/layers.mjs";
 const root = fileURLToPath(new URL(".", import.meta.url));
 const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
 
+// The shell may have settings for production. React then has no `act`, and nodes would use another engine or store.
+process.env.NODE_ENV = "test";
+const nodeSettings =
+  /^SIMURGH_(API_KEYS|BALANCER|DASHBOARD_TOKEN|ENGINE|IDLE_PERIOD|MEMORY_MB|PREFIX|REDIS_VERIFY|SECRET|STORE)/;
+for (const name of Object.keys(process.env)) if (nodeSettings.test(name)) delete process.env[name];
+
 /** Tests run on the sources: each public entry stands for the source file that its build comes from. */
 const alias = Object.entries<string | { default: string }>(entries).flatMap(([entry, target]) => {
   if (typeof target === "string") return [];

@@ -104,7 +104,8 @@ export interface Endpoint {
   /**
    * Connects to the other nodes, listens, and logs the address. Rejects with `endpoint_bind_failed` or the error of the
    * PubSub engine; the endpoint is stopped then. After SIGTERM the endpoint stops and the process ends, unless the
-   * application has a listener for SIGTERM. The options of `simurgh up` and `simurgh node` have priority.
+   * application has a listener for SIGTERM. The options of `simurgh up` and `simurgh node` have priority. With history on the mesh or
+   * NATS, it first waits until the other nodes rely on this one.
    *
    * @example
    * ```ts

@@ -97,5 +97,5 @@ describe.skipIf(chromium.missing)("the auction on three nodes", () => {
       async () => (await textOf(first, "#leader")) === "Highest bid by you",
       "the next lot has a bid",
     );
-  }, 90_000);
+  });
 });

@@ -1,4 +1,6 @@
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { people } from "../../examples/chat/src/people.js";
 import { createRoom } from "../../examples/chat/src/room.js";
 import chat from "../../examples/chat/src/server.js";
@@ -8,10 +10,17 @@ import { type NodeContext, phoenixToken } from "../../src/index.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { shakeHands } from "../support/handshake.js";
 import { type AskOptions, ask } from "../support/http.js";
+import { root } from "../support/installed-package.js";
 import { disconnect, outcome, phoenixVariants } from "../support/phoenix-clients.js";
 
 const secret = "a secret of the chat's own tests";
 const json = { "content-type": "application/json" };
+
+// The page is a result of the build, which a new clone does not have.
+beforeAll(() => {
+  if (existsSync(`${root}examples/chat/dist/web/index.html`)) return;
+  execFileSync(process.execPath, [`${root}examples/chat/build.mjs`]);
+});
 
 describe("guests of the chat example", () => {
   const start = useEndpoints();

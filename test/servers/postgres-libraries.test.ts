@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { broadcast, type Transaction } from "simurgh/postgres";
 import { beforeAll, describe, expect, it } from "vitest";
 import { createDatabase, type TestDatabase } from "../support/postgres.js";
-import { requireServer } from "../support/servers.js";
+import { requireServer, skipWithout } from "../support/servers.js";
 
 /**
  * The folder with the libraries. Most are too large for this repository. To test all:
@@ -167,10 +167,11 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("broadcast in a transact
     expect(rows).toEqual([{ topic, event, payload }]);
   });
 
-  it.skipIf(!isInstalled("@neondatabase/serverless"))("of Neon's driver over HTTP", async () => {
+  const neonPackage = "@neondatabase/serverless";
+  it.skipIf(skipWithout(neonPackage, isInstalled(neonPackage)))("of Neon's driver over HTTP", async () => {
     const { client } = database;
     await client.query("truncate simurgh.outbox");
-    const { neon, neonConfig } = await load("@neondatabase/serverless");
+    const { neon, neonConfig } = await load(neonPackage);
     // In place of Neon's proxy.
     neonConfig.fetchFunction = async (_url: string, request: { body: string }) => {
       const { query, params } = JSON.parse(request.body);

@@ -38,7 +38,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the history in the stor
   beforeAll(async () => {
     server = await startPostgres(["synchronous_commit=on"]);
     await psql(urlOf(server.folder, "postgres"), installSql());
-  }, 120_000);
+  });
   afterAll(() => server.end());
 
   testLostNotices(createStore);

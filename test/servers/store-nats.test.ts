@@ -110,7 +110,7 @@ describe.skipIf(natsServer.missing)("the store on three NATS servers", () => {
 
   beforeAll(async () => {
     servers = await startJetStreamCluster(natsServer);
-  }, 120_000);
+  });
   afterAll(() => Promise.all(servers.map((server) => server.end())));
 
   const races = roomStoreCases(openerOf((prefix) => storeAt(servers, prefix))).filter(({ name }) =>
@@ -133,5 +133,5 @@ describe.skipIf(natsServer.missing)("the store on three NATS servers", () => {
 
     expect(await until(() => rooms.read(write.room), "another server leads", 90_000)).toEqual(before);
     await until(() => rooms.write(writeAfter(write)), "a write succeeds", 60_000);
-  }, 180_000);
+  });
 });

@@ -20,7 +20,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
 
   beforeAll(async () => {
     database = await createDatabase();
-  }, 120_000);
+  });
   afterAll(() => database.end());
 
   it.each(roomStoreCases(openerOf(createStore)))("$name", ({ run }) => run());
@@ -175,5 +175,5 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
     const promoted = await openRooms(storeAt(standby.folder));
     expect(promoted.identity).toBe(rooms.identity);
     expect((await promoted.read("room:1")).epoch).not.toBe(afterCrash.epoch);
-  }, 180_000);
+  });
 });

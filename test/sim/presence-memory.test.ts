@@ -98,7 +98,7 @@ describe("presence after many joins and leaves", () => {
       expect(one.sizes()).toEqual({ replicas: 1, topics: 0, waiting: 0 });
     }
     expect(bytesEach).toBeLessThan(bytesEachMax);
-  }, 180_000);
+  });
 
   it("uses more memory if the number of removals is not limited", async () => {
     const { bytesEach } = await joinAndLeave(100_000, { removalsMax: Number.MAX_SAFE_INTEGER });

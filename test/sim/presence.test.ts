@@ -11,8 +11,6 @@ const found: readonly (readonly [seed: number, fault: string])[] = [
 const firstSeed = 1_006;
 const seeds = 16;
 
-const timeoutMs = 180_000;
-
 const run = (seed: number) => simulate({ seed, presence: {} });
 
 const broken = (results: readonly SimulationResult[]) =>
@@ -25,28 +23,24 @@ describe("presence in a simulated cluster", () => {
     expect(broken([await run(seed)])).toEqual([]);
   });
 
-  it(
-    "has no violation with any fault",
-    async () => {
-      const results: SimulationResult[] = [];
-      for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await run(seed));
-      expect(broken(results)).toEqual([]);
-      // All kinds of faults must have occurred.
-      const tried = new Set(results.flatMap(({ faults }) => Object.keys(faults)));
-      expect([...tried].sort()).toEqual([...faultKinds, ...unevenKinds].sort());
-      const limits = new Set(results.map(({ presence }) => presence?.plan.topic.keysMax));
-      for (const keysMax of [0, Number.POSITIVE_INFINITY]) expect(limits).toContain(keysMax);
-      expect(limits.size).toBeGreaterThan(3);
-      const total = (count: (presence: NonNullable<SimulationResult["presence"]>) => number) =>
-        results.reduce((sum, { presence }) => sum + (presence === undefined ? 0 : count(presence)), 0);
-      expect(total(({ tracked }) => tracked)).toBeGreaterThan(4_000);
-      expect(total(({ updated }) => updated)).toBeGreaterThan(500);
-      expect(total(({ joins, leaves }) => Math.min(joins, leaves))).toBeGreaterThan(8_000);
-      expect(total(({ agreed }) => agreed)).toBeGreaterThan(10_000);
-      expect(total(({ removed }) => removed)).toBeGreaterThan(200);
-    },
-    timeoutMs,
-  );
+  it("has no violation with any fault", async () => {
+    const results: SimulationResult[] = [];
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await run(seed));
+    expect(broken(results)).toEqual([]);
+    // All kinds of faults must have occurred.
+    const tried = new Set(results.flatMap(({ faults }) => Object.keys(faults)));
+    expect([...tried].sort()).toEqual([...faultKinds, ...unevenKinds].sort());
+    const limits = new Set(results.map(({ presence }) => presence?.plan.topic.keysMax));
+    for (const keysMax of [0, Number.POSITIVE_INFINITY]) expect(limits).toContain(keysMax);
+    expect(limits.size).toBeGreaterThan(3);
+    const total = (count: (presence: NonNullable<SimulationResult["presence"]>) => number) =>
+      results.reduce((sum, { presence }) => sum + (presence === undefined ? 0 : count(presence)), 0);
+    expect(total(({ tracked }) => tracked)).toBeGreaterThan(4_000);
+    expect(total(({ updated }) => updated)).toBeGreaterThan(500);
+    expect(total(({ joins, leaves }) => Math.min(joins, leaves))).toBeGreaterThan(8_000);
+    expect(total(({ agreed }) => agreed)).toBeGreaterThan(10_000);
+    expect(total(({ removed }) => removed)).toBeGreaterThan(200);
+  });
 
   it.each([20, 21, 23])("sends correct lists around keysMax, with seed %i", async (seed) => {
     const topic = { keysMax: 4, windowMs: 250 };

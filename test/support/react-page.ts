@@ -1,6 +1,7 @@
 import { Window } from "happy-dom";
 import type { ReactNode } from "react";
 import type { Root } from "react-dom/client";
+import { onTestFinished } from "vitest";
 
 /** Renders React components without a browser. */
 export interface ReactPage {
@@ -13,13 +14,21 @@ export interface ReactPage {
 /** Globals of a browser that React uses. Newer versions of Node have one of them. */
 const names = ["window", "document", "navigator"] as const;
 
-/** Opens an empty page. Other code in the process must not see the browser's globals, so `close` removes them. */
+/** Opens an empty page. Other code in the process must not see the browser's globals, so `close` removes them, or else the end of the test. */
 export async function openReactPage(): Promise<ReactPage> {
   const window = new Window();
   const before = names.map((name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const);
   for (const name of names) {
     Object.defineProperty(globalThis, name, { value: window[name], configurable: true });
   }
+  const removeGlobals = () => {
+    for (const [name, descriptor] of before) {
+      if (descriptor) Object.defineProperty(globalThis, name, descriptor);
+      else Reflect.deleteProperty(globalThis, name);
+    }
+  };
+  onTestFinished(removeGlobals);
+
   const react = await import("react");
   /** React warns of changes outside of `act`, but the messages of a server come at any time. */
   const act = async (change: () => void) => {
@@ -38,10 +47,7 @@ export async function openReactPage(): Promise<ReactPage> {
     },
     async close() {
       await act(() => root.unmount());
-      for (const [name, descriptor] of before) {
-        if (descriptor) Object.defineProperty(globalThis, name, descriptor);
-        else Reflect.deleteProperty(globalThis, name);
-      }
+      removeGlobals();
       await window.happyDOM.close();
     },
   };

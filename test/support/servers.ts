@@ -85,6 +85,12 @@ export function requireBun(): { readonly path: string; readonly missing: boolean
   return { path, missing };
 }
 
+/** For tests of a package that `test/package.json` does not have, because it is large. */
+export function skipWithout(name: string, isInstalled: boolean): boolean {
+  if (!isInstalled) note(`the package ${name} is not installed`);
+  return !isInstalled;
+}
+
 function skipped(name: ServerName, reason: string): Server {
   note(reason);
   return { path: name, missing: true };

@@ -10,7 +10,7 @@ const pollMsMax = 100;
 export async function until<T>(
   condition: () => T | Promise<T>,
   what: string,
-  timeoutMs = 30_000,
+  timeoutMs = 15_000,
 ): Promise<Exclude<T, undefined | null | false | 0 | "">> {
   const began = performance.now();
   let lastError: unknown;
