@@ -14,12 +14,13 @@ const secretKeyBase = "a secret that signs the tokens of users";
 interface RoomChannel<State> {
   readonly state: State | undefined;
   push(event: string, payload: object): Promise<unknown>;
+  leave(): Promise<void>;
 }
 
 /** Waits until a value is as expected, and shows the difference if it never is. */
-const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 30_000, interval: 20 });
+const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 20 });
 
-describe("the recipes, on three nodes", { timeout: 120_000 }, () => {
+describe("the recipes, on three nodes", () => {
   beforeEach(() => {
     vi.stubEnv("API_KEY", "a-key-of-at-least-20-characters");
     vi.stubEnv("SECRET_KEY_BASE", secretKeyBase);
@@ -61,7 +62,11 @@ describe("the recipes, on three nodes", { timeout: 120_000 }, () => {
       1, 1, 1, 0,
     ]);
     expect(tablet.state?.items.map(({ id }) => id)).toEqual(["2", "1"]);
-    expect(document.title).toBe("(1) Inbox");
+
+    // All pages of this test share one title, and Bob's page would set it again when it is back from the failed node.
+    await bob.leave();
+    await notify("ada", "3", "Rate it");
+    await eventually(() => document.title).toBe("(2) Inbox");
   });
 
   it("the live feed has each entry once and in order, and a new reader starts with the latest 20", async () => {

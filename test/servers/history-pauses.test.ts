@@ -27,7 +27,6 @@ async function startNodes(engine: "the mesh" | "NATS") {
 describe.for(["the mesh", "NATS"] as const)("three nodes on %s", (engine) => {
   test.skipIf(engine === "NATS" && natsServer.missing)(
     "lose nothing when a paused node returns while another one is slow",
-    { timeout: 120_000 },
     async () => {
       const [n1, n2, n3] = await startNodes(engine);
       const rooms = topics.map((topic) =>
