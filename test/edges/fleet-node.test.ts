@@ -15,6 +15,7 @@ function makeNode(folder: string): FleetNode {
     changed: nothing,
     out: nothing,
     err: nothing,
+    spawned() {},
     exited() {},
     othersServe: () => false,
   });

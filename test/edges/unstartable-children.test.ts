@@ -49,6 +49,7 @@ test.each(spawnErrors)("the start of a node fails if spawn fails with %s", async
     changed: nothing,
     out: nothing,
     err: nothing,
+    spawned() {},
     exited() {},
     othersServe: () => false,
   };

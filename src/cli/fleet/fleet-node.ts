@@ -15,6 +15,8 @@ export interface NodeEvents extends NodeOutput {
   log(line: string): void;
   /** The stage or the ports of the node have changed. */
   changed(): void;
+  /** A process was started. `peer` is its address for the other nodes. */
+  spawned(peer: string): void;
   /** The process has exited. The next one has other ports. */
   exited(): void;
   /** Whether other nodes accept clients. */
@@ -143,6 +145,10 @@ export class FleetNode {
     await this.exited;
   }
 
+  meet(peer: string): void {
+    if (this.#child !== undefined) sendCommand(this.#child, { type: "simurgh:added", peer });
+  }
+
   forget(name: string): void {
     if (this.#child !== undefined) sendCommand(this.#child, { type: "simurgh:removed", name });
   }
@@ -195,6 +201,7 @@ export class FleetNode {
       const peers = await this.#plan.peers();
       if (this.#end !== undefined) return false;
       child = spawnNode(this.#plan, { port, meshPort, peers }, this.#events);
+      this.#events.spawned(`${this.name}:${meshPort}`);
     } catch (error) {
       this.#onExit(String(error), 0);
       return false;

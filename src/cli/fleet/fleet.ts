@@ -110,6 +110,7 @@ export class Fleet {
       ...printer.from(name),
       log: (line) => printer.out(`${name} ${line}`),
       changed: () => void this.#balance(),
+      spawned: (peer) => this.#introduce(name, peer),
       exited: () => this.#forget(name),
       othersServe: () => this.#nodes.some((other) => other.name !== name && other.stage === "ready"),
     });
@@ -202,6 +203,11 @@ export class Fleet {
     this.#forget(node.name);
     // Not awaited: the load balancer may be down, and its health checks notice that the node has stopped.
     void this.#balance();
+  }
+
+  /** A node that has been starting for a while got its peers before this process had its address. */
+  #introduce(name: string, peer: string): void {
+    for (const other of this.#nodes) if (other.name !== name && other.stage === "starting") other.meet(peer);
   }
 
   /** The other nodes stop dialling a node. If it starts again, it dials them. */

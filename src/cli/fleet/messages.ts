@@ -57,14 +57,21 @@ export type NodeMessage =
   /** The node cannot start and exits. `isPortTaken`: another program uses one of its ports. */
   | { readonly type: "simurgh:failed"; readonly message: string; readonly isPortTaken?: boolean };
 
-export type NodeCommand =
+/** A change of the other nodes. It also counts while the node starts. */
+export type PeerCommand =
+  /** Another node has begun to start: dial it. */
+  | { readonly type: "simurgh:added"; readonly peer: string }
+  /** Another node has exited, or was removed from the fleet: do not reconnect to it. */
+  | { readonly type: "simurgh:removed"; readonly name: string };
+
+export type NodeCommand = PeerCommand | LifecycleCommand;
+
+export type LifecycleCommand =
   /** Drain, then exit with code 0. Connections that remain after `limitMs` are closed at once. */
   | { readonly type: "simurgh:drain"; readonly limitMs: number }
   | { readonly type: "simurgh:cancel-drain" }
   /** Sent with a connection, which the node takes over. */
   | { readonly type: "simurgh:client"; readonly id: number }
-  /** Another node has exited, or was removed from the fleet: do not reconnect to it. */
-  | { readonly type: "simurgh:removed"; readonly name: string }
   /** Stop without a drain. */
   | { readonly type: "simurgh:stop" };
 

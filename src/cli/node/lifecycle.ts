@@ -3,12 +3,10 @@ import type { AppEndpoint } from "../../app-host.js";
 import type { Logger } from "../../contracts/logger.js";
 import { systemClock } from "../../edges/system/clock.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
-import type { NodeCommand, NodeMessage } from "../fleet/messages.js";
+import type { LifecycleCommand, NodeMessage } from "../fleet/messages.js";
 
 export interface StartedNode {
   readonly endpoint: AppEndpoint;
-  /** Stops reconnecting to a node that has exited. */
-  readonly forget: (name: string) => void;
   /** Serves a client that the embedded load balancer passes to this node. */
   readonly takeOver: (client: Socket) => void;
 }
@@ -49,7 +47,7 @@ export class NodeLifecycle {
     send({ type: "simurgh:status", stage, values: own?.values ?? {} });
   }
 
-  handle(command: NodeCommand, client: Socket | undefined): void {
+  handle(command: LifecycleCommand, client: Socket | undefined): void {
     switch (command.type) {
       case "simurgh:drain":
         void this.#drain(command.limitMs);
@@ -59,9 +57,6 @@ export class NodeLifecycle {
         return;
       case "simurgh:client":
         this.#takeOver(command.id, client);
-        return;
-      case "simurgh:removed":
-        this.#options.forget(command.name);
         return;
       case "simurgh:stop":
         void this.#stop();

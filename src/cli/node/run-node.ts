@@ -1,11 +1,12 @@
 import { lineLogger } from "../../edges/system/logger.js";
 import { SimurghError } from "../../runtime/errors.js";
+import type { PeerCommand } from "../fleet/messages.js";
 import { endWithNpm } from "../support/npm-parent.js";
 import { onStopSignals } from "../support/stop-signals.js";
 import { logUnhandled } from "../support/unhandled-errors.js";
 import { NodeLifecycle } from "./lifecycle.js";
 import type { NodeOptions } from "./node-options.js";
-import { startNode } from "./start-node.js";
+import { createEngine, startNode } from "./start-node.js";
 import { findSupervisor } from "./supervisor.js";
 
 const statusPeriodMs = 1_000;
@@ -31,8 +32,18 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
     else lifecycle.signal(signal);
   });
 
+  const engine = createEngine(options);
+
+  async function changePeers(command: PeerCommand): Promise<void> {
+    // `serve` reports an engine that could not be created.
+    const pubsub = await engine.catch(() => undefined);
+    if (command.type === "simurgh:added") pubsub?.connect?.(command.peer);
+    else pubsub?.disconnect?.(command.name);
+  }
+
   supervisor?.onCommand((command, client) => {
-    if (lifecycle !== undefined) lifecycle.handle(command, client);
+    if (command.type === "simurgh:added" || command.type === "simurgh:removed") void changePeers(command);
+    else if (lifecycle !== undefined) lifecycle.handle(command, client);
     else if (command.type === "simurgh:drain" || command.type === "simurgh:stop") end(0);
   });
 
@@ -43,7 +54,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
   });
 
   const serve = async (): Promise<number> => {
-    const node = await startNode(app, options, logger, supervisor);
+    const node = await startNode(app, options, await engine, logger, supervisor);
     // Earlier exceptions end the process: a partly started application must not accept clients.
     logUnhandled("uncaughtException", logger);
 

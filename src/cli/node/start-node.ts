@@ -20,12 +20,13 @@ import { warnAboutSettings } from "./settings-check.js";
 import type { Supervisor } from "./supervisor.js";
 
 /** Only the mesh connects to nodes. */
-type Engine = PubSubAdapter & Partial<Pick<MeshAdapter, "disconnect">>;
+type Engine = PubSubAdapter & Partial<Pick<MeshAdapter, "connect" | "disconnect">>;
 
 /** Loads the application, and lets it listen. */
 export async function startNode(
   app: string,
   options: NodeOptions,
+  pubsub: Engine,
   logger: Logger,
   supervisor: Supervisor | undefined,
 ): Promise<StartedNode> {
@@ -33,9 +34,8 @@ export async function startNode(
   const { env } = process;
   const supervised = supervisor !== undefined;
   const path = appPath({ app, folder: process.cwd() });
-  const secret = env[variables.secret] || undefined;
+  const secret = readSecret();
 
-  const pubsub = await createEngine(options, secret);
   if (!supervised && options.engine !== "mesh") logger.info(`engine ${await describeEngine(options.engine)}`);
 
   const {
@@ -76,11 +76,15 @@ export async function startNode(
   return {
     endpoint,
     takeOver: listening.takeOver ?? ((client) => forward(client, { host, port })),
-    forget: (node) => pubsub.disconnect?.(node),
   };
 }
 
-async function createEngine(options: NodeOptions, secret: string | undefined): Promise<Engine> {
+function readSecret(): string | undefined {
+  return process.env[variables.secret] || undefined;
+}
+
+export async function createEngine(options: NodeOptions): Promise<Engine> {
+  const secret = readSecret();
   const { engine, prefix, peers, discover, meshPort = 0, host = loopback } = options;
 
   if (engine !== "mesh") {

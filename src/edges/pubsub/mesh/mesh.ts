@@ -166,7 +166,9 @@ class Mesh implements MeshAdapter {
   }
 
   disconnect(nodeName: string): void {
-    for (const key of this.#run?.manager.disconnect(nodeName) ?? []) this.#peers.delete(key);
+    const named = [...this.#peers.values()].filter(({ names }) => names.includes(nodeName));
+    const keys = this.#run?.manager.disconnect(nodeName) ?? named.map(({ key }) => key);
+    for (const key of keys) this.#peers.delete(key);
   }
 
   peers(): readonly MeshPeer[] {
