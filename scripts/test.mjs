@@ -63,10 +63,11 @@ async function stage(name, work) {
  * @param {string} name
  * @param {string} command
  * @param {readonly string[]} args
+ * @param {NodeJS.ProcessEnv} [variables]
  */
-function commandStage(name, command, args) {
+function commandStage(name, command, args, variables = {}) {
   return stage(name, async () => {
-    const { code, output } = await run(command, args, { env });
+    const { code, output } = await run(command, args, { env: { ...env, ...variables } });
     if (code === 0) return { failed: 0, output: "" };
 
     repeats.push(`${command} ${args.join(" ")}`);
@@ -179,7 +180,8 @@ async function runLayers(chosen) {
 }
 
 async function runBasic() {
-  await commandStage("lint", bin("biome"), ["check", "."]);
+  // Biome would create a folder in the cache of the user.
+  await commandStage("lint", bin("biome"), ["check", "."], { XDG_CACHE_HOME: scratch });
   // The build has checked the types of all other folders.
   await commandStage("types", bin("tsc"), ["-p", "test/tsconfig.json"]);
   await runLayers(basicLayers);

@@ -30,7 +30,9 @@ import.meta.hot.accept();
 
 describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's development server", () => {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-vite-"));
-  const hotFile = join(folder, "src/web/hot.js");
+  const hotPath = "src/web/hot.js";
+  const hotFile = join(folder, hotPath);
+  let reportEdit: () => void;
   let endpoint: App;
   let browser: Browser;
   let vite: { readonly resolvedUrls: { readonly local: string[] } | null; close(): Promise<void> };
@@ -50,9 +52,11 @@ describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's develop
       root: folder,
       cacheDir: join(folder, "cache"),
       logLevel: "error",
-      server: { host: "127.0.0.1", port: 0, fs: { strict: false } },
+      // The test reports its edits itself: the watcher would drop one that follows another within 50 ms.
+      server: { host: "127.0.0.1", port: 0, fs: { strict: false }, watch: null },
     });
     vite = server;
+    reportEdit = () => server.watcher.emit("change", join(server.config.root, hotPath));
     endpoint = app({ secretKeyBase: "a secret only for this test" }, server.middlewares);
     if (server.httpServer instanceof Server) await endpoint.attach(server.httpServer);
     await server.listen();
@@ -121,15 +125,13 @@ describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's develop
   test("leave no connections behind when a file is edited", async () => {
     const before = endpoint.stats().connections;
     const { page, problems } = await open("hot.html");
-    for (const version of [0, 1, 2, 3]) {
+    await page.getByText("joined 0").waitFor();
+    for (const version of [1, 2, 3]) {
       writeFileSync(hotFile, hotModule(version));
+      reportEdit();
       await page.getByText(`joined ${version}`).waitFor();
     }
     await until(() => endpoint.stats().connections === before + 1, "only the latest client is connected");
-
-    // Chromium warns if an edit replaces a client that is still connecting.
-    const isOfReplacedClient = (problem: string) =>
-      problem.includes("closed before the connection is established");
-    expect(problems.filter((problem) => !isOfReplacedClient(problem))).toEqual([]);
+    expect(problems).toEqual([]);
   });
 });
