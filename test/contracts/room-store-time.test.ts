@@ -76,6 +76,29 @@ describe.each([
     expect(await use((rooms) => rooms.due(0, 10, 10))).toEqual([]);
   });
 
+  it("does not look at each room that is not due", async () => {
+    const { use } = setUp();
+    const laterRooms = 50;
+    let comparisons = 0;
+    const counted = (timeMs: number) => {
+      const count = () => {
+        comparisons++;
+        return timeMs;
+      };
+      // A store only compares its limits, and calculates with them. Both call `valueOf`.
+      return { valueOf: count } as unknown as number;
+    };
+
+    await use(async (rooms) => {
+      await rooms.write(writeAfter(undefined, { room: "room:due", dueAtMs: 5 }));
+      for (let index = 0; index < laterRooms; index++)
+        await rooms.write(writeAfter(undefined, { room: `room:${index}`, dueAtMs: 3_600_000 + index }));
+
+      expect(await rooms.due(counted(0), counted(10), 10)).toEqual([{ room: "room:due", dueAtMs: 5 }]);
+    });
+    expect(comparisons).toBeLessThan(laterRooms / 2);
+  });
+
   it("leaves no timer after close", async () => {
     const { clock, use } = setUp();
 

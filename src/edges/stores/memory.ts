@@ -8,6 +8,7 @@ import type {
   StoredRoom,
 } from "../../contracts/store.js";
 import { Fifo } from "../../core/shared/fifo.js";
+import { DueTimes } from "./due-times.js";
 
 /**
  * A store in the memory of this process: for tests, and for a single node whose rooms may end with it. Endpoints of one process can
@@ -34,7 +35,7 @@ interface LogEntry {
 class MemoryData {
   readonly identity = `memory ${randomUUID()}`;
   readonly records = new Map<string, { readonly tag: string; readonly text: string }>();
-  readonly dueTimes = new Map<string, number>();
+  readonly dueTimes = new DueTimes();
   readonly logs = new Map<string, Fifo<LogEntry>>();
   /** The entries of all logs, the oldest first. */
   readonly entries = new Fifo<LogEntry>();
@@ -71,8 +72,7 @@ class MemoryRooms implements RoomStore {
     if (records.get(room)?.tag !== expectedTag) return false;
 
     records.set(room, { tag, text: record });
-    if (dueAtMs === undefined) dueTimes.delete(room);
-    else dueTimes.set(room, dueAtMs);
+    dueTimes.set(room, dueAtMs);
 
     const { clock, logMs } = this.#host;
     this.#append({ room, version, text: entry, expiresAtMs: clock.monotonic() + logMs });
@@ -84,18 +84,14 @@ class MemoryRooms implements RoomStore {
     if (records.get(room)?.tag !== tag) return;
 
     records.delete(room);
-    dueTimes.delete(room);
+    dueTimes.set(room, undefined);
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
     // Nodes ask regularly, so the logs need no timer of their own.
     this.#removeOldEntries();
 
-    const due: DueRoom[] = [];
-    for (const [room, dueAtMs] of this.#data.dueTimes) {
-      if (dueAtMs >= fromMs && dueAtMs <= untilMs) due.push({ room, dueAtMs });
-    }
-    return due.sort((a, b) => a.dueAtMs - b.dueAtMs).slice(0, limit);
+    return this.#data.dueTimes.between(fromMs, untilMs).slice(0, limit);
   }
 
   async close(): Promise<void> {}
