@@ -73,6 +73,28 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
     }
   });
 
+  it("finds due rooms without reading the rows of the others", async () => {
+    const own = await createDatabase();
+    onTestFinished(() => own.end());
+    await own.client.query(`
+      insert into simurgh.rooms (key, prefix, topic_json, tag, record, due_at_ms)
+      select n, 'simurgh', to_json('room:' || n)::text, n, '{}', n from generate_series(1, 2000) as n;
+      analyze simurgh.rooms`);
+
+    const rooms = await openRooms(postgresStore({ url: own.url }));
+    expect(await rooms.due(0, 1, 10)).toEqual([{ room: "room:1", dueAtMs: 1 }]);
+    await rooms.close();
+
+    // A connection reports what it has read when it ends, at the latest.
+    const { rowsRead } = await until(async () => {
+      const { rows } = await own.client.query(`
+        select (seq_tup_read + idx_tup_fetch)::int as "rowsRead" from pg_stat_user_tables
+        where relname = 'rooms' and seq_tup_read + idx_tup_fetch > 0`);
+      return rows[0];
+    }, "the statistics have the query");
+    expect(rowsRead).toBeLessThan(10);
+  });
+
   it("removes old entries of the log, and keeps the record", async () => {
     const clock: typeof systemParts.clock = {
       ...systemParts.clock,

@@ -171,7 +171,10 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   adapter: Adapter,
   socket: AnySocket,
   options: Omit<MountOptions, "socket"> &
-    Pick<Partial<EndpointCoreOptions>, "drain" | "host" | "auth" | "name" | "presence" | "fleet"> & {
+    Pick<
+      Partial<EndpointCoreOptions>,
+      "drain" | "host" | "auth" | "name" | "presence" | "fleet" | "store"
+    > & {
       readonly guards?: GuardOptions;
       /** Milliseconds that the clock of this node is ahead of the others. */
       readonly aheadMs?: () => number;
@@ -185,6 +188,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
     guards,
     presence,
     fleet,
+    store,
     name = "n1@test",
     aheadMs = () => 0,
     ...mounted
@@ -199,7 +203,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   let draws = 0;
   const random = { fraction: () => 0.5, bytes: (length: number) => new Uint8Array(length).fill(draws++) };
   const sockets = { "/socket": { ...mounted, socket } };
-  const parts = { adapter, drain, auth, presence, fleet, clock: nodeClock, random, logger, signerFor };
+  const parts = { adapter, drain, auth, presence, fleet, store, clock: nodeClock, random, logger, signerFor };
   const core = new EndpointCore({ name, host, sockets, ...parts, ...guards });
   await core.start();
   const mount = core.mounts[0];

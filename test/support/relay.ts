@@ -7,6 +7,11 @@ export class Relay {
   readonly #server: net.Server;
   readonly #pairs = new Set<readonly [net.Socket, net.Socket]>();
   #silent = false;
+  #answersLeft = Number.POSITIVE_INFINITY;
+  /** What the target has sent through the relay. */
+  answeredBytes = 0;
+  /** What the relay has dropped, in both directions. */
+  droppedBytes = 0;
 
   private constructor(server: net.Server, target: string) {
     this.#server = server;
@@ -33,9 +38,15 @@ export class Relay {
     this.#silent = true;
   }
 
+  /** Becomes silent when the target answers again after this many answers. An answer is what one read of the socket gives. */
+  silenceAfterAnswers(count: number): void {
+    this.#answersLeft = count;
+  }
+
   /** Works again for new connections. Resets the old ones. */
   heal(): void {
     this.#silent = false;
+    this.#answersLeft = Number.POSITIVE_INFINITY;
     this.cut();
   }
 
@@ -48,11 +59,24 @@ export class Relay {
     this.cut();
   }
 
+  #onAnswer(bytes: Buffer): void {
+    if (this.#answersLeft === 0) this.silence();
+    if (this.#silent) return;
+
+    this.#answersLeft--;
+    this.answeredBytes += bytes.length;
+  }
+
   #join(near: net.Socket, far: net.Socket): void {
     const pair = [near, far] as const;
     this.#pairs.add(pair);
     for (const [from, to] of [pair, [far, near] as const]) {
-      from.on("data", (bytes) => void (this.#silent || to.write(bytes)));
+      from.on("data", (bytes) => {
+        if (from === far) this.#onAnswer(bytes);
+
+        if (this.#silent) this.droppedBytes += bytes.length;
+        else to.write(bytes);
+      });
       from.on("error", () => {});
       from.on("close", () => {
         this.#pairs.delete(pair);
