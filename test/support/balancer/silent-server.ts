@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
 import { expect } from "vitest";
 import type { Backend } from "../backend.js";
 import { until } from "../wait.js";
@@ -11,7 +12,12 @@ export async function expectOnlyPollsClosed(
   backend: Backend,
   get: (path: string) => Promise<number>,
 ): Promise<void> {
-  await until(async () => (await get("/")) === 200 && (await get("/?vsn=2.0.0")) === 200, "the server is up");
+  const answers = async (path: string, status: number) => {
+    // The config for production refuses an address that opens more than 500 connections in 10 s.
+    await pause(50);
+    return (await get(path)) === status;
+  };
+  await until(async () => (await answers("/", 200)) && answers("/?vsn=2.0.0", 200), "the server is up");
 
   const held: ServerResponse[] = [];
   backend.onWork = (_request, response) => void held.push(response);
@@ -20,9 +26,9 @@ export async function expectOnlyPollsClosed(
   await until(() => held.length === 2, "the server has both requests");
 
   backend.readyStatus = undefined;
-  await until(async () => (await get("/")) === 503, "the server is down");
+  await until(() => answers("/", 503), "the server is down");
   // HAProxy 2.6 first tries another server, and answers with the result.
-  expect(await poll).toBeOneOf(["closed", 502, 503]);
+  expect(await poll).toBeOneOf(["closed", 503]);
 
   for (const response of held) response.end();
   expect(await page).toBe(200);
