@@ -13,6 +13,7 @@ import {
 } from "../support/code-blocks.js";
 import { commandLine, commandsIn } from "../support/command-line.js";
 import { docExampleFiles } from "../support/doc-examples.js";
+import { freePort } from "../support/http.js";
 import { createProject, install, root, runIn } from "../support/installed-package.js";
 import { startProgram } from "../support/program.js";
 import { listFiles, readText } from "../tidy/repository.js";
@@ -85,6 +86,8 @@ describe("the programs in the documentation", () => {
       SECRET_KEY_BASE: secret,
       SIMURGH_API_KEYS: "a-key-of-20-characters",
       API_KEY: "a-key-of-20-characters",
+      // Without it, a program would connect to the machine's own PostgreSQL.
+      DATABASE_URL: `postgresql://127.0.0.1:${await freePort()}/none`,
     };
     const run = startProgram(process.execPath, ["--input-type=module", "-e", script], env, folder);
     await run.ended;
