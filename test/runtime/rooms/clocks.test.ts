@@ -1,9 +1,8 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { channel, memoryStore, socket } from "simurgh";
 import { expect, it, onTestFinished } from "vitest";
 import { FakeClock } from "../../support/fake-clock.js";
 import { FakeCluster } from "../../support/fake-cluster.js";
-import { startNodeOn } from "../../support/node.js";
+import { startNodeOn, turn } from "../../support/node.js";
 
 const fleet = { processLoad: { eventLoop: () => 0, rssBytes: () => 0 } };
 
@@ -29,14 +28,14 @@ it.each([300_000, -300_000])(
       );
 
     const starting = Promise.all([start("wrong", aheadMs), start("b", 0), start("c", 0)]);
-    await clock.advance(5_000, nextTurn);
+    await clock.advance(5_000, turn);
     const nodes = await starting;
     onTestFinished(async () => {
       const stopping = Promise.all(nodes.map(({ core }) => core.stop()));
-      await clock.advance(10_000, nextTurn);
+      await clock.advance(10_000, turn);
       await stopping;
     });
-    await clock.advance(3_000, nextTurn);
+    await clock.advance(3_000, turn);
 
     // With several rooms, the wrong node runs some of the actions itself.
     const pushedAtMs = clock.now();
@@ -46,7 +45,7 @@ it.each([300_000, -300_000])(
       client.send(["1", "1", topic, "phx_join", {}]);
       client.send(["1", "2", topic, "look", {}]);
     }
-    await clock.advance(1_000, nextTurn);
+    await clock.advance(1_000, turn);
 
     expect(timesMs).toHaveLength(topics.length);
     expect(Math.min(...timesMs)).toBeGreaterThanOrEqual(pushedAtMs);
