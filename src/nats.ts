@@ -1,5 +1,6 @@
 /** NATS as the engine between the nodes, and JetStream as their store. */
 
-export { type NatsClientOptions, type NatsOptions, nats } from "./edges/pubsub/broker/nats/nats.js";
-export type { BrokerLimits, BrokerOptions, BrokerTiming } from "./edges/pubsub/broker/options.js";
-export { type NatsStoreOptions, natsStore } from "./edges/stores/nats/nats-store.js";
+export type { NatsClientOptions, NatsOptions } from "./edges/nats/connection/nats-driver.js";
+export { nats } from "./edges/nats/nats-engine.js";
+export { type NatsStoreOptions, natsStore } from "./edges/nats/store/nats-store.js";
+export type { BrokerLimits, BrokerOptions, BrokerTiming } from "./edges/servers/broker-options.js";

@@ -1,6 +1,6 @@
 import type { PubSubAdapter } from "../contracts/pubsub-adapter.js";
-import { splitAddresses, withoutCredentials } from "../edges/pubsub/broker/address-list.js";
-import type { BrokerOptions } from "../edges/pubsub/broker/options.js";
+import { splitAddresses, withoutCredentials } from "../edges/servers/address-list.js";
+import type { BrokerOptions } from "../edges/servers/broker-options.js";
 import { variables } from "./fleet/messages.js";
 
 export type EngineChoice = "mesh" | BrokerChoice;
@@ -38,13 +38,14 @@ type CreateEngine = (
 /** Loads an engine and its npm package, which is optional. Rejects with `engine_not_installed`. */
 export async function loadEngine(choice: BrokerChoice): Promise<CreateEngine> {
   if (choice === "nats") {
-    const { loadNats, nats } = await import("../edges/pubsub/broker/nats/nats.js");
+    const { loadNats } = await import("../edges/nats/connection/nats-driver.js");
+    const { nats } = await import("../edges/nats/nats-engine.js");
     await loadNats();
     return (url, options) => nats({ servers: splitAddresses(url), ...options });
   }
 
-  const { loadRedis } = await import("../edges/pubsub/broker/redis/redis-client.js");
-  const { redis } = await import("../edges/pubsub/broker/redis/redis.js");
+  const { loadRedis } = await import("../edges/redis/connection/redis-client.js");
+  const { redis } = await import("../edges/redis/redis-engine.js");
   await loadRedis();
   return (url, options) => redis({ url: splitAddresses(url), client: redisClientOptions(url), ...options });
 }

@@ -12,7 +12,7 @@ import {
   readNumber,
 } from "../core/shared/input.js";
 import { isRecord } from "../core/shared/json.js";
-import { brokerPrefix, isBrokerPrefix } from "../edges/pubsub/broker/options.js";
+import { brokerPrefix, isBrokerPrefix } from "../edges/servers/broker-options.js";
 import { DEFAULT_STORE_FOLDER } from "../edges/stores/files/file-store.js";
 import { type LogFormat, type LogLevel, lineLogger } from "../edges/system/logger.js";
 import { MEMORY_VARIABLE } from "../edges/system/memory.js";

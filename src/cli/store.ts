@@ -1,9 +1,9 @@
 import type { Store } from "../contracts/store.js";
+import { natsStore } from "../edges/nats/store/nats-store.js";
+import { postgresStore } from "../edges/postgres/store/postgres-store.js";
+import { redisStore } from "../edges/redis/store/redis-store.js";
 import { fileStore } from "../edges/stores/files/file-store.js";
 import { memoryStore } from "../edges/stores/memory.js";
-import { natsStore } from "../edges/stores/nats/nats-store.js";
-import { postgresStore } from "../edges/stores/postgres/postgres-store.js";
-import { redisStore } from "../edges/stores/redis/redis-store.js";
 import { brokerUrl, redisClientOptions } from "./engine.js";
 import { variables } from "./fleet/messages.js";
 

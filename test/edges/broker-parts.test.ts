@@ -1,12 +1,13 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { clientOptionsOf, nats, parseServer } from "../../src/edges/pubsub/broker/nats/nats.js";
-import { brokerLimits, brokerTiming, resolveBrokerOptions } from "../../src/edges/pubsub/broker/options.js";
-import { redis } from "../../src/edges/pubsub/broker/redis/redis.js";
-import { connectClient, loadRedis, redisPackage } from "../../src/edges/pubsub/broker/redis/redis-client.js";
-import { createPublisherId, isRefusedCommand } from "../../src/edges/pubsub/broker/redis/redis-link.js";
-import { topicNames } from "../../src/edges/pubsub/broker/topic-names.js";
+import { clientOptionsOf, parseServer } from "../../src/edges/nats/connection/nats-driver.js";
+import { nats } from "../../src/edges/nats/nats-engine.js";
+import { connectClient, loadRedis, redisPackage } from "../../src/edges/redis/connection/redis-client.js";
+import { createPublisherId, isRefusedCommand } from "../../src/edges/redis/connection/redis-link.js";
+import { redis } from "../../src/edges/redis/redis-engine.js";
+import { brokerLimits, brokerTiming, resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { topicNames } from "../../src/edges/servers/topic-names.js";
 import { systemParts } from "../support/pubsub-engines.js";
 
 const nameOf = topicNames("simurgh", ".");

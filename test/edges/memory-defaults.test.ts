@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { resolveBrokerOptions } from "../../src/edges/pubsub/broker/options.js";
+import { resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
 import { createEndpoint, type EndpointOptions } from "../../src/index.js";
 import type { EndpointCore } from "../../src/runtime/endpoint.js";
 

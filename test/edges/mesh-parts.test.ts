@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { backoffMs } from "../../src/edges/pubsub/backoff.js";
+import { backoffMs } from "../../src/core/shared/backoff.js";
 import { createCounters } from "../../src/edges/pubsub/mesh/counters.js";
 import { FrameReader } from "../../src/edges/pubsub/mesh/frame-reader.js";
 import { decodeHello } from "../../src/edges/pubsub/mesh/handshake.js";

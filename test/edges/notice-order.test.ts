@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits } from "../../src/core/history/limits.js";
-import { encodeEntry, type StreamEntry } from "../../src/edges/pubsub/broker/streams/stream-link.js";
-import type { HistoryLog } from "../../src/edges/stores/history-log.js";
-import { LogHistory } from "../../src/edges/stores/log-history.js";
-import { NOTICE_WAIT_MS } from "../../src/edges/stores/notice-order.js";
+import type { HistoryLog } from "../../src/edges/streams/history-log.js";
+import { LogHistory } from "../../src/edges/streams/log-history.js";
+import { NOTICE_WAIT_MS } from "../../src/edges/streams/notice-order.js";
+import { encodeEntry, type StreamEntry } from "../../src/edges/streams/stream-link.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { systemParts } from "../support/pubsub-engines.js";
 

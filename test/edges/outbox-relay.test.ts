@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from "vitest";
 import type { OutboxMessage } from "../../src/contracts/outbox-relay.js";
-import { Cursor } from "../../src/edges/postgres/cursor.js";
-import { postgres } from "../../src/edges/postgres/relay.js";
-import { sendBatch } from "../../src/edges/postgres/send-batch.js";
+import { Cursor } from "../../src/edges/postgres/outbox/cursor.js";
+import { postgres } from "../../src/edges/postgres/outbox/relay.js";
+import { sendBatch } from "../../src/edges/postgres/outbox/send-batch.js";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { deferred, until } from "../support/wait.js";

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
 import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { nats } from "../../src/edges/pubsub/broker/nats/nats.js";
-import { redis } from "../../src/edges/pubsub/broker/redis/redis.js";
+import { nats } from "../../src/edges/nats/nats-engine.js";
 import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
+import { redis } from "../../src/edges/redis/redis-engine.js";
 import { startNats, startRedis } from "../support/brokers.js";
 import { systemParts, testSecret } from "../support/pubsub-engines.js";
 import { requireServer } from "../support/servers.js";

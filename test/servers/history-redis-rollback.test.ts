@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createClient } from "redis";
 import { describe, expect, test } from "vitest";
-import { redis } from "../../src/edges/pubsub/broker/redis/redis.js";
+import { redis } from "../../src/edges/redis/redis-engine.js";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import { channel, socket } from "../../src/index.js";
 import { type Broker, startRedis } from "../support/brokers.js";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { connect } from "@nats-io/transport-node";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import type { KeptMessage } from "../../src/core/history/host.js";
-import { nats } from "../../src/edges/pubsub/broker/nats/nats.js";
+import { nats } from "../../src/edges/nats/nats-engine.js";
 import type { SimurghError } from "../../src/runtime/errors.js";
 import { type Broker, type Files, startNats } from "../support/brokers.js";
 import { Authority } from "../support/certificates.js";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { nats } from "../../src/edges/pubsub/broker/nats/nats.js";
-import { redis } from "../../src/edges/pubsub/broker/redis/redis.js";
+import { nats } from "../../src/edges/nats/nats-engine.js";
+import { redis } from "../../src/edges/redis/redis-engine.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { usePresenceWorlds } from "../support/presence-cases.js";
 import { show } from "../support/report.js";

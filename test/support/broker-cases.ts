@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import type { BrokerOptions } from "../../src/edges/pubsub/broker/options.js";
+import type { BrokerOptions } from "../../src/edges/servers/broker-options.js";
 import { SimurghError } from "../../src/runtime/errors.js";
 import type { Broker } from "./brokers.js";
 import { type EngineNode, startEngineNode } from "./engine-node.js";

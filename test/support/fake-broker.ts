@@ -3,7 +3,7 @@ import type {
   BrokerDriver,
   BrokerLink,
   BrokerMessage,
-} from "../../src/edges/pubsub/broker/driver.js";
+} from "../../src/edges/servers/driver.js";
 
 /** A link to a broker that the test controls. */
 export class FakeLink implements BrokerLink {

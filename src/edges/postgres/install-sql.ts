@@ -1,5 +1,5 @@
 import { invalid } from "../../runtime/options/option-checks.js";
-import { storeStatements } from "./store-sql.js";
+import { storeStatements } from "./store/store-sql.js";
 
 export const defaultSchema = "simurgh";
 

@@ -1,6 +1,6 @@
 import type { HistoryStore } from "../../../src/contracts/history-store.js";
 import { BrokerEngine } from "../../../src/edges/pubsub/broker/engine.js";
-import { resolveBrokerOptions } from "../../../src/edges/pubsub/broker/options.js";
+import { resolveBrokerOptions } from "../../../src/edges/servers/broker-options.js";
 import { silentLogger } from "../../../src/edges/system/logger.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { Prng } from "../../support/prng.js";

@@ -3,7 +3,7 @@ import type {
   BrokerDriver,
   BrokerLink,
   BrokerMessage,
-} from "../../../src/edges/pubsub/broker/driver.js";
+} from "../../../src/edges/servers/driver.js";
 import type { Prng } from "../../support/prng.js";
 
 /** A link of one node to the simulated broker. */

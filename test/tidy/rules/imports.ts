@@ -62,23 +62,38 @@ function layerOf(path: string): string {
 }
 
 /** The edge of a file: its kind, and the name of its folder if there is one. */
-function edgeOf(path: string): { kind: string | undefined; own: string | undefined } {
-  const [, , kind, ...rest] = path.split("/");
+function edgeOf(path: string): { kind: string; own: string | undefined } {
+  const [, , kind = "", ...rest] = path.split("/");
   return { kind, own: rest.length > 1 ? rest[0] : undefined };
 }
 
-/** A store connects to its server with the code of the engine or the outbox. */
-const usedByStores = /^src\/edges\/(postgres|pubsub\/broker|system)\//;
+const usedByServers = ["servers/", "streams/", "system/"];
+
+/** What an edge may import of the others, beside `usedByAll`. */
+const usedByEdge: Readonly<Record<string, readonly string[]>> = {
+  postgres: usedByServers,
+  redis: usedByServers,
+  nats: usedByServers,
+  streams: ["servers/"],
+  servers: ["system/"],
+  stores: ["system/"],
+  pubsub: ["servers/"],
+};
 
 /** The memory of the process, which the default limits of the engines follow. */
-const usedByAll = "src/edges/system/memory.js";
+const usedByAll = ["system/memory.js", "system/queue-limit.js"];
+
+/** The folders within these edges are alternatives, which do not know each other. */
+const hasAlternatives = (kind: string) => !["postgres", "redis", "nats", "servers"].includes(kind);
 
 function crossesEdges(from: string, to: string): boolean {
-  if (to === usedByAll) return false;
-  if (from.startsWith("src/edges/stores/") && usedByStores.test(to)) return false;
-
   const [a, b] = [edgeOf(from), edgeOf(to)];
-  return a.kind !== b.kind || (a.own !== undefined && b.own !== undefined && a.own !== b.own);
+  if (a.kind === b.kind)
+    return hasAlternatives(a.kind) && a.own !== undefined && b.own !== undefined && a.own !== b.own;
+
+  const ofEngine = from === `src/edges/${a.kind}/${a.kind}-engine.ts` ? ["pubsub/broker/"] : [];
+  const allowed = [...usedByAll, ...(usedByEdge[a.kind] ?? []), ...ofEngine];
+  return !allowed.some((start) => to.startsWith(`src/edges/${start}`));
 }
 
 function faultOfRelative(from: string, specifier: string, typeOnly: boolean): string | undefined {

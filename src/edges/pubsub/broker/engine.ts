@@ -5,14 +5,14 @@ import type { PubSubAdapter, PubSubHost } from "../../../contracts/pubsub-adapte
 import type { HistoryLimits } from "../../../core/history/limits.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { ThrottledLogger } from "../../../runtime/throttled-logger.js";
-import type { BrokerDriver, BrokerHistory, BrokerLink, BrokerMessage } from "./driver.js";
+import type { BrokerSettings } from "../../servers/broker-options.js";
+import type { BrokerDriver, BrokerHistory, BrokerLink, BrokerMessage } from "../../servers/driver.js";
+import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
+import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
 import { BrokerInterest } from "./interest.js";
 import { Membership } from "./membership.js";
 import { MembershipAccess } from "./membership-access.js";
 import { NodeLinks } from "./node-links.js";
-import type { BrokerSettings } from "./options.js";
-import { ReconnectingLink } from "./reconnecting-link.js";
-import { clusterPrefix, topicNames } from "./topic-names.js";
 
 interface EngineRun {
   readonly host: PubSubHost;

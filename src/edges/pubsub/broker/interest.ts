@@ -1,7 +1,7 @@
 import type { Clock } from "../../../contracts/clock.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
-import { answered } from "./connect-error.js";
-import type { BrokerLink } from "./driver.js";
+import { answered } from "../../servers/connect-error.js";
+import type { BrokerLink } from "../../servers/driver.js";
 
 /** Names sent to a new link in one step. Each step has its own timeout. */
 const namesPerStep = 1_000;

@@ -1,7 +1,7 @@
 import type { PubSubHost } from "../../../contracts/pubsub-adapter.js";
 import { readRecord } from "../../../core/shared/json.js";
+import type { BrokerTiming } from "../../servers/broker-options.js";
 import type { NodeLinks } from "./node-links.js";
-import type { BrokerTiming } from "./options.js";
 
 /**
  * The format of what nodes send each other through a broker. Nodes announce the highest version that they read, so a later release can

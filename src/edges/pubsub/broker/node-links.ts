@@ -1,11 +1,11 @@
 import type { HistoryListener } from "../../../contracts/history-store.js";
 import type { PubSubHost } from "../../../contracts/pubsub-adapter.js";
 import type { HistoryLimits } from "../../../core/history/limits.js";
+import type { BrokerSettings } from "../../servers/broker-options.js";
+import type { BrokerMessage } from "../../servers/driver.js";
+import { clusterPrefix, escapeName } from "../../servers/topic-names.js";
 import { type HistoryLinks, historyTickMs, MemoryHistory } from "../memory-history.js";
-import type { BrokerMessage } from "./driver.js";
 import { wireVersion } from "./membership.js";
-import type { BrokerSettings } from "./options.js";
-import { clusterPrefix, escapeName } from "./topic-names.js";
 
 /** After its last frame a link is checked once after 1, 2, 4, … ticks, until this number. */
 const checkedTicks = 64;

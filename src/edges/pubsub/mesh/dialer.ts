@@ -1,5 +1,5 @@
 import type { Cancel } from "../../../contracts/clock.js";
-import { backoffMs } from "../backoff.js";
+import { backoffMs } from "../../../core/shared/backoff.js";
 import type { MeshContext } from "./context.js";
 import { harmless, refusals } from "./handshake.js";
 import type { PeerAddress } from "./options.js";

@@ -3,7 +3,7 @@ import type { Address, Network } from "../../../contracts/network.js";
 import { formatHostPort, parseNodeAddress } from "../../../core/cluster/node-address.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { checkNames, LateWarnings, readOptions } from "../../../runtime/options/read-options.js";
-import { fitQueueToMemory } from "../queue-limit.js";
+import { fitQueueToMemory } from "../../system/queue-limit.js";
 import { Certificates, type MeshTls } from "./certificates.js";
 import { topicBytesMax } from "./wire.js";
 

@@ -1,0 +1,68 @@
+import type { RoomStore, RoomStoreHost, Store } from "../../../contracts/store.js";
+import { checkNames } from "../../../runtime/options/read-options.js";
+import { brokerPrefix } from "../../servers/broker-options.js";
+import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
+import { topicNames } from "../../servers/topic-names.js";
+import { LogHistory } from "../../streams/log-history.js";
+import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
+import { connectJetStream, type NatsSettings } from "./jetstream.js";
+import { JetStreamLog } from "./jetstream-log.js";
+import { openRoomStreams } from "./room-streams.js";
+
+/** Options of {@link natsStore}. They mean the same as for the engine. */
+export type NatsStoreOptions = Pick<NatsOptions, "servers" | "client" | "prefix">;
+
+/**
+ * A store in NATS JetStream, 2.9 or later. Needs the package `@nats-io/transport-node`. It connects, and creates its streams, when a
+ * channel needs it. Throws `endpoint_config_invalid` or `engine_config_invalid` for invalid options.
+ *
+ * @example
+ * ```ts
+ * import { natsStore } from "simurgh/nats";
+ *
+ * const store = natsStore({ servers: process.env.NATS_URL });
+ * createEndpoint({ sockets: { "/socket": app }, store });
+ * ```
+ */
+export function natsStore(options: NatsStoreOptions = {}): Store {
+  const { servers, client, prefix = brokerPrefix } = options;
+  checkNames({ group: "natsStore()", defaults: { servers, client, prefix } }, options, {});
+  requirePrefix(prefix);
+  const settings = { driver: natsDriver(options), prefix };
+
+  return {
+    name: "nats",
+    rooms: (host) => openRooms(settings, host),
+    history: async (host) =>
+      new LogHistory("NATS", await JetStreamLog.open(settings, host), topicNames("topic", "."), host),
+  };
+}
+
+async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<RoomStore> {
+  const connection = connectJetStream(settings, host, (open) => openRoomStreams(open, host));
+  const { identity, dataLossRisk } = await connection
+    .use(async (link) => link)
+    .catch((cause: unknown) => {
+      throw cannotOpen("nats", cause);
+    });
+
+  return {
+    identity,
+    dataLossRisk,
+    read: (room) =>
+      connection.use(async ({ rooms, epoch }) => ({
+        record: (await rooms.read(room))?.body.toString(),
+        epoch,
+      })),
+    tags: (names) =>
+      connection.use(({ rooms }) =>
+        Promise.all(names.map(async (room) => (await rooms.read(room))?.head.tag)),
+      ),
+    log: (room, afterVersion) => connection.use(({ rooms }) => rooms.log(room, afterVersion)),
+    write: (write) => connection.use(({ rooms }) => rooms.write(write)),
+    remove: (room, tag) => connection.use(({ rooms }) => rooms.remove(room, tag)),
+    due: (fromMs, untilMs, limit) =>
+      connection.use(({ rooms }) => rooms.dueIndex.due(fromMs, untilMs, limit)),
+    close: async () => connection.close(),
+  };
+}

@@ -1,0 +1,143 @@
+import type { Clock } from "../../../contracts/clock.js";
+import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
+import { topicNames } from "../../servers/topic-names.js";
+import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
+import type { StreamOpener } from "./jetstream.js";
+import type { Stream, StreamMessage } from "./stream.js";
+
+/** Rooms whose last record a node remembers, so that it can write them without a read. */
+const REMEMBERED_MAX = 10_000;
+
+/** Up to this number of entries, a log is read backwards from its record. Otherwise all of it is read. */
+const STEPS_BACK_MAX = 32;
+
+interface RecordHead {
+  readonly tag: string;
+  readonly version: number;
+  readonly dueAtMs: number | undefined;
+  /** The sequence of its entry in the log. */
+  readonly entry: number;
+}
+
+interface EntryHead {
+  readonly version: number;
+  /** The sequence of the entry of the commit before, or 0. */
+  readonly previous: number;
+}
+
+type KnownRecord = RecordHead & { readonly sequence: number };
+
+const subjectOf = topicNames("room", ".");
+
+/** Opens the three streams of rooms. */
+export async function openRoomStreams(open: StreamOpener, { clock, logMs }: RoomStoreHost) {
+  const records = await open<RecordHead>({ kind: "rooms", keepsOnlyLast: true });
+  const log = await open<EntryHead>({ kind: "log", maxAgeMs: logMs });
+  const due = await open<Marker>({ kind: "due" });
+
+  return {
+    rooms: new RoomStreams(records.stream, log.stream, due.stream, clock),
+    identity: records.id,
+    epoch: records.epoch,
+    dataLossRisk: records.dataLossRisk ?? log.dataLossRisk ?? due.dataLossRisk,
+  };
+}
+
+/** A room is a subject, whose last message is its record. JetStream replaces it only if it has the sequence that the writer expects. */
+class RoomStreams {
+  readonly dueIndex: DueIndex;
+  readonly #records: Stream<RecordHead>;
+  readonly #log: Stream<EntryHead>;
+  readonly #clock: Clock;
+  /** The least recently used first. They may be outdated. */
+  readonly #remembered = new Map<string, KnownRecord>();
+
+  constructor(records: Stream<RecordHead>, log: Stream<EntryHead>, due: Stream<Marker>, clock: Clock) {
+    this.#records = records;
+    this.#log = log;
+    this.#clock = clock;
+    this.dueIndex = new DueIndex(due, clock, (room) => this.#readHead(room));
+  }
+
+  async read(room: string): Promise<StreamMessage<RecordHead> | undefined> {
+    await this.#records.synchronize();
+    const record = await this.#records.last(subjectOf(room));
+
+    this.#remember(room, record && { ...record.head, sequence: record.sequence });
+    return record;
+  }
+
+  async log(room: string, afterVersion: number): Promise<string[]> {
+    const [record] = await Promise.all([this.#readHead(room), this.#log.synchronize()]);
+    const entries: string[] = [];
+    let sequence = record?.entry ?? 0;
+
+    while (sequence > 0 && entries.length < STEPS_BACK_MAX) {
+      const entry = await this.#log.at(sequence);
+      if (entry === undefined) return entries;
+
+      if (entry.head.version > afterVersion) entries.push(entry.body.toString());
+      sequence = entry.head.version > afterVersion + 1 ? entry.head.previous : 0;
+    }
+    if (sequence === 0) return entries;
+
+    const earlier = await this.#log.range(subjectOf(room), 1, sequence);
+    const wanted = earlier.filter((entry) => entry.sequence <= sequence && entry.head.version > afterVersion);
+    return entries.concat(wanted.map(({ body }) => body.toString()));
+  }
+
+  async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
+    const base = expectedTag === undefined ? undefined : await this.#findRecord(room, expectedTag);
+    if (base?.tag !== expectedTag) return false;
+
+    const subject = subjectOf(room);
+    const replaces = base?.sequence ?? 0;
+    const needsMarker = dueAtMs !== undefined && dueAtMs < (base?.dueAtMs ?? Number.POSITIVE_INFINITY);
+    const beganAtMs = this.#clock.monotonic();
+
+    // JetStream has no transaction. The record comes last, because it alone decides.
+    const [entrySequence] = await Promise.all([
+      this.#log.add(subject, { version, previous: base?.entry ?? 0 }, entry),
+      needsMarker && this.dueIndex.mark({ room, dueAtMs, replaces }),
+    ]);
+
+    const head = { tag, version, dueAtMs, entry: entrySequence };
+    const sequence = await this.#records.addAfter(replaces, subject, head, record);
+    this.#remember(room, sequence === undefined ? undefined : { ...head, sequence });
+    if (sequence === undefined) return false;
+
+    // If this process was suspended, another node may have taken the marker for abandoned.
+    const wasSuspended = this.#clock.monotonic() - beganAtMs > ABANDONED_MS / 2;
+    if (needsMarker && wasSuspended) await this.dueIndex.mark({ room, dueAtMs });
+    return true;
+  }
+
+  /** A record that was replaced meanwhile is no longer in the stream, so this removes nothing newer. */
+  async remove(room: string, tag: string): Promise<void> {
+    const record = await this.#findRecord(room, tag);
+    if (record?.tag !== tag) return;
+
+    await this.#records.remove(record.sequence);
+    this.#remember(room, undefined);
+  }
+
+  /** The remembered record if it has this tag, and otherwise the current one. */
+  async #findRecord(room: string, tag: string): Promise<KnownRecord | undefined> {
+    const remembered = this.#remembered.get(room);
+    return remembered?.tag === tag ? remembered : this.#readHead(room);
+  }
+
+  async #readHead(room: string): Promise<KnownRecord | undefined> {
+    const record = await this.read(room);
+    return record && { ...record.head, sequence: record.sequence };
+  }
+
+  #remember(room: string, record: KnownRecord | undefined): void {
+    this.#remembered.delete(room);
+    if (record !== undefined) this.#remembered.set(room, record);
+
+    if (this.#remembered.size <= REMEMBERED_MAX) return;
+    const [oldest = room] = this.#remembered.keys();
+    this.#remembered.delete(oldest);
+  }
+}

@@ -1,0 +1,160 @@
+import { createHash } from "node:crypto";
+import type { StoreHistoryHost } from "../../../contracts/store.js";
+import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
+import type { Position } from "../../../core/history/position.js";
+import { Batcher } from "../../servers/batcher.js";
+import type { Appended, HistoryLog } from "../../streams/history-log.js";
+import { positionMs, type StreamEntry, type StreamPage } from "../../streams/stream-link.js";
+import type { Pool } from "../connection/pool.js";
+import { removeExpiredRows } from "./database.js";
+
+/** Without a message, it only brings the row of the stream up to date. */
+interface Append {
+  readonly stream: string;
+  readonly message?: { readonly id: string; readonly data: Buffer };
+}
+
+interface AppendRow {
+  readonly place: string;
+  /** Null if no message was added. */
+  readonly before: string | null;
+  readonly epoch: string;
+  readonly number: string;
+}
+
+interface ReadRow {
+  readonly last_epoch: string;
+  readonly last_number: string;
+  /** These are null if there is no message. */
+  readonly number: string | null;
+  readonly before: string;
+  readonly epoch: string;
+  readonly id_json: string;
+  readonly data: string;
+}
+
+/** Ids can be longer than an index allows. */
+function hashOf(id: string): Buffer {
+  return createHash("sha256").update(id).digest().subarray(0, 16);
+}
+
+function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry {
+  return {
+    before,
+    at: { epoch, offset: Number(number) },
+    id: JSON.parse(id_json),
+    data: Buffer.from(data, "base64"),
+  };
+}
+
+/** The history in the tables `topics` and `messages`. The appends of one turn are one statement. */
+export class PostgresLog implements HistoryLog {
+  readonly positionsMax = 1_000;
+
+  readonly #pool: Pool;
+  readonly #schema: string;
+  readonly #limits: HistoryLimits;
+  /** How long the row of a stream stays. It is renewed when half of this time is left, and so outlives its messages. */
+  readonly #positionMs: number;
+  readonly #cleanUps: readonly (() => void)[];
+  readonly #appends = new Batcher(
+    (appends: readonly Append[]) => this.#appendAll(appends),
+    ({ message }) => message?.data.length ?? 0,
+  );
+
+  constructor(pool: Pool, schema: string, host: StoreHistoryHost) {
+    this.#pool = pool;
+    this.#schema = schema;
+    this.#limits = host.limits;
+    this.#positionMs = Math.max(positionMs, 2 * host.limits.ttlMs);
+    this.#cleanUps = ["messages", "topics"].map((table) =>
+      removeExpiredRows(pool, `${schema}.${table}`, host),
+    );
+  }
+
+  append(stream: string, id: string, data: Buffer): Promise<Appended> {
+    return this.#appends.add({ stream, message: { id, data } });
+  }
+
+  async read(stream: string, after?: number): Promise<StreamPage> {
+    let rows = await this.#select(stream, after);
+    if (rows.length === 0) {
+      await this.#appends.add({ stream });
+      rows = await this.#select(stream, after);
+    }
+
+    const [newest] = rows;
+    if (newest === undefined) throw new Error(`${this.#schema}.topics has lost the row of ${stream}`);
+    const last = { epoch: newest.last_epoch, offset: Number(newest.last_number) };
+
+    // After `ttlMs` was changed, messages do not expire in their order.
+    const hole = rows.findIndex(
+      ({ number }, index) => number === null || Number(number) !== last.offset - index,
+    );
+    const unbroken = hole < 0 ? rows : rows.slice(0, hole);
+    return { last, entries: unbroken.map(entryOf).reverse() };
+  }
+
+  async lastPositions(streams: readonly string[]): Promise<(Position | undefined)[]> {
+    const rows = await this.#pool.query<{ key: string; epoch: string; number: string }>(
+      `select key, epoch, number from ${this.#schema}.topics
+      where key = any ($1) and store_epoch = (select ${this.#schema}.current_epoch())`,
+      [streams],
+    );
+
+    const positions = new Map(rows.map(({ key, epoch, number }) => [key, { epoch, offset: Number(number) }]));
+    return streams.map((stream) => positions.get(stream));
+  }
+
+  close(): void {
+    for (const stop of this.#cleanUps) stop();
+    this.#pool.close();
+  }
+
+  /** The newest message first. Has no row if the stream needs to be created or brought up to date. */
+  #select(stream: string, after: number | undefined): Promise<ReadRow[]> {
+    // A node that follows the stream gets more than a client can ask for, so that a burst does not look like a loss.
+    const scale = after === undefined ? 1 : idsPerMessage;
+
+    return this.#pool.query<ReadRow>(
+      `select t.epoch as last_epoch, t.number as last_number, m.number, m.before, m.epoch, m.id_json, encode(m.data, 'base64') as data
+      from ${this.#schema}.topics t
+      left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest($2, t.number - $3)
+        and m.bytes_until > t.bytes - $4 and m.expires_at > now()
+      where t.key = $1 and t.store_epoch = (select ${this.#schema}.current_epoch())
+        and t.expires_at > now() + $5 * interval '1 ms'
+      order by m.number desc`,
+      [
+        stream,
+        after ?? 0,
+        this.#limits.messages * scale,
+        this.#limits.topicBytes * scale,
+        this.#positionMs / 3,
+      ],
+    );
+  }
+
+  async #appendAll(appends: readonly Append[]): Promise<Appended[]> {
+    const rows = await this.#pool.query<AppendRow>(
+      `select * from ${this.#schema}.append_messages($1, $2, $3, $4, $5, $6, $7) order by place`,
+      [
+        this.#limits.ttlMs,
+        this.#positionMs,
+        this.#limits.messages * idsPerMessage,
+        appends.map(({ stream }) => stream),
+        appends.map(({ message }) => message && JSON.stringify(message.id)),
+        appends.map(({ message }) => message && hashOf(message.id)),
+        appends.map(({ message }) => message?.data),
+      ],
+    );
+
+    return rows.map(({ before, epoch, number }, index) => {
+      const position = { epoch, offset: Number(number) };
+      const message = appends[index]?.message;
+      return {
+        position,
+        entry: before === null || message === undefined ? undefined : { ...message, before, at: position },
+      };
+    });
+  }
+}

@@ -1,0 +1,70 @@
+import type { Store } from "../../../contracts/store.js";
+import { option } from "../../../runtime/options/option-checks.js";
+import { readOptions } from "../../../runtime/options/read-options.js";
+import { brokerPrefix } from "../../servers/broker-options.js";
+import { requirePrefix } from "../../servers/store-errors.js";
+import { topicNames } from "../../servers/topic-names.js";
+import { LogHistory } from "../../streams/log-history.js";
+import { defaultSchema, requireSchema } from "../install-sql.js";
+import type { PostgresClientOptions } from "../outbox/relay.js";
+import { openDatabase } from "./database.js";
+import { PostgresLog } from "./postgres-log.js";
+import { PostgresRooms } from "./postgres-rooms.js";
+
+/** Options of {@link postgresStore}. */
+export interface PostgresStoreOptions {
+  /** `postgresql://user:password@host:5432/database`. Default: the variables `PGHOST`, `PGUSER` and so on, as for `psql`. */
+  readonly url?: string | undefined;
+  /** The schema that `simurgh postgres` has created. Default: `simurgh`. */
+  readonly schema?: string;
+  /** Separates clusters that share the tables. Default: `simurgh`. */
+  readonly prefix?: string;
+  /** Creates the tables if they are missing, so that no migration is needed. Default: false. */
+  readonly createTables?: boolean;
+  /** Other options of the client of the package `pg`, such as `ssl`, or `password` as a function. */
+  readonly client?: PostgresClientOptions;
+}
+
+const defaults = {
+  url: option<string>(),
+  schema: defaultSchema,
+  prefix: brokerPrefix,
+  createTables: false,
+  client: option<PostgresClientOptions>(),
+};
+
+/**
+ * A store in PostgreSQL. Needs the package `pg`, and the tables that `simurgh postgres` installs. It connects when a channel needs it.
+ * Throws `endpoint_config_invalid` for invalid options.
+ *
+ * @example
+ * ```ts
+ * import { postgresStore } from "simurgh/postgres";
+ *
+ * const store = postgresStore({ url: process.env.DATABASE_URL });
+ * createEndpoint({ sockets: { "/socket": app }, store });
+ * ```
+ */
+export function postgresStore(options: PostgresStoreOptions = {}): Store {
+  const settings = readOptions({ group: "postgresStore()", defaults }, options);
+  requireSchema(settings.schema);
+  requirePrefix(settings.prefix);
+
+  return {
+    name: "postgres",
+    rooms: async (host) => new PostgresRooms(await openDatabase(settings), settings, host),
+
+    async history(host) {
+      const { pool, dataLossRisk } = await openDatabase(settings);
+      if (dataLossRisk !== undefined)
+        host.logger.warn("store can lose messages of the history", { reason: dataLossRisk });
+
+      return new LogHistory(
+        "PostgreSQL",
+        new PostgresLog(pool, settings.schema, host),
+        topicNames(settings.prefix, ":"),
+        host,
+      );
+    },
+  };
+}

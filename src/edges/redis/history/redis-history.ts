@@ -1,0 +1,142 @@
+import type { Cancel } from "../../../contracts/clock.js";
+import { defaultLimits } from "../../../core/history/limits.js";
+import { answered, reasonOf } from "../../servers/connect-error.js";
+import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../servers/driver.js";
+import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
+import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
+import { StreamHistory } from "../../streams/stream-history.js";
+import { decodeEntry, type StreamLink } from "../../streams/stream-link.js";
+import { Era } from "../connection/era.js";
+import { isRefusedCommand, type RedisLink } from "../connection/redis-link.js";
+import { keeperSuffix, StreamScript } from "./stream-script.js";
+
+/** How often a node asks whether the server behind its link is still the same. */
+const eraCheckMs = 5_000;
+/** With `idlePeriodMs`, a node that has sent no message asks only after this number of such periods. */
+const eraCheckIdlePeriods = 5;
+
+/** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
+export class RedisHistory extends StreamHistory implements BrokerHistory {
+  readonly #request: HistoryRequest;
+  readonly #script: StreamScript;
+  readonly #era: Era;
+  readonly #connection: ReconnectingLink<RedisLink>;
+  readonly #streamLinks = new WeakMap<RedisLink, StreamLink>();
+  readonly #cancelEraCheck: Cancel;
+  /** Time until an idle node checks the era. */
+  #untilEraCheckMs = 0;
+
+  constructor(driver: BrokerDriver<RedisLink>, request: HistoryRequest) {
+    const { host, settings, listener } = request;
+    const { clock, logger, random } = host;
+    const prefix = `${clusterPrefix(settings, driver.separator)}:history`;
+    const limits = { ...defaultLimits, ...request.limits };
+    const nameOf = topicNames(prefix, driver.separator);
+    super({ server: "Redis", clock, listener, limits, sizes: settings.limits, nameOf });
+
+    const eraKey = `${prefix}.era`;
+    const createEpoch = () => `e${Buffer.from(random.bytes(8)).toString("hex")}`;
+
+    this.#request = request;
+    this.#era = new Era({ key: eraKey, nowMs: () => clock.monotonic(), createName: createEpoch });
+    this.#script = new StreamScript({ prefix, eraKey, limits, createEpoch });
+
+    this.#connection = new ReconnectingLink(driver, host, settings.timing, {
+      prepare: (link) => answered(clock, settings.timing.connectTimeoutMs, this.#prepare(link)),
+      onMessage: (name, data) => this.streams.get(name)?.receive(decodeEntry(data)),
+      onRefused: (operation, reason) => this.onRefused(operation, reason),
+      onUp: (link) => {
+        void this.#checkEviction(link);
+        this.connectStreams();
+      },
+      onDown: (reason) => logger.warn("redis connection of the history lost, pushes wait", { reason }),
+    });
+    this.#cancelEraCheck = clock.every(eraCheckMs, () => void this.#checkEra());
+  }
+
+  /** Connects. Rejects with `engine_refused` or `engine_unreachable`. */
+  async start(): Promise<void> {
+    try {
+      await this.#connection.open();
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
+  }
+
+  keeperName(topic: string, name: string): string | undefined {
+    return this.#request.listener.keepsTopic?.(topic) ? name + keeperSuffix : undefined;
+  }
+
+  protected get link(): StreamLink | undefined {
+    const current = this.#connection.current;
+    return current && this.#streamLinks.get(current);
+  }
+
+  protected onRefused(operation: string, reason: string): void {
+    this.#request.host.logger.error("redis refused an operation of the history", { operation, reason });
+  }
+
+  /** Waits until Redis has confirmed what was sent, for at most `stopTimeoutMs`. */
+  protected async disconnect(): Promise<void> {
+    this.#cancelEraCheck();
+    await this.#connection.close();
+  }
+
+  #streamLinkOf(link: RedisLink): StreamLink {
+    return {
+      follow: (stream) => link.subscribe([stream + keeperSuffix, stream]),
+      unfollow: (stream) => {
+        // In this order, the script never takes this node for one of an earlier release.
+        link.unsubscribe(stream);
+        link.unsubscribe(stream + keeperSuffix);
+      },
+      read: (stream, after = 0) => this.#script.read(link, stream, after),
+      append: async (stream, id, data) => {
+        const position = await this.#script.append(link, stream, id, data);
+        this.#untilEraCheckMs = 0;
+        this.#era.onConfirmed();
+        return position;
+      },
+      isRefusal: isRefusedCommand,
+      lose: (reason) => link.lose(reason),
+    };
+  }
+
+  async #prepare(link: RedisLink): Promise<void> {
+    this.#streamLinks.set(link, this.#streamLinkOf(link));
+    await this.#script.load(link);
+    if (await this.#era.checkNewLink(link)) this.#logNewEra();
+  }
+
+  async #checkEra(): Promise<void> {
+    const link = this.#connection.current;
+    this.#untilEraCheckMs -= eraCheckMs;
+    if (link === undefined || this.#untilEraCheckMs > 0) return;
+    this.#untilEraCheckMs = eraCheckIdlePeriods * this.#request.settings.timing.idlePeriodMs;
+
+    try {
+      if (!(await this.#era.checkAgain(link))) return;
+      this.#logNewEra();
+      this.connectStreams();
+    } catch (error) {
+      if (isRefusedCommand(error)) this.onRefused("check for a restart", reasonOf(error));
+      else link.lose(reasonOf(error));
+    }
+  }
+
+  #logNewEra(): void {
+    this.#request.host.logger.warn("redis may have lost messages of the history, clients are told");
+  }
+
+  async #checkEviction(link: RedisLink): Promise<void> {
+    const { logger } = this.#request.host;
+    const memory = await link.command(["INFO", "memory"]).catch(() => "");
+    const policy = /^maxmemory_policy:(\S+)/m.exec(String(memory))?.[1];
+
+    const fix = "set maxmemory-policy to noeviction";
+    if (policy === undefined) logger.info("the eviction policy of redis is unknown", { fix });
+    else if (policy !== "noeviction")
+      logger.warn("redis can evict the history of topics, clients are told", { policy, fix });
+  }
+}

@@ -1,0 +1,218 @@
+import { randomUUID } from "node:crypto";
+import type { Cancel } from "../../../contracts/clock.js";
+import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
+import type { BrokerSettings } from "../../servers/broker-options.js";
+import { answered, reasonOf } from "../../servers/connect-error.js";
+import type { BrokerConnect } from "../../servers/driver.js";
+import { ServerConnection } from "../../servers/server-connection.js";
+import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../servers/store-errors.js";
+import { topicNames } from "../../servers/topic-names.js";
+import { Era } from "../connection/era.js";
+import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
+import { isRefusedCommand, type RedisLink } from "../connection/redis-link.js";
+import { dataLossRiskOf } from "./durability.js";
+import { roomScripts, type Script } from "./room-scripts.js";
+
+/** How often a node asks whether the server behind its link is still the same. */
+const SERVER_CHECK_MS = 5_000;
+/** With `idlePeriodMs`, a node that has written nothing asks only after this number of such periods. */
+const SERVER_CHECK_IDLE_PERIODS = 5;
+
+/** In a Redis Cluster: the `host:port` of the server that has the keys, if the error names it. */
+function movedTo(cause: unknown): string | undefined {
+  return /^MOVED \d+ (\S+)/.exec(reasonOf(cause))?.[1];
+}
+
+function run(
+  link: RedisLink,
+  { sha }: Script,
+  keys: readonly string[],
+  args: readonly string[] = [],
+): Promise<unknown> {
+  return link.command(["EVALSHA", sha, String(keys.length), ...keys, ...args]);
+}
+
+function textsOf(reply: unknown): string[] {
+  if (Array.isArray(reply)) return reply.map(String);
+  throw new TypeError("Redis did not answer with a list");
+}
+
+/** Rooms in Redis. All keys have the prefix as their hash tag, so that one server of a Redis Cluster has them all. */
+export class RedisRooms implements RoomStore {
+  dataLossRisk: string | undefined = undefined;
+
+  readonly #servers: RedisServers;
+  readonly #host: RoomStoreHost;
+  readonly #keys: Readonly<Record<"store" | "era" | "due", string>>;
+  readonly #roomKey: (room: string) => string;
+  readonly #logKey: (room: string) => string;
+  readonly #era: Era;
+  readonly #connection: ServerConnection<RedisLink>;
+  readonly #stopChecking: Cancel;
+  readonly #idleCheckMs: number;
+  /** Time until an idle node checks the server. */
+  #untilCheckMs = 0;
+  #id: string | undefined = undefined;
+
+  /** Rejects with `store_unusable` or `engine_not_installed`. */
+  static async open(
+    servers: RedisServers,
+    settings: BrokerSettings,
+    host: RoomStoreHost,
+  ): Promise<RedisRooms> {
+    const rooms = new RedisRooms(servers, settings, host);
+
+    try {
+      rooms.dataLossRisk = await rooms.#connection.use(dataLossRiskOf);
+      return rooms;
+    } catch (cause) {
+      await rooms.close();
+      throw cannotOpen("redis", cause);
+    }
+  }
+
+  private constructor(servers: RedisServers, { prefix, timing }: BrokerSettings, host: RoomStoreHost) {
+    const { clock } = host;
+    const base = `{${prefix}}:rooms`;
+
+    this.#servers = servers;
+    this.#host = host;
+    this.#idleCheckMs = SERVER_CHECK_IDLE_PERIODS * timing.idlePeriodMs;
+    this.#keys = { store: `${base}:store`, era: `${base}:era`, due: `${base}:due` };
+    this.#roomKey = topicNames(`${base}:record`, ":");
+    this.#logKey = topicNames(`${base}:log`, ":");
+    this.#era = new Era({ key: this.#keys.era, nowMs: () => clock.monotonic(), createName: randomUUID });
+
+    this.#connection = new ServerConnection(
+      {
+        connect: (request) => this.#connect(request),
+        isHarmless: (cause) => isRefusedCommand(cause) && movedTo(cause) === undefined,
+      },
+      clock,
+    );
+    this.#stopChecking = clock.every(SERVER_CHECK_MS, () => void this.#checkServer());
+  }
+
+  get identity(): string {
+    return this.#id ?? "";
+  }
+
+  async read(room: string): Promise<StoredRoom> {
+    const [record, epoch = ""] = textsOf(
+      await this.#run(roomScripts.read, [this.#roomKey(room), this.#keys.era]),
+    );
+    return { record: record || undefined, epoch };
+  }
+
+  async tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
+    const tags = textsOf(await this.#run(roomScripts.tags, rooms.map(this.#roomKey)));
+    return tags.map((tag) => tag || undefined);
+  }
+
+  async log(room: string, afterVersion: number): Promise<string[]> {
+    const command = ["ZRANGEBYSCORE", this.#logKey(room), `(${afterVersion}`, "+inf"];
+    const members = textsOf(await this.#connection.use((link) => link.command(command)));
+    return members.map((member) => member.slice(member.indexOf(" ") + 1));
+  }
+
+  async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
+    const keys = [this.#roomKey(room), this.#logKey(room), this.#keys.due];
+    const args = [
+      JSON.stringify(room),
+      expectedTag ?? "",
+      tag,
+      version,
+      record,
+      entry,
+      dueAtMs ?? "",
+      this.#host.logMs,
+    ];
+
+    const isWritten = (await this.#run(roomScripts.write, keys, args.map(String))) === 1;
+    this.#untilCheckMs = 0;
+    if (isWritten) this.#era.onConfirmed();
+    return isWritten;
+  }
+
+  async remove(room: string, tag: string): Promise<void> {
+    await this.#run(roomScripts.remove, [this.#roomKey(room), this.#keys.due], [JSON.stringify(room), tag]);
+  }
+
+  async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
+    const pairs = textsOf(
+      await this.#run(roomScripts.due, [this.#keys.due], [fromMs, untilMs, limit].map(String)),
+    );
+
+    return pairs.flatMap((topic, index) =>
+      index % 2 === 0 ? { room: JSON.parse(topic), dueAtMs: Number(pairs[index + 1]) } : [],
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#stopChecking();
+    this.#connection.close();
+  }
+
+  #run(script: Script, keys: readonly string[], args?: readonly string[]): Promise<unknown> {
+    return this.#connection.use((link) => run(link, script, keys, args));
+  }
+
+  async #connect(request: BrokerConnect): Promise<RedisLink> {
+    try {
+      return await this.#connectTo(this.#servers, request);
+    } catch (cause) {
+      const address = movedTo(cause);
+      if (address === undefined) throw cause;
+
+      const { urls, client } = this.#servers;
+      const target = withAddress({ url: urls[0], client }, address);
+      return this.#connectTo({ urls: [target.url], client: target.client }, request);
+    }
+  }
+
+  async #connectTo(servers: RedisServers, request: BrokerConnect): Promise<RedisLink> {
+    const link = await redisDriver(servers).connect(request);
+
+    try {
+      await answered(request.clock, request.timeoutMs, this.#prepare(link));
+      return link;
+    } catch (cause) {
+      link.destroy();
+      throw cause;
+    }
+  }
+
+  async #prepare(link: RedisLink): Promise<void> {
+    await Promise.all(
+      Object.values(roomScripts).map(({ source }) => link.command(["SCRIPT", "LOAD", source])),
+    );
+    await this.#identify(link);
+    await this.#era.checkNewLink(link);
+  }
+
+  async #identify(link: RedisLink): Promise<void> {
+    const proposed = [this.#id ?? randomUUID(), String(STORE_FORMAT)];
+    const [id, format] = textsOf(await run(link, roomScripts.identify, [this.#keys.store], proposed));
+
+    requireKnownFormat("redis", Number(format));
+    this.#id ??= id;
+  }
+
+  /** The server can become a replica, be emptied, or be replaced behind a proxy, while the link stays open. */
+  async #checkServer(): Promise<void> {
+    this.#untilCheckMs -= SERVER_CHECK_MS;
+    if (this.#untilCheckMs > 0) return;
+    this.#untilCheckMs = this.#idleCheckMs;
+
+    try {
+      await this.#connection.use(async (link) => {
+        await link.settled();
+        await this.#identify(link);
+        await this.#era.checkAgain(link);
+      });
+    } catch (cause) {
+      // The node reports an outage itself, because its own requests fail as well.
+      this.#host.logger.debug("redis not checked for a restart", { reason: reasonOf(cause) });
+    }
+  }
+}

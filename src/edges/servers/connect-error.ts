@@ -1,0 +1,49 @@
+import type { Clock } from "../../contracts/clock.js";
+import { SimurghError } from "../../runtime/errors.js";
+import { settlesWithin } from "../../runtime/settles-within.js";
+
+const isTlsError = /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_)/;
+
+/** The message of an error, or its code if it has no message. */
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  // Redis repeats what follows an unknown command, such as a whole message.
+  return error.message === "" ? codeOf(error) : error.message.replace(/, with args beginning with.*/s, "");
+}
+
+/** The error of an attempt to connect. `isRefused`: a retry does not help. It does not help with certificates, either. */
+export function connectError(error: unknown, isRefused: boolean, message = reasonOf(error)): SimurghError {
+  const code = isRefused || isTlsError.test(codeOf(error)) ? "engine_refused" : "engine_unreachable";
+  return new SimurghError(code, message, { cause: error });
+}
+
+/** Connects to the first server that accepts this node. Rejects with a refusal, or with the faults of all servers. */
+export async function connectFirst<Server, Link>(
+  servers: readonly Server[],
+  connect: (server: Server) => Promise<Link>,
+): Promise<Link> {
+  const errors: SimurghError[] = [];
+  for (const server of servers) {
+    try {
+      return await connect(server);
+    } catch (error) {
+      errors.push(error instanceof SimurghError ? error : connectError(error, false));
+    }
+  }
+
+  const refusal = errors.find(({ code }) => code !== "engine_unreachable");
+  if (refusal !== undefined) throw refusal;
+
+  const messages = errors.map(({ code, message }) => message.replace(`${code}: `, ""));
+  throw new SimurghError("engine_unreachable", messages.join(", "), { cause: errors[0] });
+}
+
+/** Resolves when the broker has done some work. Rejects with `engine_unreachable` if that takes too long. */
+export async function answered(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
+  if (!(await settlesWithin(clock, limitMs, work)))
+    throw new SimurghError("engine_unreachable", "the broker does not answer");
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && "code" in error ? String(error.code) : "";
+}

@@ -1,0 +1,49 @@
+import type { KeptMessage } from "../../core/history/host.js";
+import type { MessageLog } from "../../core/history/message-log.js";
+import { formatPosition, type Position } from "../../core/history/position.js";
+import { parseSince, type Resumed, readLog } from "../../core/history/replay.js";
+
+/** Begins the id of a gap. */
+export const gapIdPrefix = "gap:";
+
+/** Whether an entry of a stream is no message, but marks a place where the server may have lost some. A broadcast is never empty. */
+export function isGap({
+  id,
+  data,
+}: Pick<KeptMessage, "id"> & { readonly data: Uint8Array | undefined }): boolean {
+  return data?.length === 0 && id.startsWith(gapIdPrefix);
+}
+
+/**
+ * Where to continue for someone whose position the server has lost: at the first gap, because the server still has what came before it.
+ * Undefined if no gap explains the position.
+ */
+function branchPoint(log: MessageLog, lost: Position): Position | undefined {
+  const index = log.after(log.base.offset).findIndex(isGap);
+  const gapOffset = log.base.offset + index + 1;
+  if (index < 0 || gapOffset > lost.offset) return undefined;
+
+  return log.before(log.last.offset - gapOffset + 1);
+}
+
+/** What a client missed. It has not recovered if a gap follows its position, and still gets the messages on both sides. */
+export function readAcrossGaps(log: MessageLog | undefined, since: string | undefined): Resumed {
+  const from = parseSince(since);
+  const hasPosition = typeof from === "object";
+
+  const isLost = hasPosition && log !== undefined && !log.contains(from);
+  const branch = isLost ? branchPoint(log, from) : undefined;
+  const read = readLog(log, branch === undefined ? since : formatPosition(branch));
+  if (log === undefined || !read.messages.some(isGap)) return read;
+
+  // The client ends up behind all gaps, so that it is told only once.
+  const end = formatPosition(log.last);
+  const messages = read.messages.filter((message) => !isGap(message));
+  const last = messages.pop();
+
+  return {
+    recovered: read.recovered && !hasPosition,
+    messages: last === undefined ? [] : [...messages, { ...last, position: end }],
+    position: last === undefined ? end : read.position,
+  };
+}
