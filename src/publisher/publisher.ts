@@ -138,22 +138,22 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 
     const { signal, idempotencyKey = randomKey() } = given;
     const body = { messages: messages.map(toJsonMessage) };
-    await request({ path: "broadcast", body, idempotencyKey, status: 202, signal });
+    await request({ path: "broadcast", body, idempotencyKey, signal });
   }
 
   function room(topic: string, { signal }: RequestOptions = {}) {
-    const segment = encodeURIComponent(topic);
-
     return {
       async call(action: string, payload?: unknown, { id = randomKey(), assigns }: CallOptions = {}) {
         const body = { action, payload: requireJson(payload), assigns };
         const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
-        return JSON.parse(await request({ path: `call/${segment}`, body, ...retries, status: 200, signal }));
+        const path = topicPath("call", topic);
+        return JSON.parse(await request({ path, body, ...retries, resultField: "status", signal }));
       },
 
       async state() {
         try {
-          return JSON.parse(await request({ path: `state/${segment}`, status: 200, signal })).state;
+          const path = topicPath("state", topic);
+          return JSON.parse(await request({ path, resultField: "state", signal })).state;
         } catch (error) {
           if (error instanceof PublishError && error.code === "no_room") return undefined;
           throw error;
@@ -172,18 +172,32 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
     broadcastAll: (messages, given) => broadcastAll(messages as readonly Message[], given),
 
     async history(topic, since = "-50", { signal } = {}) {
-      const path = `history/${encodeURIComponent(topic)}?since=${encodeURIComponent(since)}`;
-      return JSON.parse(await request({ path, status: 200, signal }));
+      const path = topicPath("history", topic, { since });
+      return JSON.parse(await request({ path, resultField: "messages", signal }));
     },
 
     async disconnect(id, { signal } = {}) {
-      await request({ path: "disconnect", body: { id }, status: 202, signal });
+      await request({ path: "disconnect", body: { id }, signal });
     },
 
     async revoke(revocation, { signal } = {}) {
-      await request({ path: "revoke", body: revocation, status: 202, signal });
+      await request({ path: "revoke", body: revocation, signal });
     },
   };
+}
+
+/** Proxies such as nginx decode a slash in the path, and merge several. So such a topic is also in the query, which counts. */
+function topicPath(route: string, topic: string, params: Readonly<Record<string, string>> = {}): string {
+  if (/\p{Surrogate}/u.test(topic))
+    throw new TypeError("the topic has half of a surrogate pair, which no URL can carry");
+
+  const query = new URLSearchParams(params);
+  // In a path, `..` could lead to another route.
+  const hasDotSegment = topic.split("/").some((segment) => segment === "." || segment === "..");
+  if (hasDotSegment || topic.includes("/")) query.set("topic", topic);
+
+  const path = hasDotSegment ? route : `${route}/${encodeURIComponent(topic)}`;
+  return String(query) === "" ? path : `${path}?${query}`;
 }
 
 /** Leaves out other fields, to which the API may give a meaning. */

@@ -29,8 +29,8 @@ export interface ApiRequest extends RequestOptions {
   readonly idempotencyKey?: string;
   /** Milliseconds after which no retry begins, because the server may have forgotten the idempotency key. */
   readonly retryForMs?: number;
-  /** The status of a success. */
-  readonly status: 200 | 202;
+  /** A success has the status 200, and a JSON object with this field. Undefined: it has the status 202. */
+  readonly resultField?: string;
 }
 
 type Outcome =
@@ -104,7 +104,16 @@ function initOf({ body, idempotencyKey }: ApiRequest, key: string | undefined): 
 
 /** Headers carry only ASCII reliably, and lose spaces at their ends. */
 function headerValueOf(text: string): string {
-  return text.replace(/[^\x21-\x7e]|%/gu, encodeURIComponent);
+  return text.replace(/[^\x21-\x7e]|%/gu, percentEncode);
+}
+
+/** Half of a surrogate pair, as `slice` leaves it of an emoji, has no UTF-8. It gets the bytes of a character with its number. */
+function percentEncode(character: string): string {
+  if (!/\p{Surrogate}/u.test(character)) return encodeURIComponent(character);
+
+  const unit = character.charCodeAt(0);
+  const bytes = [0xe0 | (unit >> 12), 0x80 | ((unit >> 6) & 0x3f), 0x80 | (unit & 0x3f)];
+  return bytes.map((byte) => `%${byte.toString(16).toUpperCase()}`).join("");
 }
 
 async function attempt(
@@ -112,7 +121,7 @@ async function attempt(
   send: NonNullable<PublisherOptions["fetch"]>,
   url: string,
   init: RequestInit,
-  { signal, status }: ApiRequest,
+  { signal, resultField }: ApiRequest,
   timeoutMs: number,
 ): Promise<Outcome> {
   const controller = new AbortController();
@@ -124,7 +133,7 @@ async function attempt(
     const response = await send(url, { ...init, signal: controller.signal });
     // The body is always read, which frees the connection.
     const text = await response.text();
-    return response.status === status ? { kind: "done", text } : failureOf(response, text, url);
+    return isSuccess(response, text, resultField) ? { kind: "done", text } : failureOf(response, text, url);
   } catch (cause) {
     signal?.throwIfAborted();
 
@@ -137,18 +146,33 @@ async function attempt(
   }
 }
 
+/** A web server that answers every path with a page has the status 200, too. */
+function isSuccess({ status }: Response, text: string, resultField: string | undefined): boolean {
+  return resultField === undefined ? status === 202 : status === 200 && resultField in readRecord(text);
+}
+
 function failureOf({ status, headers }: Response, text: string, url: string): Outcome {
   const { error: code, message } = readRecord(text);
   const error =
     typeof code === "string" && typeof message === "string"
       ? new PublishError(code, message, { status })
-      : new PublishError("unexpected_response", `${url} responded with ${status}`, { status });
+      : new PublishError("unexpected_response", `${url} responded with ${status}, but not as the HTTP API`, {
+          status,
+        });
 
   const isTemporary = status === 408 || status === 429 || status >= 500;
   if (!isTemporary) return { kind: "refused", error };
 
-  const retryAfterS = Number(headers.get("retry-after")) || 0;
-  return { kind: "temporary", error, retryAfterMs: retryAfterS * 1_000 };
+  return { kind: "temporary", error, retryAfterMs: retryAfterMsOf(headers) };
+}
+
+/** `Retry-After` has seconds, or a date. A date is by the clock of the server, which may differ from this one. */
+function retryAfterMsOf(headers: Headers): number {
+  const value = headers.get("retry-after") ?? "";
+  if (!Number.isNaN(Number(value))) return Number(value) * 1_000;
+
+  const nowMs = Date.parse(headers.get("date") ?? "") || Date.now();
+  return Date.parse(value) - nowMs || 0;
 }
 
 /** Doubles with each retry. It is random in part, so that many workers do not return at the same moment. */

@@ -158,6 +158,47 @@ describe("the publisher", () => {
     await expect(sent).rejects.toMatchObject({ code: "unexpected_response", status });
   });
 
+  it.each(["<html>", "{}", "null"])("does not take a 200 with %s for a result", async (body) => {
+    const publisher = createPublisher({ url: await serve((_request, response) => response.end(body)), key });
+    const board = publisher.room("room:1");
+
+    for (const request of [() => publisher.history("room:1"), () => board.state(), () => board.call("vote")])
+      await expect(request()).rejects.toMatchObject({ code: "unexpected_response", status: 200 });
+  });
+
+  it.each([
+    [
+      "by the clock of the server",
+      { date: "Mon, 01 Jan 2001 00:00:00 GMT", "retry-after": "Mon, 01 Jan 2001 00:00:07 GMT" },
+    ],
+    ["by its own clock", { "retry-after": "Wed, 01 Jan 2031 00:00:07 GMT" }],
+  ])("waits until a date in Retry-After, %s", async (_clock, headers) => {
+    vi.useFakeTimers({ now: Date.UTC(2031, 0, 1) });
+    const times: number[] = [];
+    const send = async () => {
+      times.push(Date.now() - Date.UTC(2031, 0, 1));
+      return new Response("", times.length === 1 ? { status: 503, headers } : { status: 202 });
+    };
+
+    const sent = createPublisher({ url: "http://127.0.0.1", key, fetch: send }).disconnect("a");
+    await vi.runAllTimersAsync();
+    await sent;
+    expect(times).toEqual([0, 7_000]);
+  });
+
+  it("takes idempotency keys in any script, also with half an emoji, and keeps them apart", async () => {
+    const node = await start();
+    const keys = ["س".repeat(255), "💡".repeat(100), "job \ud83d", "job \ud83e", "job \ufffd"];
+    const send = (idempotencyKey: string, n: number) =>
+      publisherOf(node).broadcast("room:1", "kept", { n }, { idempotencyKey });
+
+    for (const _round of [1, 2])
+      for (const [n, idempotencyKey] of keys.entries()) await send(idempotencyKey, n);
+
+    expect(node.received).toEqual(keys.map((_, n) => `kept ${n}`));
+    await expect(send("س".repeat(256), 0)).rejects.toMatchObject({ code: "invalid_idempotency_key" });
+  });
+
   it("gives up on a server that is away or silent", async () => {
     const away = createPublisher({ url: urlOf({ port: await freePort() }), key, retries: 0 });
     await expect(away.disconnect("a")).rejects.toMatchObject({

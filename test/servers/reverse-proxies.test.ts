@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { createEndpoint } from "../../src/create-endpoint.js";
+import { createPublisher } from "../../src/publisher.js";
 import { channel } from "../../src/runtime/session/channel-definition.js";
 import { socket } from "../../src/runtime/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
@@ -105,6 +106,41 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
   await until(async () => (await ask(port, "/ready")).status === 200, `${name} answers: ${program.stderr}`);
   return { port, nodes, logger };
 }
+
+describe.skipIf(proxies.nginx.server.missing)("the publisher behind nginx, which decodes the path", () => {
+  it("reads the history of topics with slashes and dots", async () => {
+    const key = "key-of-at-least-20-bytes";
+    const kept = channel<{ said: { topic: string } }>()
+      .history("said")
+      .join(() => {});
+    const endpoint = createEndpoint({
+      sockets: { "/socket": socket().channel("*", kept) },
+      api: { keys: [key] },
+      logger: false,
+    });
+    toFree.push(() => endpoint.stop());
+    const node = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+
+    const port = await freePort();
+    const { server, file, args } = proxies.nginx;
+    const path = join(folder, "publisher.conf");
+    writeFileSync(
+      path,
+      file(
+        `server { listen 127.0.0.1:${port}; location /realtime/ { proxy_pass http://127.0.0.1:${node.port}/; } }`,
+      ),
+    );
+    const program = startProgram(server.path, args(path), { HOME: folder });
+    toFree.push(() => program.child.kill("SIGKILL"));
+    await until(() => ask(port, "/realtime/ready"), "nginx answers");
+
+    const publisher = createPublisher({ url: `http://127.0.0.1:${port}/realtime/api`, key });
+    for (const topic of ["doc:a/b", "doc:a//b", "doc:a/b/", "doc:a/../b", "..", "doc:a?b#c %2F+"]) {
+      await publisher.broadcast(topic, "said", { topic });
+      expect((await publisher.history(topic)).messages.map(({ payload }) => payload)).toEqual([{ topic }]);
+    }
+  });
+});
 
 /** The headers of a request from a page of the site. */
 const headers = { host: "chat.example", origin: "https://chat.example" };

@@ -25,11 +25,25 @@ export const ACCEPTED: HttpAnswer = { status: 202 };
 
 const IDEMPOTENCY_KEY_LENGTH_MAX = 255;
 
-/** The topic of a path such as `/history/TOPIC`. Throws an `ApiFailure`. */
-export function topicInPath({ segments }: Call, action: ApiAction): string {
+/** A character that the publisher has percent-encoded: the bytes of its UTF-8, or one byte. */
+const ENCODED_CHARACTER = /%[c-f][0-9a-f](%[89ab][0-9a-f]){1,3}|%[0-9a-f]{2}/gi;
+
+/** What a proxy leaves of a topic in a path, if it decodes the slashes and merges them. */
+function withSingleSlashes(topic: string): string {
+  return topic.split("/").filter(Boolean).join("/");
+}
+
+/** The topic of a path such as `/history/TOPIC`, or its exact form in `?topic=`. Throws an `ApiFailure`. */
+export function topicInPath({ segments, query }: Call, action: ApiAction): string {
+  const exact = query.get("topic");
+  const fitsPath = (topic: string) => withSingleSlashes(topic) === withSingleSlashes(segments.join("/"));
+  if (exact && (segments.length === 0 || fitsPath(exact))) return exact;
+
   const [topic, ...more] = segments;
   if (topic === undefined || more.length > 0) {
-    throw notFound(`the path is /api/${action}/TOPIC, with the topic URL-encoded`);
+    throw notFound(
+      `the path is /api/${action}/TOPIC, with the topic URL-encoded, or /api/${action}?topic=TOPIC`,
+    );
   }
 
   return topic;
@@ -38,7 +52,8 @@ export function topicInPath({ segments }: Call, action: ApiAction): string {
 /** Undefined: the request has no `Idempotency-Key`. Throws an `ApiFailure`. */
 export function idempotencyKeyOf(call: Call): string | undefined {
   const key = header(call, "idempotency-key");
-  if (key === "" || (key !== undefined && key.length > IDEMPOTENCY_KEY_LENGTH_MAX)) {
+  const length = key?.replace(ENCODED_CHARACTER, "x").length;
+  if (length !== undefined && (length === 0 || length > IDEMPOTENCY_KEY_LENGTH_MAX)) {
     const message = `Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`;
     throw new ApiFailure(400, "invalid_idempotency_key", message);
   }
