@@ -3,6 +3,7 @@ import type { PubSubAdapter } from "./contracts/pubsub-adapter.js";
 import type { Store } from "./contracts/store.js";
 import type { Endpoint, Listening, ListenOptions } from "./endpoint-types.js";
 import type { SendBatch } from "./io-uring.js";
+import type { StoreWait } from "./runtime/open-stores.js";
 
 /** The settings of a node under `simurgh up` and `simurgh node`. */
 export interface NodeContext {
@@ -54,6 +55,8 @@ export interface LoadedApp {
 export interface AppHost {
   /** Defaults for the options of `createEndpoint`. */
   readonly context: NodeContext;
+  /** How `listen` waits for a store that is away. */
+  readonly storeWait?: StoreWait | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
   takeOver?: ((app: LoadedApp) => void) | undefined;
 }

@@ -85,6 +85,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     fleet: adapter.engine === "local" ? undefined : { ...options.fleet, processLoad: systemLoad() },
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
+    storeWait: host?.storeWait,
     usesMadeUpKey: host && isMadeUpKeyInUse,
     memoryBytes: usableMemoryBytes(),
     clock: systemClock,
@@ -147,16 +148,23 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     try {
       return await this.#listen(options);
     } catch (cause) {
-      await this.stop();
+      if (this.state === "idle" && Object(cause).code === "store_unusable") await this.#closeHealthPort();
+      else await this.stop();
       throw cause;
     }
+  }
+
+  async #closeHealthPort(): Promise<void> {
+    const health = this.#health;
+    this.#health = undefined;
+    await health?.stop();
   }
 
   async #listen(options: ListenOptions): Promise<Listening> {
     const { host, healthPort, apiKeys = [], dashboardToken } = options;
     let isListening = false;
 
-    if (dashboardToken !== undefined) this.#dashboard = new Dashboard(this, dashboardToken);
+    if (dashboardToken !== undefined) this.#dashboard ??= new Dashboard(this, dashboardToken);
     if (healthPort !== undefined) {
       const state = { isListening: () => isListening, longestTurnMs: () => this.#turns.longestMs() };
       this.#health = await openHealthPort(this, { host: host ?? "::", port: healthPort }, apiKeys, state);
@@ -208,7 +216,12 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     if (!(server instanceof NetServer))
       throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
     new NodeHttp(server, this, this.#app, false);
-    await this.start();
+
+    // The server keeps its listeners, so there is no second attempt.
+    await this.start().catch(async (cause: unknown) => {
+      if (this.state === "idle") await this.stop();
+      throw cause;
+    });
   }
 
   localBroadcast(topic: string, event: string, payload: object): void {
@@ -265,7 +278,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     this.#dashboard?.stop();
     await super.stopOnce();
     await closed;
-    await this.#health?.stop();
+    await this.#closeHealthPort();
     this.#turns.stop();
     this.#undoStandalone();
   }

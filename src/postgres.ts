@@ -1,6 +1,7 @@
 /** PostgreSQL as the store of a cluster, and broadcasts from its transactions. */
 
 export type { OutboxHost, OutboxMessage, OutboxRelay, OutboxStats } from "./contracts/outbox-relay.js";
+export type { PostgresClientOptions } from "./edges/postgres/connection/client.js";
 export { installSql } from "./edges/postgres/install-sql.js";
 export {
   broadcast,
@@ -8,5 +9,5 @@ export {
   type Transaction,
   type TypedTransactionBroadcast,
 } from "./edges/postgres/outbox/broadcast.js";
-export { type PostgresClientOptions, type PostgresOptions, postgres } from "./edges/postgres/outbox/relay.js";
+export { type PostgresOptions, postgres } from "./edges/postgres/outbox/relay.js";
 export { type PostgresStoreOptions, postgresStore } from "./edges/postgres/store/postgres-store.js";

@@ -86,6 +86,8 @@ const redisTests = [
   "servers/contract-pubsub",
   "servers/redis-setups",
   "servers/history-redis",
+  "servers/store-connections",
+  "servers/store-faults",
   "servers/store-history",
   "servers/store-redis",
 ];
@@ -124,8 +126,11 @@ export const parts = {
     tests: [
       "servers/contract-pubsub",
       "servers/nats-setups",
+      "servers/store-connections",
+      "servers/store-faults",
       "servers/store-history",
       "servers/store-nats",
+      "servers/store-nats-setups",
       "servers/store-nats-writers",
     ],
     versions: [

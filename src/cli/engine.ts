@@ -44,7 +44,7 @@ export async function loadEngine(choice: BrokerChoice): Promise<CreateEngine> {
     return (url, options) => nats({ servers: splitAddresses(url), ...options });
   }
 
-  const { loadRedis } = await import("../edges/redis/connection/redis-client.js");
+  const { loadRedis } = await import("../edges/redis/connection/redis-package.js");
   const { redis } = await import("../edges/redis/redis-engine.js");
   await loadRedis();
   return (url, options) => redis({ url: splitAddresses(url), client: redisClientOptions(url), ...options });

@@ -53,10 +53,14 @@ Environment:
   ${variables.dashboard}  the token of the dashboard, at least 20 bytes
   ${variables.apiKeys}         keys of the HTTP API: one key, or a JSON list`;
 
+export function prefixOption(): Option {
+  const about = "prefix of all names at NATS, Redis or PostgreSQL; each cluster needs its own";
+  return variableOption(variables.prefix, "--prefix <prefix>", about, brokerPrefix, readPrefix);
+}
+
 /** Adds the argument `app` and the options that `simurgh up` and `simurgh node` share. */
 export function addServerOptions(command: Command, defaultStore: StoreChoice = "memory"): Command {
   const healthPort = "port for health checks, /metrics and the HTTP API; 0: a free port";
-  const prefix = "prefix of all names at NATS, Redis or PostgreSQL; each cluster needs its own";
   const levels = ["debug", "info", "warn", "error", "silent"];
   const engine = choiceOption("--engine <engine>", "PubSub engine between the nodes", [
     "mesh",
@@ -71,7 +75,7 @@ export function addServerOptions(command: Command, defaultStore: StoreChoice = "
     .addOption(variableOption("HEALTH_PORT", "--health-port <port>", healthPort, 0, readPort))
     .addOption(withVariable(engine, variables.engine))
     .addOption(withVariable(store, variables.store))
-    .addOption(variableOption(variables.prefix, "--prefix <prefix>", prefix, brokerPrefix, readPrefix))
+    .addOption(prefixOption())
     .addOption(drainTimeoutOption())
     .addOption(new Option("--io-uring", "has no effect").hideHelp())
     .addOption(choiceOption("--log-level <level>", "minimum level of log lines", levels, "info"))

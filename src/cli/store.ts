@@ -1,8 +1,12 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
 import type { Store } from "../contracts/store.js";
 import { natsStore } from "../edges/nats/store/nats-store.js";
+import { defaultSchema } from "../edges/postgres/install-sql.js";
 import { postgresStore } from "../edges/postgres/store/postgres-store.js";
 import { redisStore } from "../edges/redis/store/redis-store.js";
-import { fileStore } from "../edges/stores/files/file-store.js";
+import { withoutQuotes } from "../edges/servers/address-list.js";
+import { DEFAULT_STORE_FOLDER, fileStore } from "../edges/stores/files/file-store.js";
 import { memoryStore } from "../edges/stores/memory.js";
 import { brokerUrl, redisClientOptions } from "./engine.js";
 import { variables } from "./fleet/messages.js";
@@ -15,17 +19,38 @@ export type StoreChoice = (typeof storeChoices)[number];
 /** The variable with the address for `--store postgres`. */
 export const DATABASE_VARIABLE = "DATABASE_URL";
 
+interface StoreSettings {
+  readonly prefix: string;
+  readonly idlePeriodMs?: number;
+  readonly schema?: string;
+  readonly createTables?: boolean;
+}
+
+/** The absolute path for `--store files`. */
+export function storeFolder(): string {
+  const given = process.env[variables.storeFolder] ?? "";
+  // Release 0.3.0 took quotes and spaces for a part of the name, and may have stored rooms there.
+  const hasRooms = given !== "" && existsSync(join(given, "store"));
+
+  return resolve((hasRooms ? given : withoutQuotes(given)) || DEFAULT_STORE_FOLDER);
+}
+
 /** Creates the store of a node. It touches nothing until a channel needs it. */
-export function createStore(choice: StoreChoice, prefix: string, idlePeriodMs: number): Store {
-  const { env } = process;
+export function createStore(choice: StoreChoice, settings: StoreSettings): Store {
+  const { prefix, idlePeriodMs = 0, schema = defaultSchema, createTables = true } = settings;
 
   switch (choice) {
     case "memory":
       return memoryStore();
     case "files":
-      return fileStore({ folder: env[variables.storeFolder] || undefined });
+      return fileStore({ folder: storeFolder() });
     case "postgres":
-      return postgresStore({ url: env[DATABASE_VARIABLE] || undefined, prefix, createTables: true });
+      return postgresStore({
+        url: process.env[DATABASE_VARIABLE] || undefined,
+        prefix,
+        schema,
+        createTables,
+      });
     case "redis": {
       const url = brokerUrl("redis");
       return redisStore({ url, client: redisClientOptions(url), prefix, idlePeriodMs });

@@ -9,15 +9,20 @@ export interface Store {
   /** For logs and errors: "memory", "files", "postgres", "redis" or "nats". */
   readonly name: string;
   /**
-   * Connects to the part of the store that holds rooms. Called once, if a channel has state. Rejects with an error that says what to
-   * change if the store cannot be used.
+   * Connects to the part of the store that holds rooms. Called if a channel has state: once, and again after a start that has failed.
+   * Rejects with an error that says what to change if the store cannot be used.
    */
   rooms(host: RoomStoreHost): Promise<RoomStore>;
   /**
-   * Connects to the part of the store that holds history. Called once, if a channel keeps events. Rejects like `rooms`. Without this
+   * Connects to the part of the store that holds history. Called like `rooms`, if a channel keeps events, and rejects like it. Without this
    * method, or with undefined as its result, the engine keeps the history.
    */
   history?(host: StoreHistoryHost): Promise<HistoryStore | undefined>;
+  /**
+   * Records that the store has been restored from a backup, so that the nodes tell their clients: rooms and history get a new epoch.
+   * `simurgh restored` calls it. Rejects like `rooms`.
+   */
+  markRestored?(): Promise<void>;
 }
 
 /** What a node passes to the history of its store. */
@@ -29,7 +34,9 @@ export interface StoreHistoryHost {
   readonly limits: HistoryLimits;
   /** Sends up to 100 KB through the engine, to the other nodes that have subscribed. They may be lost. A channel has up to 200 bytes. */
   publish(channel: string, data: Uint8Array): void;
-  /** Later messages are received once `ready` has resolved, until `end` is called. `receive` MUST NOT throw. */
+  /**
+   * Later messages are received once `ready` has resolved and the engine has started, until `end` is called. `receive` MUST NOT throw.
+   */
   subscribe(
     channel: string,
     receive: (data: Uint8Array) => void,

@@ -22,6 +22,7 @@ import { Drain } from "./fleet/drain.js";
 import { sizingPolicy } from "./fleet/fleet-metrics.js";
 import { KeyConflict } from "./fleet/key-conflict.js";
 import { NodeStatuses, type OwnStatus } from "./fleet/node-statuses.js";
+import { nodesWithoutStore } from "./fleet/nodes-without-store.js";
 import { Rebalancer } from "./fleet/rebalancer.js";
 import type { PublicApi } from "./handshake/connect-request.js";
 import { createHistory } from "./history/create-history.js";
@@ -33,6 +34,7 @@ import { PollRouter } from "./longpoll/poll-router.js";
 import { NodeMetrics } from "./metrics/node-metrics.js";
 import { type Mount, mountSocket } from "./mount.js";
 import type { MountOptions } from "./mount-options.js";
+import { openStores, type StoreWait } from "./open-stores.js";
 import { fitToMemory, fullDefaultsNeed } from "./options/memory-defaults.js";
 import type { NodeLimits } from "./options/node-limits.js";
 import { invalid, requireNodeName } from "./options/option-checks.js";
@@ -100,6 +102,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly adapter: PubSubAdapter;
   /** Undefined is allowed if no channel has state. */
   readonly store?: Store | undefined;
+  /** Undefined: a start rejects at once if the store is away. */
+  readonly storeWait?: StoreWait | undefined;
   /** Exchanges statuses with the other nodes; undefined for a single node. */
   readonly fleet?: (FleetOptions & { readonly processLoad: ProcessLoad }) | undefined;
   /** Signs the tokens of long-poll sessions; undefined without a secret that the nodes share. */
@@ -151,6 +155,7 @@ export class EndpointCore {
   #started = false;
   #draining: Drain | undefined = undefined;
   #stopping: Promise<void> | undefined = undefined;
+  readonly #openStores: () => Promise<void>;
 
   constructor(options: EndpointCoreOptions) {
     const { clock, random, name, drain, host } = options;
@@ -176,10 +181,11 @@ export class EndpointCore {
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
     const hasEarlierNodes = () => this.statuses?.hasEarlierNodes === true;
+    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses.heardWithinMs);
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,
-      { ...context, hasEarlierNodes, store: options.store, oldNodes: () => this.statuses?.nodesWithoutStore },
+      { ...context, hasEarlierNodes, store: options.store, oldNodes },
       historyLimits,
     );
 
@@ -191,6 +197,12 @@ export class EndpointCore {
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
+
+    const storeUsers = [pubsub.history, rooms].filter((user) => user !== undefined);
+    const isStarting = () => this.#state === "starting";
+    // Not the throttled logger, because each reason is logged once.
+    const storeContext = { clock, random, logger: options.logger, wait: options.storeWait, isStarting };
+    this.#openStores = () => openStores(storeUsers, storeContext);
 
     this.outbox = options.outbox;
     this.#outboxHost = outboxHost({ ...context, messagesKept: historyLimits.messages });
@@ -309,11 +321,23 @@ export class EndpointCore {
     return this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true;
   }
 
-  /** Connects to the cluster. Rejects with the `SimurghError` of the PubSub engine; the endpoint is stopped then. */
+  /**
+   * Connects to the store and the cluster. If the store cannot be opened, it rejects, and can be called again. After any other failure,
+   * such as the `SimurghError` of the PubSub engine, the endpoint is stopped.
+   */
   async start(health?: HealthPort): Promise<void> {
     if (this.#state !== "idle") throw this.#wrongState("start");
 
     this.#state = "starting";
+    try {
+      // First, because nothing else can be undone.
+      await this.#openStores();
+    } catch (cause) {
+      if (this.#state === "starting") this.#state = "idle";
+      throw cause;
+    }
+    if (this.state !== "starting") throw this.#wrongState("start");
+
     reportCollisions(this.mounts, this.logger);
 
     try {

@@ -13,6 +13,7 @@ export const errorCodes = [
   "history_timeout",
   "history_refused",
   "store_unusable",
+  "store_refused",
   "room_unknown",
   "room_unavailable",
   "payload_not_object",
@@ -58,6 +59,26 @@ export class SimurghError extends Error {
     this.code = code;
     this.stack = [`${this.name}: ${this.message}`, ...appFrames(this)].join("\n");
   }
+}
+
+/** A store cannot be opened now, because its server is away. Unlike after a refusal, a later attempt may succeed. */
+export class StoreAwayError extends SimurghError {
+  readonly isStoreAway = true;
+
+  constructor(message: string, cause: unknown) {
+    super("store_unusable", message, { cause });
+  }
+}
+
+// Neither of these uses `instanceof`: the store of a command may come from another copy of this package.
+
+export function isStoreAway(error: unknown): error is StoreAwayError {
+  return Object(error).isStoreAway === true;
+}
+
+/** Whether a store works, and has only refused this request. */
+export function isStoreRefusal(error: unknown): boolean {
+  return Object(error).code === "store_refused";
 }
 
 /** The folder of this package. In the repository it is not below `node_modules`. A CommonJS bundle has no URL. */

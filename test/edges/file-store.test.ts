@@ -1,7 +1,16 @@
-import { appendFileSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  fstatSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
 
 function filesIn(folder: string): string[] {
@@ -39,6 +48,28 @@ describe("the file store", () => {
 
     // The process may open a few for its own purposes.
     expect(countOpenFiles()).toBeLessThan(before + 10);
+  });
+
+  it("syncs each folder in which a commit has created a name", async () => {
+    const parent = newStoreFolder();
+    const synced = new Set<number>();
+    const handle = await open(parent);
+    const prototype: FileHandle = Object.getPrototypeOf(handle);
+    const { sync } = prototype;
+    await handle.close();
+
+    const spy = vi.spyOn(prototype, "sync").mockImplementation(function (this: FileHandle) {
+      synced.add(fstatSync(this.fd).ino);
+      return sync.call(this);
+    });
+    onTestFinished(() => spy.mockRestore());
+
+    const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
+    await store.write(writeAfter(undefined, { dueAtMs: 5 }));
+
+    const paths = ["", ...readdirSync(parent, { recursive: true, encoding: "utf8" })];
+    const folders = paths.filter((path) => statSync(join(parent, path)).isDirectory());
+    expect(folders.filter((path) => !synced.has(statSync(join(parent, path)).ino))).toEqual([]);
   });
 
   it("refuses a folder that a later release has written", async () => {

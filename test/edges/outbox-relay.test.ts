@@ -26,12 +26,16 @@ vi.mock("pg", () => {
       configs.push(config);
       clients.push(this);
     }
+    connection = {
+      stream: {
+        destroy: () => {
+          this.isOpen = false;
+        },
+      },
+    };
     on(): void {}
     async connect(): Promise<void> {
       if (refusal !== undefined) throw refusal;
-    }
-    async end(): Promise<void> {
-      this.isOpen = false;
     }
     query(text: string): Promise<unknown> {
       return new Promise((answer) => {

@@ -1,7 +1,9 @@
-import { redisStore } from "simurgh/redis";
+import { readFileSync } from "node:fs";
+import { redis, redisStore } from "simurgh/redis";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startRedis } from "../support/brokers.js";
+import { startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
 import { newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
@@ -98,6 +100,20 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
       expect(await rooms.tags(["room:2", write.room])).toEqual([undefined, write.tag]);
       write = writeAfter(write);
     }
+  });
+
+  it("serves rooms and history with the documented permissions", async () => {
+    const [, rules = ""] = /ACL SETUSER app on >… (.+)/.exec(readFileSync("docs/stores.md", "utf8")) ?? [];
+    const { port } = await start(["--user", "app", "on", ">secret", ...rules.split(" ")]);
+    const options = { url: `redis://app:secret@127.0.0.1:${port}` };
+
+    const node = await startNotesNode(redisStore(options), { pubsub: redis(options) });
+    const user = await startUser(node.port);
+    await Promise.all([user.write("first"), user.say("first")]);
+    await redisStore(options).markRestored?.();
+
+    expect(node.countLines("NOPERM")).toBe(0);
+    expect((await openRooms(redisStore(options))).dataLossRisk).toContain("set appendonly to yes");
   });
 
   it("says what to do about a missing password", async () => {

@@ -54,10 +54,20 @@ export function psql(url: string, sql: string): Promise<void> {
   });
 }
 
+/** What `pg_dump` prints, without the commands that only its own version of `psql` knows. */
+export async function pgDump(url: string, ...options: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(join(binFolder(), "pg_dump"), [...options, url]);
+  return stdout.replaceAll(/^\\(un)?restrict.*/gm, "");
+}
+
+/** Copies the files of a stopped server. */
+export async function copyAsOwner(from: string, to: string): Promise<void> {
+  await promisify(execFile)("cp", ["-Rp", from, to]);
+}
+
 /** The tables, functions and rows of a database, as SQL without the headings of `pg_dump` and commands of `psql`. */
 export async function dumpDatabase(url: string): Promise<string> {
-  const args = ["--no-owner", "--column-inserts", url];
-  const { stdout } = await promisify(execFile)(join(binFolder(), "pg_dump"), args);
+  const stdout = await pgDump(url, "--no-owner", "--column-inserts");
 
   // PostgreSQL 16 and older refuse the setting `transaction_timeout`.
   return stdout.replaceAll(/^(--\n(--.*\n)+|-- Dumped.*|\\.*|SET transaction_timeout.*)\n*/gm, "");

@@ -8,6 +8,8 @@ export class Relay {
   readonly #pairs = new Set<readonly [net.Socket, net.Socket]>();
   #silent = false;
   #answersLeft = Number.POSITIVE_INFINITY;
+  /** All connections so far. */
+  accepted = 0;
   /** What the target has sent through the relay. */
   answeredBytes = 0;
   /** What the relay has dropped, in both directions. */
@@ -70,6 +72,7 @@ export class Relay {
   #join(near: net.Socket, far: net.Socket): void {
     const pair = [near, far] as const;
     this.#pairs.add(pair);
+    this.accepted++;
     for (const [from, to] of [pair, [far, near] as const]) {
       from.on("data", (bytes) => {
         if (from === far) this.#onAnswer(bytes);

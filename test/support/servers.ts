@@ -60,6 +60,13 @@ export function requireNamespace(): Server {
   return ip.missing || status === 0 ? ip : skipped("ip", "network namespaces are not available");
 }
 
+/** Whether tests can mount a file system that only one process sees. Requires root. */
+export function requireMounts(): { readonly missing: boolean } {
+  const missing = spawnSync("unshare", ["--mount", "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status !== 0;
+  if (missing) note("mount namespaces are not available");
+  return { missing };
+}
+
 /** Whether tests can start processes in containers. Otherwise the suites are skipped, also with `CI=true`. */
 export async function requireContainers(): Promise<{ readonly missing: boolean }> {
   const reason = await whyNoContainers();

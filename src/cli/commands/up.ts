@@ -1,8 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { resolve } from "node:path";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
-import { DEFAULT_STORE_FOLDER } from "../../edges/stores/files/file-store.js";
 import { lineLogger } from "../../edges/system/logger.js";
 import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../edges/system/memory.js";
 import { type BalancerChoice, chooseBalancer } from "../balancer/choose-balancer.js";
@@ -28,6 +26,7 @@ import {
   secondsOption,
   wholeNumber,
 } from "../options.js";
+import { storeFolder } from "../store.js";
 import { endWithNpm } from "../support/npm-parent.js";
 import { browserUrl, freePorts, isLoopback, listenAddresses, loopback } from "../support/ports.js";
 import { createPrinter, type Printer } from "../support/printer.js";
@@ -205,7 +204,7 @@ async function createFleet(options: UpOptions, release: Release, printer: Printe
     // Always set: the environment of a later deploy must not move new nodes to another cluster.
     [variables.prefix]: options.prefix,
     [variables.store]: options.store,
-    [variables.storeFolder]: resolve(process.env[variables.storeFolder] || DEFAULT_STORE_FOLDER),
+    [variables.storeFolder]: storeFolder(),
     [variables.dashboard]: token,
     [variables.local]: isLocal ? "1" : "",
     [variables.balancer]: randomSecret(),

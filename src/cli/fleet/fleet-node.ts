@@ -55,6 +55,8 @@ export class FleetNode {
   #measured: { readonly measuredAtMs: number; readonly values: SignalValues } | undefined;
   /** Why the process is not restarted when it exits. */
   #end: "drain" | "stop" | undefined;
+  /** Extends the time for the start, if the process waits for its store. */
+  #storeWaitMs = 0;
   #restart: NodeJS.Timeout | undefined;
   #onReady: (() => void)[] = [];
 
@@ -192,6 +194,7 @@ export class FleetNode {
     const startedMs = performance.now();
     this.#failure = "";
     this.#isPortTaken = false;
+    this.#storeWaitMs = 0;
 
     let child: ChildProcess;
 
@@ -231,6 +234,8 @@ export class FleetNode {
     this.#events.log(`starting (pid ${child.pid})`);
     const isReady = this.#untilReady();
     if (await settlesWithin(systemClock, startMsMax, isReady)) return isReady;
+    if (this.#storeWaitMs > 0 && (await settlesWithin(systemClock, this.#storeWaitMs, isReady)))
+      return isReady;
 
     this.#failure = `not ready within ${startMsMax / 1000} s; see --ready-timeout`;
     child.kill("SIGKILL");
@@ -242,6 +247,9 @@ export class FleetNode {
       case "simurgh:failed":
         this.#failure = message.message;
         this.#isPortTaken = message.isPortTaken ?? false;
+        return;
+      case "simurgh:waiting":
+        this.#storeWaitMs = message.limitMs;
         return;
       case "simurgh:listening": {
         const { port, healthPort } = message;

@@ -45,6 +45,8 @@ export function readApiKeys(text: string | undefined): readonly (string | ApiKey
 
 /** Messages from a node to `simurgh up`, over the IPC channel. */
 export type NodeMessage =
+  /** The store is away. The node waits for it up to `limitMs`. */
+  | { readonly type: "simurgh:waiting"; readonly limitMs: number }
   /** The node is ready. */
   | { readonly type: "simurgh:listening"; readonly port: number; readonly healthPort?: number | undefined }
   /** Sent once a second, and when the stage changes. */

@@ -19,6 +19,9 @@ import { idlePeriodMsOf, isLinked, type NodeOptions } from "./node-options.js";
 import { warnAboutSettings } from "./settings-check.js";
 import type { Supervisor } from "./supervisor.js";
 
+/** A database that is started together with its nodes often needs some seconds more. */
+const STORE_WAIT_MS = 60_000;
+
 /** Only the mesh connects to nodes. */
 type Engine = PubSubAdapter & Partial<Pick<MeshAdapter, "connect" | "disconnect">>;
 
@@ -38,19 +41,20 @@ export async function startNode(
 
   if (!supervised && options.engine !== "mesh") logger.info(`engine ${await describeEngine(options.engine)}`);
 
-  const {
-    endpoint,
-    listenOptions: ofApp,
-    onListening,
-  } = await loadApp(path, {
+  const context = {
     name,
     pubsub,
-    store: createStore(options.store, options.prefix, idlePeriodMsOf(options)),
+    store: createStore(options.store, { prefix: options.prefix, idlePeriodMs: idlePeriodMsOf(options) }),
     secretKeyBase: secret === undefined ? makeUpKey() : deriveKeyBase(secret),
     supervised,
     local: supervised && env[variables.local] === "1",
     logger,
-  });
+  };
+  const storeWait = {
+    limitMs: STORE_WAIT_MS,
+    onWaiting: () => supervisor?.send({ type: "simurgh:waiting", limitMs: STORE_WAIT_MS }),
+  };
+  const { endpoint, listenOptions: ofApp, onListening } = await loadApp(path, context, storeWait);
 
   const balancer = env[variables.balancer] ?? "";
   if (balancer !== "") endpoint.behind?.({ name: balancer });

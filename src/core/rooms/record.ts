@@ -1,4 +1,5 @@
 import type { Json } from "../shared/json.js";
+import { textHash } from "../shared/text-hash.js";
 
 /** The version of what stores hold. Every later release must open records and commits of this format. */
 export const ROOM_FORMAT = 1;
@@ -8,6 +9,15 @@ export const REPEAT_WINDOW_MS = 120_000;
 
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
 export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
+
+/**
+ * A record in the epoch that its store has now. If that is new, the room gets another epoch, which every node derives alike. So it can
+ * be shown before the next commit stores it, and clients hear of one loss once.
+ */
+export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord {
+  if (record.storeEpoch === storeEpoch) return record;
+  return { ...record, storeEpoch, epoch: textHash(`${record.epoch} ${storeEpoch}`).toString(36) };
+}
 
 /** All that a room is after one commit. */
 export interface RoomRecord {

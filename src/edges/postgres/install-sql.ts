@@ -64,7 +64,10 @@ function begin(schema: string): string {
   return `-- Installations that start together run one after the other.
 perform pg_advisory_xact_lock(hashtext('install ${schema}'));
 
-create schema if not exists ${schema};`;
+-- With "if not exists", the owner of the schema would still need the permission to create one.
+if to_regnamespace('${schema}') is null then
+  create schema ${schema};
+end if;`;
 }
 
 function tables(schema: string): string {

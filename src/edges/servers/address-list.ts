@@ -1,6 +1,11 @@
 /** A comma that the next URL follows. */
 const BEFORE_URL = /,(?=[\s"']*[a-z]+:\/\/)/i;
 
+/** A setting without the spaces and the pair of quotes around it. `docker --env-file` and `cmd.exe` leave both in a variable. */
+export function withoutQuotes(text: string): string {
+  return text.trim().replace(/^(["'])\s*(.*?)\s*\1$/s, "$2");
+}
+
 /** Splits addresses that are separated by commas. A comma in the credentials of a URL belongs to them. */
 export function splitAddresses(list: string): string[] {
   return list.split(BEFORE_URL).flatMap(splitAfterCredentials);

@@ -7,8 +7,16 @@ const isTlsError = /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_)/;
 /** The message of an error, or its code if it has no message. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
+  // With several addresses, Node reports one error for each and no message.
+  if (error instanceof AggregateError && error.message === "") return reasonOf(error.errors[0]);
   // Redis repeats what follows an unknown command, such as a whole message.
   return error.message === "" ? codeOf(error) : error.message.replace(/, with args beginning with.*/s, "");
+}
+
+/** Like {@link reasonOf}, without the code of a `SimurghError`, for the message of another one. */
+export function plainReasonOf(error: unknown): string {
+  const reason = reasonOf(error);
+  return error instanceof SimurghError ? reason.slice(`${error.code}: `.length) : reason;
 }
 
 /** The error of an attempt to connect. `isRefused`: a retry does not help. It does not help with certificates, either. */
@@ -34,8 +42,7 @@ export async function connectFirst<Server, Link>(
   const refusal = errors.find(({ code }) => code !== "engine_unreachable");
   if (refusal !== undefined) throw refusal;
 
-  const messages = errors.map(({ code, message }) => message.replace(`${code}: `, ""));
-  throw new SimurghError("engine_unreachable", messages.join(", "), { cause: errors[0] });
+  throw new SimurghError("engine_unreachable", errors.map(plainReasonOf).join(", "), { cause: errors[0] });
 }
 
 /** Resolves when the broker has done some work. Rejects with `engine_unreachable` if that takes too long. */

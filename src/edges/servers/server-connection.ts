@@ -1,88 +1,140 @@
 import type { Clock } from "../../contracts/clock.js";
+import { SimurghError } from "../../runtime/errors.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 import { systemRandom } from "../system/random.js";
+import { connectError, reasonOf } from "./connect-error.js";
 import type { BrokerConnect } from "./driver.js";
+import { type Meaning, reconnectPauseMs } from "./meaning.js";
 
-/** How long an attempt to connect, or a request, may take. */
+/** How long an attempt to connect to Redis or NATS, or a request to them, may take. */
 export const SERVER_TIMEOUT_MS = 5_000;
 
-/** For this time after an attempt has failed, requests fail with its error. */
-const RETRY_MS = 200;
+/** A request that still collides with others after this many attempts, or this time, counts as refused. */
+const AGAIN = { attemptsMax: 100, forMs: 8_000 };
 
-/** What a store needs to know about one kind of server. */
+/** What a {@link ServerConnection} needs to know about one kind of server. */
 export interface Connector<Link> {
-  /** Makes one attempt, and releases everything if it fails. */
-  connect(request: BrokerConnect): Promise<Link>;
-  /** Whether an error concerns only its request, so that the link can stay. */
-  isHarmless(cause: unknown): boolean;
+  /** Makes one attempt, and releases everything if it fails. `dropped`: nobody needs this link any more. */
+  connect(request: BrokerConnect, dropped: AbortSignal): Promise<Link>;
+  meaningOf(cause: unknown): Meaning;
+  /** How long the requests of one call of `use` may take together. Undefined: the link limits each of its requests. */
+  readonly workMs?: number;
 }
 
-/** The link of a store to Redis or NATS. A link that fails is dropped, and the next request opens another one. */
+/** A link, from the moment at which it begins to open. */
+interface Attempt<Link> {
+  readonly link: Promise<Link>;
+  readonly dropped: AbortController;
+}
+
+/**
+ * The connection for requests to a server. It opens when a request needs it, and is dropped only if the server is away. A node that
+ * listens to a server must notice a failure without a request, and uses `ReconnectingLink`.
+ */
 export class ServerConnection<Link extends { destroy(): void }> {
   readonly #connector: Connector<Link>;
   readonly #clock: Clock;
   #state:
     | { readonly kind: "idle" }
-    | { readonly kind: "linked"; readonly link: Promise<Link> }
-    | { readonly kind: "failed"; readonly cause: unknown; readonly atMs: number }
+    | { readonly kind: "linked"; readonly attempt: Attempt<Link> }
+    | { readonly kind: "backing off"; readonly cause: unknown; readonly untilMs: number }
     | { readonly kind: "closed" } = { kind: "idle" };
+  /** Links that have failed since the server last answered a request. */
+  #failures = 0;
 
   constructor(connector: Connector<Link>, clock: Clock) {
     this.#connector = connector;
     this.#clock = clock;
   }
 
-  /** Runs requests on the link. Rejects if there is none, or if they take too long. */
+  /**
+   * Runs requests on the link. `work` MUST be safe to repeat. Rejects with `store_refused` if the server refuses it, and with any other
+   * error if the server is away.
+   */
   async use<Result>(work: (link: Link) => Promise<Result>): Promise<Result> {
-    const opening = this.#link();
-    const link = await opening;
+    const untilMs = this.#clock.monotonic() + AGAIN.forMs;
 
-    try {
-      const result = work(link);
-      if (await settlesWithin(this.#clock, SERVER_TIMEOUT_MS, result)) return await result;
-      throw new Error(`no answer within ${SERVER_TIMEOUT_MS} ms`);
-    } catch (cause) {
-      if (!this.#connector.isHarmless(cause)) this.#drop(opening);
-      throw cause;
+    for (let attempts = 1; ; attempts++) {
+      const attempt = this.#currentAttempt();
+      const link = await attempt.link;
+
+      try {
+        const result = await this.#limited(work(link));
+        this.#failures = 0;
+        return result;
+      } catch (cause) {
+        const meaning = this.#connector.meaningOf(cause);
+        if (meaning === "away") {
+          this.#fail(attempt, cause);
+          throw cause;
+        }
+
+        this.#failures = 0;
+        const mayRepeat = attempts < AGAIN.attemptsMax && this.#clock.monotonic() < untilMs;
+        if (meaning === "refused" || !mayRepeat)
+          throw new SimurghError("store_refused", reasonOf(cause), { cause });
+      }
     }
   }
 
   close(): void {
-    if (this.#state.kind === "linked") this.#drop(this.#state.link);
+    if (this.#state.kind === "linked") drop(this.#state.attempt);
     this.#state = { kind: "closed" };
   }
 
-  #link(): Promise<Link> {
-    const state = this.#state;
-    if (state.kind === "linked") return state.link;
-    if (state.kind === "closed") throw new Error("the store is closed");
-    if (state.kind === "failed" && this.#clock.monotonic() - state.atMs < RETRY_MS) throw state.cause;
+  async #limited<Result>(result: Promise<Result>): Promise<Result> {
+    const { workMs } = this.#connector;
+    if (workMs === undefined || (await settlesWithin(this.#clock, workMs, result))) return result;
 
-    const drop = () => this.#drop(link);
-    const link = this.#connector.connect({
-      handler: { onMessage: () => {}, onRefused: () => {}, onLeaving: drop, onLost: drop },
+    throw new Error(`no answer within ${workMs} ms`);
+  }
+
+  #currentAttempt(): Attempt<Link> {
+    const state = this.#state;
+    if (state.kind === "linked") return state.attempt;
+    if (state.kind === "closed") throw new Error("the store is closed");
+    if (state.kind === "backing off" && this.#clock.monotonic() < state.untilMs) throw state.cause;
+
+    const dropped = new AbortController();
+    const onLost = (reason: string) => this.#fail(attempt, new Error(reason));
+    const attempt = { link: this.#connect(onLost, dropped.signal), dropped };
+    this.#state = { kind: "linked", attempt };
+
+    attempt.link.catch((cause: unknown) => this.#fail(attempt, cause));
+    return attempt;
+  }
+
+  /** Rejects with a `SimurghError`: `engine_unreachable` if the server is away. */
+  async #connect(onLost: (reason: string) => void, dropped: AbortSignal): Promise<Link> {
+    const request: BrokerConnect = {
+      handler: { onMessage() {}, onRefused() {}, onLeaving: () => onLost("the server stops"), onLost },
       nodeName: "store",
       timeoutMs: SERVER_TIMEOUT_MS,
       clock: this.#clock,
       random: systemRandom,
-    });
-    this.#state = { kind: "linked", link };
+    };
 
-    link.catch((cause: unknown) => {
-      if (this.#isCurrent(link)) this.#state = { kind: "failed", cause, atMs: this.#clock.monotonic() };
-    });
-    return link;
+    try {
+      return await this.#connector.connect(request, dropped);
+    } catch (cause) {
+      if (cause instanceof SimurghError) throw cause;
+      throw connectError(cause, this.#connector.meaningOf(cause) === "refused");
+    }
   }
 
-  #isCurrent(link: Promise<Link>): boolean {
-    return this.#state.kind === "linked" && this.#state.link === link;
-  }
+  /** The first link that fails is replaced at once. After further ones, requests fail for a while with the same error. */
+  #fail(attempt: Attempt<Link>, cause: unknown): void {
+    if (this.#state.kind !== "linked" || this.#state.attempt !== attempt) return;
 
-  #drop(link: Promise<Link>): void {
-    if (!this.#isCurrent(link)) return;
-
-    this.#state = { kind: "idle" };
-    // Those who wait for a link that does not open get its error.
-    link.then((open) => open.destroy()).catch(() => {});
+    const pauseMs = this.#failures === 0 ? 0 : reconnectPauseMs(this.#failures, systemRandom);
+    this.#failures++;
+    this.#state = { kind: "backing off", cause, untilMs: this.#clock.monotonic() + pauseMs };
+    drop(attempt);
   }
+}
+
+function drop({ link, dropped }: Attempt<{ destroy(): void }>): void {
+  dropped.abort();
+  // Those who wait for a link that does not open get its error.
+  link.then((open) => open.destroy()).catch(() => {});
 }

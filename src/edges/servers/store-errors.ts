@@ -1,7 +1,7 @@
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError, StoreAwayError } from "../../runtime/errors.js";
 import { invalid } from "../../runtime/options/option-checks.js";
 import { isBrokerPrefix } from "./broker-options.js";
-import { reasonOf } from "./connect-error.js";
+import { plainReasonOf } from "./connect-error.js";
 
 /** The version of what the stores on servers hold. */
 export const STORE_FORMAT = 1;
@@ -23,9 +23,13 @@ export function unusable(store: string, reason: string, cause?: unknown): Simurg
   return new SimurghError("store_unusable", `${store}: ${reason}`, { cause });
 }
 
-/** Like {@link unusable}, for an error of the first connection to Redis or NATS. */
-export function cannotOpen(store: string, cause: unknown): SimurghError {
-  const isFinal =
-    cause instanceof SimurghError && ["store_unusable", "engine_not_installed"].includes(cause.code);
-  return isFinal ? cause : unusable(store, reasonOf(cause).replace(/^engine_\w+: /, ""), cause);
+/** The error of a store whose first request has failed. `explain` adds what to change. */
+export function cannotOpen(store: string, cause: unknown, explain = plainReasonOf): SimurghError {
+  const code = cause instanceof SimurghError ? cause.code : "engine_unreachable";
+  if (cause instanceof SimurghError && (code === "store_unusable" || code === "engine_not_installed"))
+    return cause;
+
+  const reason = explain(cause);
+  if (code === "engine_unreachable") return new StoreAwayError(`${store}: ${reason}`, cause);
+  return unusable(store, reason, cause);
 }

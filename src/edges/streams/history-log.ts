@@ -12,13 +12,15 @@ export interface Appended {
 /**
  * What a database does for the history: it numbers and stores the messages of each stream. It tells no node of them. A stream that is
  * missing, or of which the database may have lost a part, gets its first position or a gap when it is next read or written.
+ *
+ * Each method rejects with `store_refused` if the database only refuses the request. Any other error means that it is away.
  */
 export interface HistoryLog {
   /** Streams that one call of `lastPositions` may name. */
   readonly positionsMax: number;
   /**
    * Appends a message, unless the stream has its id. MUST keep the order of the calls for a stream: if one fails, so do those that wait
-   * behind it. Only a `RangeError`, for a message that is too large, leaves the others alone.
+   * behind it. Only a message that is too large leaves the others alone.
    */
   append(stream: string, id: string, data: Buffer): Promise<Appended>;
   /** Reads the entries after an offset, or all that a client can ask for. */

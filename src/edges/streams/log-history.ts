@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Cancel } from "../../contracts/clock.js";
 import type { StoreHistoryHost } from "../../contracts/store.js";
 import type { Position } from "../../core/history/position.js";
+import { isStoreRefusal } from "../../runtime/errors.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 import { brokerLimits, brokerTiming } from "../servers/broker-options.js";
 import { reasonOf } from "../servers/connect-error.js";
@@ -81,7 +82,7 @@ export class LogHistory extends StreamHistory {
       unfollow: (stream) => this.#unfollow(stream),
       read: (stream, after) => this.#log.read(stream, after),
       append: (stream, id, data) => this.#append(stream, id, data),
-      isRefusal: (error) => error instanceof RangeError,
+      isRefusal: isStoreRefusal,
       lose: (reason) => {
         if (this.link !== link) return;
 
@@ -152,8 +153,9 @@ export class LogHistory extends StreamHistory {
       if (link === undefined) await this.#reconnect();
       else await this.#compareCopies();
     } catch (cause) {
+      if (isStoreRefusal(cause)) this.onRefused("compare topics", reasonOf(cause));
       // Without a link, the failure is in the log already.
-      link?.lose(reasonOf(cause));
+      else link?.lose(reasonOf(cause));
     }
 
     if (this.#state.kind !== "stopped")

@@ -1,6 +1,6 @@
 import type { Position } from "../../core/history/position.js";
 import { SimurghError } from "../../runtime/errors.js";
-import { reasonOf } from "../servers/connect-error.js";
+import { plainReasonOf, reasonOf } from "../servers/connect-error.js";
 import type { StreamLink } from "./stream-link.js";
 
 interface Push {
@@ -109,7 +109,10 @@ export class StreamPushes {
 
       this.#pushes.delete(id);
       push.answer(
-        new SimurghError("history_refused", `${this.#target.server} refused a message: ${reasonOf(error)}`),
+        new SimurghError(
+          "history_refused",
+          `${this.#target.server} refused a message: ${plainReasonOf(error)}`,
+        ),
       );
     }
 

@@ -3,9 +3,9 @@ import type { Logger } from "../../contracts/logger.js";
 import type { Broadcast } from "../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../delivery/pubsub.js";
 import type { ClusterClock } from "./cluster-clock.js";
-import { type NodeStatus, readStatus } from "./status-message.js";
+import { STATUS_AFTER_CONNECT_MS } from "./nodes-without-store.js";
+import { type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
 
-const TOPIC = "phx_fleet:status";
 const EVENT = "status";
 
 /** Number of nodes for which a message helps to measure the latency. */
@@ -30,8 +30,6 @@ export interface StatusContext {
 
 /** Up to this number of nodes, each one publishes in every period. More nodes take turns, so that the load of a node is limited. */
 const nodesPerPeriod = 16;
-/** When nodes connect, this node publishes once for all that connect within this time. */
-const connectedMs = 100;
 
 /** Publishes the status of this node once per period, and keeps the latest status of each other node. */
 export class NodeStatuses implements Subscriber {
@@ -57,7 +55,7 @@ export class NodeStatuses implements Subscriber {
 
   /** Await it before `start`. With an idle period, the other nodes answer the first status of this node only once. */
   async subscribe(): Promise<void> {
-    await this.#context.pubsub.subscribe(TOPIC, this);
+    await this.#context.pubsub.subscribe(STATUS_TOPIC, this);
   }
 
   start(): void {
@@ -72,13 +70,14 @@ export class NodeStatuses implements Subscriber {
   }
 
   stop(): void {
-    this.#context.pubsub.unsubscribe(TOPIC, this);
+    this.#context.pubsub.unsubscribe(STATUS_TOPIC, this);
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#cancelSoon?.();
   }
 
+  /** Publishes once for all nodes that connect within a moment. */
   #publishSoon(): void {
-    this.#cancelSoon ??= this.#context.clock.after(connectedMs, () => this.publish());
+    this.#cancelSoon ??= this.#context.clock.after(STATUS_AFTER_CONNECT_MS, () => this.publish());
   }
 
   #forget(node: string): void {
@@ -95,17 +94,6 @@ export class NodeStatuses implements Subscriber {
   /** A running node is heard within this time after the start of this one. */
   get heardWithinMs(): number {
     return 1.25 * this.#context.periodMs;
-  }
-
-  /** The nodes whose history is not in a store. They can be watched before `start`. */
-  get nodesWithoutStore() {
-    const { pubsub } = this.#context;
-
-    const watch = (onHeard: () => void): Cancel =>
-      pubsub.listen(TOPIC, ({ payload }) => {
-        if (readStatus(payload)?.storesHistory === false) onHeard();
-      });
-    return { watch, heardWithinMs: this.heardWithinMs };
   }
 
   /** Returns the known nodes, sorted by name. Unreachable nodes stay in the list for some periods. */
@@ -159,7 +147,7 @@ export class NodeStatuses implements Subscriber {
         scopesIds: true,
         storesHistory: this.#context.storesHistory(),
       };
-      pubsub.broadcast(TOPIC, EVENT, message, this);
+      pubsub.broadcast(STATUS_TOPIC, EVENT, message, this);
     } catch (cause) {
       logger.warn("status not published", { error: String(cause) });
     }

@@ -6,6 +6,8 @@ import {
 } from "../../core/cluster/node-report.js";
 import { isRecord } from "../../core/shared/json.js";
 
+export const STATUS_TOPIC = "phx_fleet:status";
+
 /** The status of one node of the fleet. */
 export interface NodeStatus extends NodeReport {
   /** The name of its load balancer, see {@link FrontBalancer}. */

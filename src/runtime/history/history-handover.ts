@@ -3,19 +3,12 @@ import type { HistoryListener, HistoryStore } from "../../contracts/history-stor
 import type { Logger } from "../../contracts/logger.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import { parseSince, type Resumed } from "../../core/history/replay.js";
+import { OldNodeSearch, type OldNodes } from "./old-node-search.js";
 
 /** How long the handover goes on after the last status of an old node: as long as its clients usually stay away. */
 const LINGER_MS = 120_000;
 
 const EVERYTHING = `-${Number.MAX_SAFE_INTEGER}`;
-
-/** Finds the nodes whose history is not in a store. */
-export interface OldNodes {
-  /** Calls `onHeard` for each status of such a node. */
-  watch(onHeard: () => void): Cancel;
-  /** A running node is heard within this time. */
-  readonly heardWithinMs: number;
-}
 
 export interface HandoverContext {
   readonly clock: Clock;
@@ -41,37 +34,27 @@ export class HistoryHandover implements HistoryStore {
   readonly #topics = new Map<string, Promise<void> | undefined>();
   /** Undefined while there is no handover. */
   #cancelEnd: Cancel | undefined = undefined;
-  /** Resolves when this node knows whether there are old nodes. */
-  #hasListened: Promise<void> = Promise.resolve();
-  #stopWatching: Cancel = () => {};
+  readonly #search: OldNodeSearch;
 
   constructor(store: HistoryStore, context: HandoverContext) {
     this.#store = store;
     this.#context = context;
+    this.#search = new OldNodeSearch(context.oldNodes, context.clock);
   }
 
+  /** Call it when the engine has started. */
   async start(): Promise<void> {
-    const { clock, oldNodes, createEngineHistory } = this.#context;
+    this.#search.start(() => this.#onOldNode());
 
     // It stays idle without old nodes. Were it created later, they would take this node for one without history.
-    this.#engine = await createEngineHistory({
+    this.#engine = await this.#context.createEngineHistory({
       deliver: (topic, message) => queueMicrotask(() => this.#passToStore(topic, message)),
       missed: () => {},
     });
+  }
 
-    this.#hasListened = new Promise((resolve) => {
-      const cancelWait = clock.after(oldNodes.heardWithinMs, resolve);
-      const unwatch = oldNodes.watch(() => {
-        this.#onOldNode();
-        resolve();
-      });
-
-      this.#stopWatching = () => {
-        cancelWait();
-        unwatch();
-        resolve();
-      };
-    });
+  get isReady(): boolean {
+    return this.#search.hasWaitedForAnswers;
   }
 
   get bytes(): number {
@@ -91,13 +74,13 @@ export class HistoryHandover implements HistoryStore {
   }
 
   async append(topic: string, message: KeptMessage): Promise<void> {
-    await this.#hasListened;
+    await this.#search.done;
     await this.#store.append(topic, message);
     await this.#oldHistory?.append(topic, message);
   }
 
   async resume(topic: string, since?: string): Promise<void> {
-    await this.#hasListened;
+    await this.#search.done;
     await this.#store.resume(topic, since);
 
     const old = this.#oldHistory;
@@ -134,7 +117,7 @@ export class HistoryHandover implements HistoryStore {
   }
 
   async stop(): Promise<void> {
-    this.#stopWatching();
+    this.#search.stop();
     this.#cancelEnd?.();
     await Promise.all([this.#store.stop(), this.#engine?.stop()]);
   }

@@ -10,7 +10,7 @@ import { earlierIdInUse, hasEarlierSender } from "./earlier-releases.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
 import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
 import { takeSince } from "./resume-params.js";
-import { openStoreHistory, type StoreHistoryContext } from "./store-history.js";
+import { openStoreHistory, type StoreHistory, type StoreHistoryContext } from "./store-history.js";
 
 export interface HistoryContext extends StoreHistoryContext {
   /** The events that the channels of a topic keep. Undefined: the topic has no history. */
@@ -68,6 +68,8 @@ export class NodeHistory {
   /** Whether the endpoint's store keeps the messages, and not the engine. */
   isInStore = false;
   readonly #context: HistoryContext;
+  readonly #listener: HistoryListener;
+  #opening: Promise<StoreHistory | undefined> | undefined = undefined;
   #store: HistoryStore | undefined = undefined;
   #starting: Promise<HistoryStore> | undefined = undefined;
   /** Broadcasts of this node that are not delivered yet, with the channel that they exclude. By `ownKey`. */
@@ -83,37 +85,53 @@ export class NodeHistory {
   constructor(context: HistoryContext) {
     this.#context = context;
     this.#idPrefix = Buffer.from(context.random.bytes(9)).toString("base64url");
+    this.#listener = {
+      keeps: context.keptEventsHash,
+      keepsTopic: (topic) => this.has(topic),
+      deliver: (topic, message, position) =>
+        this.#queueDelivery(topic, message.id, () => this.#dispatch(topic, message, position)),
+      missed: (topic, position) => this.#queueDelivery(topic, "", () => context.missed(topic, position)),
+    };
+  }
+
+  /** Connects to the store of the endpoint, if that keeps history. Call it before `start`. */
+  async openStore(): Promise<void> {
+    this.#opening = openStoreHistory(this.#context, this.#listener);
+    this.isInStore = (await this.#opening) !== undefined;
+  }
+
+  async closeStore(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+
+    // A store that could not be opened has told `openStore`.
+    const stored = await opening?.catch(() => undefined);
+    await stored?.store.stop();
   }
 
   /** Call it after the PubSub engine has started. */
   async start(): Promise<void> {
-    const listener: HistoryListener = {
-      keeps: this.#context.keptEventsHash,
-      keepsTopic: (topic) => this.has(topic),
-      deliver: (topic, message, position) =>
-        this.#queueDelivery(topic, message.id, () => this.#dispatch(topic, message, position)),
-      missed: (topic, position) =>
-        this.#queueDelivery(topic, "", () => this.#context.missed(topic, position)),
-    };
-
-    this.#starting = this.#open(listener);
+    this.#starting = this.#start();
     this.#store = await this.#starting;
     for (const topic of this.#users.keys()) this.#store.open(topic);
   }
 
-  async #open(listener: HistoryListener): Promise<HistoryStore> {
+  async #start(): Promise<HistoryStore> {
     const { pubsub, limits } = this.#context;
-    const stored = await openStoreHistory(this.#context, listener);
+    const stored = await this.#opening;
+    if (stored === undefined) return pubsub.createHistory(this.#listener, limits);
 
-    this.isInStore = stored !== undefined;
-    return stored ?? pubsub.createHistory(listener, limits);
+    await stored.start();
+    return stored.store;
   }
 
   /** Call it before the PubSub engine stops: other nodes take over first. */
   async stop(): Promise<void> {
-    // A store that could not start has told `start`.
-    const store = await this.#starting?.catch(() => undefined);
-    await store?.stop();
+    // A history that could not start has told `start`.
+    const started = await this.#starting?.catch(() => undefined);
+    if (!this.isInStore) await started?.stop();
+
+    await this.closeStore();
     this.#store = undefined;
   }
 

@@ -5,7 +5,8 @@ import type { Random } from "../../contracts/random.js";
 import type { Store, StoreHistoryHost } from "../../contracts/store.js";
 import type { HistoryLimits } from "../../core/history/limits.js";
 import type { PubSub, Subscriber } from "../delivery/pubsub.js";
-import { HistoryHandover, type OldNodes } from "./history-handover.js";
+import { HistoryHandover } from "./history-handover.js";
+import type { OldNodes } from "./old-node-search.js";
 
 /** Begins the topics on which the histories of the nodes tell each other of new messages. */
 const NOTICE_PREFIX = "phx_history:";
@@ -21,16 +22,26 @@ export interface StoreHistoryContext {
   readonly oldNodes: () => OldNodes | undefined;
 }
 
-/** Opens the history in the store of the endpoint. Resolves with undefined if the store keeps none. */
+/** The history in the store of an endpoint. */
+export interface StoreHistory {
+  readonly store: HistoryStore;
+  /** Call it when the engine has started. */
+  start(): Promise<void>;
+}
+
+/** Resolves with undefined if the store keeps no history. The engine need not have started. */
 export async function openStoreHistory(
   context: StoreHistoryContext,
   listener: HistoryListener,
-): Promise<HistoryStore | undefined> {
+): Promise<StoreHistory | undefined> {
   const { pubsub, clock, random, logger, limits, store } = context;
-  const stored = await store?.history?.({ clock, random, logger, limits, listener, ...notices(pubsub) });
+  const notices = new Notices(pubsub);
+  const { publish, subscribe } = notices;
+  const stored = await store?.history?.({ clock, random, logger, limits, listener, publish, subscribe });
+  if (stored === undefined) return undefined;
 
   const oldNodes = context.oldNodes();
-  if (stored === undefined || oldNodes === undefined || !pubsub.keepsHistory) return stored;
+  if (oldNodes === undefined || !pubsub.keepsHistory) return { store: stored, start: () => notices.start() };
 
   const handover = new HistoryHandover(stored, {
     clock,
@@ -39,26 +50,45 @@ export async function openStoreHistory(
     createEngineHistory: (own) => pubsub.createHistory({ ...listener, ...own }, limits),
   });
 
-  await handover.start().catch(async (cause: unknown) => {
-    await handover.stop();
-    throw cause;
-  });
-  return handover;
+  const start = async () => void (await Promise.all([handover.start(), notices.start()]));
+  return { store: handover, start };
 }
 
-function notices(pubsub: PubSub): Pick<StoreHistoryHost, "publish" | "subscribe"> {
-  return {
-    publish: (channel, data) => pubsub.sendToOthers(NOTICE_PREFIX + channel, "notice", data),
+/** The messages between the histories of the nodes. The store opens before the engine, so early subscriptions wait for `start`. */
+class Notices {
+  readonly #pubsub: PubSub;
+  /** By subscriber, its topic. Undefined once the engine has started. */
+  #early: Map<Subscriber, string> | undefined = new Map();
 
-    subscribe(channel, receive) {
-      const topic = NOTICE_PREFIX + channel;
-      const subscriber: Subscriber = {
-        receive: ({ content }) => {
-          if (typeof content !== "string") receive(content);
-        },
-      };
+  constructor(pubsub: PubSub) {
+    this.#pubsub = pubsub;
+  }
 
-      return { ready: pubsub.subscribe(topic, subscriber), end: () => pubsub.unsubscribe(topic, subscriber) };
-    },
+  async start(): Promise<void> {
+    const early = [...(this.#early ?? [])];
+    this.#early = undefined;
+    await Promise.all(early.map(([subscriber, topic]) => this.#pubsub.subscribe(topic, subscriber)));
+  }
+
+  readonly publish: StoreHistoryHost["publish"] = (channel, data) => {
+    if (this.#early === undefined) this.#pubsub.sendToOthers(NOTICE_PREFIX + channel, "notice", data);
+  };
+
+  readonly subscribe: StoreHistoryHost["subscribe"] = (channel, receive) => {
+    const topic = NOTICE_PREFIX + channel;
+    const subscriber: Subscriber = {
+      receive: ({ content }) => {
+        if (typeof content !== "string") receive(content);
+      },
+    };
+    const end = (): void => {
+      this.#early?.delete(subscriber);
+      this.#pubsub.unsubscribe(topic, subscriber);
+    };
+
+    if (this.#early === undefined) return { ready: this.#pubsub.subscribe(topic, subscriber), end };
+
+    this.#early.set(subscriber, topic);
+    return { ready: undefined, end };
   };
 }

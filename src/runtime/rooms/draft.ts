@@ -1,5 +1,6 @@
 import {
   type Commit,
+  inStoreEpoch,
   type Job,
   LOG_MS,
   ROOM_FORMAT,
@@ -345,7 +346,7 @@ export class Draft {
       version,
       tag,
       status: status === "open" ? "open" : "ended",
-      epoch: continued?.storeEpoch === storeEpoch ? continued.epoch : tag,
+      epoch: continued === undefined ? tag : inStoreEpoch(continued, storeEpoch).epoch,
       storeEpoch,
       state: changed === undefined ? (continued?.state ?? null) : changed.state,
       revision: isSameState ? continued.revision : version,

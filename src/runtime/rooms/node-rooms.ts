@@ -1,5 +1,5 @@
 import type { Cancel } from "../../contracts/clock.js";
-import type { Store } from "../../contracts/store.js";
+import type { RoomStore, Store } from "../../contracts/store.js";
 import { bytesOf, toJson } from "../delivery/payload.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import { Refusal } from "../delivery/refusal.js";
@@ -54,6 +54,7 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** Undefined before the start, and after the stop. */
   #host: RoomHost | undefined = undefined;
+  #opening: Promise<RoomStore> | undefined = undefined;
   #starting: Promise<void> | undefined = undefined;
   #isStopping = false;
   readonly #cancels: Cancel[] = [];
@@ -67,7 +68,22 @@ export class NodeRooms implements Watched, InboxListener {
     this.#context = context;
   }
 
-  /** Call it after the PubSub engine and the history have started. Rejects if the store cannot be used. */
+  /** Call it before `start`. Rejects if the store cannot be used. */
+  async openStore(): Promise<void> {
+    this.#opening = openStore(this.#store, this.#context);
+    await this.#opening;
+  }
+
+  async closeStore(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+
+    // A store that could not be opened has told `openStore`.
+    const store = await opening?.catch(() => undefined);
+    await store?.close();
+  }
+
+  /** Call it after the PubSub engine and the history have started. */
   start(): Promise<void> {
     this.#starting = this.#start();
     return this.#starting;
@@ -76,7 +92,10 @@ export class NodeRooms implements Watched, InboxListener {
   async #start(): Promise<void> {
     const context = this.#context;
     const pubsub = this.#pubsub;
-    const store = await openStore(this.#store, context);
+    const store = await this.#opening;
+    if (store === undefined)
+      throw new SimurghError("endpoint_state", "start failed: the endpoint is stopped");
+
     const peers = new Peers(pubsub, context, `${this.#store.name}: ${store.identity}`, this.routes.all);
     const inbox = new Inbox(pubsub, context.logger, this);
 
@@ -106,7 +125,7 @@ export class NodeRooms implements Watched, InboxListener {
     // A start that has failed has told its caller.
     await this.#starting?.catch(() => {});
     const host = this.#host;
-    if (host === undefined) return;
+    if (host === undefined) return this.closeStore();
 
     this.#isStopping = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
@@ -119,7 +138,7 @@ export class NodeRooms implements Watched, InboxListener {
     host.storeHealth.close();
     for (const room of this.#rooms.values()) room.close();
     this.#rooms.clear();
-    await host.store.close();
+    await this.closeStore();
   }
 
   async #lastCommits(): Promise<void> {

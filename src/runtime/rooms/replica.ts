@@ -2,6 +2,7 @@ import type { RoomStore } from "../../contracts/store.js";
 import {
   type Commit,
   dueAtOf,
+  inStoreEpoch,
   lineageOf,
   parseCommit,
   parseRecord,
@@ -230,7 +231,8 @@ export class Replica {
     if (!isFirst) this.#knowledge = "current";
 
     const stored = await this.#store.read(topic);
-    const record = stored.record === undefined ? undefined : parseRecord(stored.record);
+    const record =
+      stored.record === undefined ? undefined : inStoreEpoch(parseRecord(stored.record), stored.epoch);
 
     if (isFirst) {
       this.#knowledge = "current";

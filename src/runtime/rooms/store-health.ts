@@ -1,4 +1,4 @@
-import { stackOf } from "../errors.js";
+import { isStoreRefusal, stackOf } from "../errors.js";
 import type { RoomContext } from "./room-context.js";
 
 /** After a failure of the store, the other nodes get this time to say that they still have clients in a room. */
@@ -33,8 +33,14 @@ export class StoreHealth {
 
     const { clock, counters, logger } = this.#context;
     counters.store_errors_total++;
-    this.#upSinceMs = undefined;
     this.#failedAtMs = clock.monotonic();
+
+    if (isStoreRefusal(cause)) {
+      logger.error("store refused a request of a room", { store: this.#name, error: String(cause) });
+      return;
+    }
+
+    this.#upSinceMs = undefined;
     logger.error("store failed, so rooms wait", { store: this.#name, error: stackOf(cause) });
   }
 

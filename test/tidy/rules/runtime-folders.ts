@@ -28,7 +28,16 @@ export const runtimeLevels: readonly (readonly (readonly string[])[])[] = [
   [["rooms"]],
   [["handshake", "mount.ts", "mount-options.ts", "mount-path.ts", "socket-definition.ts"]],
   [["longpoll"]],
-  [["endpoint.ts", "endpoint-metrics.ts", "clients-behind.ts", "event-collisions.ts", "outbox-host.ts"]],
+  [
+    [
+      "endpoint.ts",
+      "endpoint-metrics.ts",
+      "clients-behind.ts",
+      "event-collisions.ts",
+      "open-stores.ts",
+      "outbox-host.ts",
+    ],
+  ],
 ];
 
 const RUNTIME = "src/runtime/";

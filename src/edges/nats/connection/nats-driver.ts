@@ -7,6 +7,7 @@ import { parseAddress } from "../../servers/broker-options.js";
 import { connectError, connectFirst, reasonOf } from "../../servers/connect-error.js";
 import type { BrokerConnect, BrokerDriver } from "../../servers/driver.js";
 import { tlsIdentity } from "../../servers/tls-identity.js";
+import { meaningOf } from "./nats-errors.js";
 import { NatsLink } from "./nats-link.js";
 import { probeServer } from "./probe.js";
 
@@ -110,8 +111,7 @@ export function natsDriver({
     engine: "nats",
     separator: ".",
     async connect(request) {
-      const { AuthorizationError, UserAuthenticationExpiredError, InvalidArgumentError } = await loadNats();
-      const refusals = [AuthorizationError, UserAuthenticationExpiredError, InvalidArgumentError];
+      const { AuthorizationError } = await loadNats();
 
       // The order is random, which distributes the nodes.
       const servers = [...new Set([...configured.map(({ host }) => host), ...discovered])]
@@ -123,7 +123,7 @@ export function natsDriver({
         try {
           return await connectTo(parseServer(text), request, probeMs);
         } catch (error) {
-          if (!refusals.some((Refusal) => error instanceof Refusal)) throw error;
+          if (meaningOf(error) !== "refused") throw error;
           const hint = error instanceof AuthorizationError ? `; ${loginHint}` : "";
           throw connectError(error, true, `${text}: ${reasonOf(error)}${hint}`);
         }

@@ -1,5 +1,6 @@
 import type { StoreHistoryHost } from "../../../contracts/store.js";
 import type { Position } from "../../../core/history/position.js";
+import { SimurghError } from "../../../runtime/errors.js";
 import { BatchersByKey } from "../../servers/batcher.js";
 import type { ServerConnection } from "../../servers/server-connection.js";
 import { cannotOpen } from "../../servers/store-errors.js";
@@ -7,7 +8,7 @@ import type { Appended, HistoryLog } from "../../streams/history-log.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { type BatchHead, type NewMessage, sizeOf } from "./batch.js";
 import { Forwarding } from "./forwarding.js";
-import { connectJetStream, type NatsSettings } from "./jetstream.js";
+import { connectJetStream, type NatsSettings, type OpenStream, type StreamOpener } from "./jetstream.js";
 import { type Placement, TopicSubjects, type WriteRequest } from "./topic-subjects.js";
 
 /** What a batch needs beside the id and the data of a single message. */
@@ -17,6 +18,11 @@ const OVERHEAD_BYTES = 1_024;
 const FORWARDS_MAX = 3;
 
 type Link = { readonly subjects: TopicSubjects; destroy(): void };
+
+/** Its messages outlive `ttlMs`, because the last one of a topic has the position. */
+export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<OpenStream<BatchHead>> {
+  return open({ kind: "history", maxAgeMs: Math.max(positionMs, 2 * ttlMs) });
+}
 
 /** The history in JetStream. A node has one batch of each topic under way, with all messages that have waited for it. */
 export class JetStreamLog implements HistoryLog {
@@ -46,11 +52,9 @@ export class JetStreamLog implements HistoryLog {
   }
 
   private constructor(settings: NatsSettings, host: StoreHistoryHost) {
-    const maxAgeMs = Math.max(positionMs, 2 * host.limits.ttlMs);
-
     this.#forwarding = new Forwarding(host, (subject, request) => this.#writes.add(subject, request));
     this.#connection = connectJetStream(settings, host, async (open) => {
-      const { stream, epoch, dataLossRisk } = await open<BatchHead>({ kind: "history", maxAgeMs });
+      const { stream, epoch, dataLossRisk } = await openHistoryStream(open, host.limits.ttlMs);
       if (dataLossRisk !== undefined)
         host.logger.warn("store can lose messages of the history", { reason: dataLossRisk });
 
@@ -66,7 +70,10 @@ export class JetStreamLog implements HistoryLog {
 
   async append(stream: string, id: string, data: Buffer): Promise<Appended> {
     if (sizeOf({ id, data }) > this.#messageBytesMax)
-      throw new RangeError(`a message of ${data.length} bytes is too large; raise max_payload`);
+      throw new SimurghError(
+        "store_refused",
+        `a message of ${data.length} bytes is too large; raise max_payload`,
+      );
 
     const { position, isNew } = await this.#appends.add(stream, { id, data });
     return { position, entry: isNew ? { before: position.epoch, at: position, id, data } : undefined };

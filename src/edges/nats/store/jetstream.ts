@@ -1,22 +1,21 @@
+import assert from "node:assert";
 import { randomBytes } from "node:crypto";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Clock } from "../../../contracts/clock.js";
 import type { Logger } from "../../../contracts/logger.js";
 import { reasonOf } from "../../servers/connect-error.js";
 import type { BrokerDriver } from "../../servers/driver.js";
-import { ServerConnection } from "../../servers/server-connection.js";
+import { SERVER_TIMEOUT_MS, ServerConnection } from "../../servers/server-connection.js";
 import { requireKnownFormat, STORE_FORMAT, unusable } from "../../servers/store-errors.js";
 import { loadNats } from "../connection/nats-driver.js";
+import { meaningOf } from "../connection/nats-errors.js";
 import type { NatsLink } from "../connection/nats-link.js";
-import { type Client, callApi, jetStreamCodes, NANOSECONDS_PER_MS, Stream, unlessCode } from "./stream.js";
+import { type Client, callApi, NANOSECONDS_PER_MS, type StreamConfig } from "./jetstream-api.js";
+import { Stream } from "./stream.js";
+import { findOrCreate } from "./stream-creation.js";
+import { messageBytesMaxAt, placeOf } from "./stream-place.js";
 
 /** The copies of a new stream in a cluster. */
 const REPLICAS = 3;
-
-const OPEN_ATTEMPTS = 3;
-
-/** A cluster refuses the name of a new stream a moment before its servers can describe the stream. */
-const NEW_STREAM = { attempts: 25, pauseMs: 100 };
 
 export interface NatsSettings {
   readonly driver: BrokerDriver<NatsLink>;
@@ -39,28 +38,20 @@ export interface OpenStream<Head> {
   /** Changes when the stream may have lost messages. */
   readonly epoch: string;
   readonly dataLossRisk: string | undefined;
+  /** Gives the stream another epoch, for all nodes. */
+  beginEpoch(): Promise<void>;
 }
 
 /** Opens a stream, and creates it if it is missing. */
 export type StreamOpener = <Head>(needs: StreamNeeds) => Promise<OpenStream<Head>>;
 
-interface StreamConfig {
-  readonly name: string;
-  readonly description?: string;
-  readonly storage: string;
-  readonly retention: string;
-  readonly num_replicas: number;
-  readonly max_age: number;
-  readonly max_msgs_per_subject: number;
-  readonly max_msgs?: number;
-  readonly max_bytes?: number;
-  readonly discard?: string;
-  readonly persist_mode?: string;
-}
-
 const descriptionPattern = /^Simurgh, format (\d+), store (\w+), epoch (\w+)$/;
 
 const randomId = () => randomBytes(8).toString("hex");
+
+/** The description of a stream, with a new epoch. */
+const describe = (storeId: string) =>
+  `Simurgh, format ${STORE_FORMAT}, store ${storeId}, epoch ${randomId()}`;
 
 /** Connects when a request needs it. Each new link gets its own `Parts`, so nothing that was learned of a server outlives the link. */
 export function connectJetStream<Parts extends object>(
@@ -88,7 +79,8 @@ export function connectJetStream<Parts extends object>(
           );
         }
       },
-      isHarmless: (cause) => cause instanceof RangeError,
+      meaningOf,
+      workMs: SERVER_TIMEOUT_MS,
     },
     clock,
   );
@@ -128,7 +120,7 @@ class Streams {
     const base = `${this.#prefix}.store.${needs.kind}`;
     const wanted = {
       name,
-      description: `Simurgh, format ${STORE_FORMAT}, store ${this.#id ?? randomId()}, epoch ${randomId()}`,
+      description: describe(this.#id ?? randomId()),
       subjects: [`${base}.>`],
       storage: "file",
       retention: "limits",
@@ -136,7 +128,8 @@ class Streams {
       max_age: (needs.maxAgeMs ?? 0) * NANOSECONDS_PER_MS,
       max_msgs_per_subject: needs.keepsOnlyLast ? 1 : -1,
     };
-    const config = await findOrCreatePatiently(client, wanted);
+    const found = await findOrCreate(client, wanted);
+    const { config } = found;
 
     const [, format, id, epoch] = descriptionPattern.exec(config.description ?? "") ?? [];
     if (id === undefined)
@@ -144,9 +137,11 @@ class Streams {
     requireKnownFormat("nats", Number(format));
     await requireSettings(client, config, wanted);
 
-    // A single server gets a new id at each start.
     const { info } = client.connection;
-    const isSingleServer = info?.jetstream === true && !info.cluster && config.num_replicas === 1;
+    assert(info !== undefined, "the connection is closed");
+
+    const place = placeOf(found, info);
+    const isSingleServer = place === "this server" && config.num_replicas === 1;
     if (isSingleServer && this.#id === undefined) {
       const fix = "use three servers, or set sync_interval to always";
       this.#logger.warn("a single NATS server can lose answered writes when its machine fails", { fix });
@@ -154,47 +149,16 @@ class Streams {
     this.#id ??= id;
 
     return {
-      stream: new Stream(client, name, base, config.num_replicas > 1),
+      stream: new Stream(client, config, base, messageBytesMaxAt(place, info)),
       id,
+      // A single server gets a new id at each start.
       epoch: `${epoch}${isSingleServer ? info.server_id : ""}`,
       dataLossRisk: dataLossRiskOf(config, isSingleServer),
+      async beginEpoch() {
+        await callApi(client, `STREAM.UPDATE.${name}`, { ...config, description: describe(id) });
+      },
     };
   }
-}
-
-/** If several nodes create a stream at the same moment, as at the first start, a cluster may leave one of them without an answer. */
-async function findOrCreatePatiently(client: Client, wanted: StreamConfig): Promise<StreamConfig> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await findOrCreate(client, wanted);
-    } catch (cause) {
-      if (Object(cause).name !== "TimeoutError" || attempt === OPEN_ATTEMPTS) throw cause;
-    }
-  }
-}
-
-async function findOrCreate(client: Client, wanted: StreamConfig): Promise<StreamConfig> {
-  const call = async (action: string, body?: StreamConfig) =>
-    (await callApi<{ config: StreamConfig }>(client, `STREAM.${action}.${wanted.name}`, body)).config;
-
-  const find = () => unlessCode(jetStreamCodes.noStream, call("INFO"));
-
-  const found = await find();
-  if (found !== undefined) return found;
-
-  const create = async () =>
-    (await unlessCode(jetStreamCodes.notClustered, call("CREATE", wanted))) ??
-    call("CREATE", { ...wanted, num_replicas: 1 });
-  const created = await unlessCode(jetStreamCodes.nameInUse, create());
-  if (created !== undefined) return created;
-
-  // Another node was faster.
-  for (let attempt = 1; attempt < NEW_STREAM.attempts; attempt++) {
-    const ofOtherNode = await find();
-    if (ofOtherNode !== undefined) return ofOtherNode;
-    await pause(NEW_STREAM.pauseMs);
-  }
-  return call("INFO");
 }
 
 /** An operator can edit a stream. More replicas are welcome, but no limit may drop what the store needs. */
@@ -220,5 +184,5 @@ function dataLossRiskOf(config: StreamConfig, isSingleServer: boolean): string |
   if (config.persist_mode === "async")
     return `the stream ${config.name} answers before it writes; create it without persist_mode`;
   if (config.num_replicas > 1 || isSingleServer) return undefined;
-  return `the stream ${config.name} is on one server, whose restarts this node cannot see; give it ${REPLICAS} replicas`;
+  return `the stream ${config.name} is on one server, whose restarts this node cannot see; give it ${REPLICAS} replicas, or connect to that server alone`;
 }

@@ -1,12 +1,13 @@
 import type { RoomStore, RoomStoreHost, Store } from "../../../contracts/store.js";
 import { checkNames } from "../../../runtime/options/read-options.js";
 import { brokerPrefix } from "../../servers/broker-options.js";
+import { hostWithoutNode } from "../../servers/host-without-node.js";
 import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
 import { connectJetStream, type NatsSettings } from "./jetstream.js";
-import { JetStreamLog } from "./jetstream-log.js";
+import { JetStreamLog, openHistoryStream } from "./jetstream-log.js";
 import { openRoomStreams } from "./room-streams.js";
 
 /** Options of {@link natsStore}. They mean the same as for the engine. */
@@ -35,7 +36,22 @@ export function natsStore(options: NatsStoreOptions = {}): Store {
     rooms: (host) => openRooms(settings, host),
     history: async (host) =>
       new LogHistory("NATS", await JetStreamLog.open(settings, host), topicNames("topic", "."), host),
+    markRestored: () => markRestored(settings),
   };
+}
+
+async function markRestored(settings: NatsSettings): Promise<void> {
+  const connection = connectJetStream(settings, hostWithoutNode, async (open) => ({
+    streams: [await openRoomStreams(open, hostWithoutNode), await openHistoryStream(open, 0)],
+  }));
+
+  try {
+    await connection.use(({ streams }) => Promise.all(streams.map(({ beginEpoch }) => beginEpoch())));
+  } catch (cause) {
+    throw cannotOpen("nats", cause);
+  } finally {
+    connection.close();
+  }
 }
 
 async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<RoomStore> {
@@ -43,21 +59,15 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
   const { identity, dataLossRisk } = await connection
     .use(async (link) => link)
     .catch((cause: unknown) => {
+      connection.close();
       throw cannotOpen("nats", cause);
     });
 
   return {
     identity,
     dataLossRisk,
-    read: (room) =>
-      connection.use(async ({ rooms, epoch }) => ({
-        record: (await rooms.read(room))?.body.toString(),
-        epoch,
-      })),
-    tags: (names) =>
-      connection.use(({ rooms }) =>
-        Promise.all(names.map(async (room) => (await rooms.read(room))?.head.tag)),
-      ),
+    read: (room) => connection.use(async ({ rooms, epoch }) => ({ record: await rooms.read(room), epoch })),
+    tags: (names) => connection.use(({ rooms }) => rooms.tags(names)),
     log: (room, afterVersion) => connection.use(({ rooms }) => rooms.log(room, afterVersion)),
     write: (write) => connection.use(({ rooms }) => rooms.write(write)),
     remove: (room, tag) => connection.use(({ rooms }) => rooms.remove(room, tag)),

@@ -3,7 +3,7 @@ import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
-import type { Stream, StreamMessage } from "./stream.js";
+import { REREAD_BYTES_MAX, type Stream, type StreamMessage } from "./stream.js";
 
 /** Rooms whose last record a node remembers, so that it can write them without a read. */
 const REMEMBERED_MAX = 10_000;
@@ -25,7 +25,14 @@ interface EntryHead {
   readonly previous: number;
 }
 
-type KnownRecord = RecordHead & { readonly sequence: number };
+type KnownRecord = RecordHead & { readonly sequence: number; readonly isLarge: boolean };
+
+function knownRecord(
+  { head, sequence }: Pick<StreamMessage<RecordHead>, "head" | "sequence">,
+  record: string | Buffer,
+): KnownRecord {
+  return { ...head, sequence, isLarge: record.length > REREAD_BYTES_MAX };
+}
 
 const subjectOf = topicNames("room", ".");
 
@@ -39,6 +46,7 @@ export async function openRoomStreams(open: StreamOpener, { clock, logMs }: Room
     rooms: new RoomStreams(records.stream, log.stream, due.stream, clock),
     identity: records.id,
     epoch: records.epoch,
+    beginEpoch: records.beginEpoch,
     dataLossRisk: records.dataLossRisk ?? log.dataLossRisk ?? due.dataLossRisk,
   };
 }
@@ -59,12 +67,17 @@ class RoomStreams {
     this.dueIndex = new DueIndex(due, clock, (room) => this.#readHead(room));
   }
 
-  async read(room: string): Promise<StreamMessage<RecordHead> | undefined> {
+  /** The text of a record. It belongs to the epoch of this link. */
+  async read(room: string): Promise<string | undefined> {
     await this.#records.synchronize();
-    const record = await this.#records.last(subjectOf(room));
+    const [record] = await Promise.all([this.#fetch(room), this.#records.requireSameEpoch()]);
+    return record?.body.toString();
+  }
 
-    this.#remember(room, record && { ...record.head, sequence: record.sequence });
-    return record;
+  async tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
+    const reading = Promise.all(rooms.map((room) => this.#readHead(room)));
+    const [heads] = await Promise.all([reading, this.#records.requireSameEpoch()]);
+    return heads.map((head) => head?.tag);
   }
 
   async log(room: string, afterVersion: number): Promise<string[]> {
@@ -103,7 +116,7 @@ class RoomStreams {
 
     const head = { tag, version, dueAtMs, entry: entrySequence };
     const sequence = await this.#records.addAfter(replaces, subject, head, record);
-    this.#remember(room, sequence === undefined ? undefined : { ...head, sequence });
+    this.#remember(room, sequence === undefined ? undefined : knownRecord({ head, sequence }, record));
     if (sequence === undefined) return false;
 
     // If this process was suspended, another node may have taken the marker for abandoned.
@@ -128,8 +141,20 @@ class RoomStreams {
   }
 
   async #readHead(room: string): Promise<KnownRecord | undefined> {
-    const record = await this.read(room);
-    return record && { ...record.head, sequence: record.sequence };
+    await this.#records.synchronize();
+
+    const known = this.#remembered.get(room);
+    if (known?.isLarge && (await this.#records.endsWith(subjectOf(room), known.sequence))) return known;
+
+    const record = await this.#fetch(room);
+    return record && knownRecord(record, record.body);
+  }
+
+  async #fetch(room: string): Promise<StreamMessage<RecordHead> | undefined> {
+    const record = await this.#records.last(subjectOf(room));
+
+    this.#remember(room, record && knownRecord(record, record.body));
+    return record;
   }
 
   #remember(room: string, record: KnownRecord | undefined): void {

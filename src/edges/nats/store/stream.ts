@@ -1,79 +1,41 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Msg, MsgHdrs, NatsConnection } from "@nats-io/transport-node";
+import type { Msg } from "@nats-io/transport-node";
 import { Batcher } from "../../servers/batcher.js";
 import { SERVER_TIMEOUT_MS } from "../../servers/server-connection.js";
+import { jetStreamCodes, meaningOf, unlessCode } from "../connection/nats-errors.js";
 import { type HeadAndBody, joinHeadAndBody, splitHeadAndBody } from "./head-and-body.js";
-
-/** Codes of JetStream's errors. */
-export const jetStreamCodes = {
-  wrongSequence: [10071, 10164],
-  noMessage: [10037, 10043, 10057],
-  nameInUse: [10058],
-  noStream: [10059],
-  notClustered: [10074],
-} as const;
+import {
+  answerOf,
+  type Client,
+  callApi,
+  NANOSECONDS_PER_MS,
+  type StreamConfig,
+  type StreamInfo,
+} from "./jetstream-api.js";
 
 /** A few messages are read one by one. For more, a consumer is worth its cost. */
 const SINGLE_READS_MAX = 16;
 
+/** A larger message is not downloaded again only to see whether it is still the last one: two small requests cost less. */
+export const REREAD_BYTES_MAX = 2_048;
+
 /** One request to a consumer. */
 const PULL = { batch: 2_000, max_bytes: 16_000_000, no_wait: true };
+
+/** A server may leave a request to a consumer without an end if its messages are deleted meanwhile. Single reads then go on. */
+const PULL_SILENCE_MS = 500;
 
 /** In a cluster, nobody takes the messages of a stream for a moment after it was created, and after its leader has changed. */
 const NO_LEADER = { attempts: 10, pauseMs: 200 };
 
-export const NANOSECONDS_PER_MS = 1_000_000;
-
-/** An error that JetStream has answered with. */
-export class JetStreamError extends Error {
-  readonly code: number;
-
-  constructor({ err_code, description }: { readonly err_code: number; readonly description: string }) {
-    super(`JetStream: ${description}`);
-    this.code = err_code;
-  }
-}
-
-/** Resolves with undefined in place of an error with one of these codes. */
-export async function unlessCode<Result>(
-  codes: readonly number[],
-  request: Promise<Result>,
-): Promise<Result | undefined> {
-  try {
-    return await request;
-  } catch (cause) {
-    if (cause instanceof JetStreamError && codes.includes(cause.code)) return undefined;
-    throw cause;
-  }
-}
-
-/** What this store needs of the client library. */
-export interface Client {
-  readonly connection: NatsConnection;
-  readonly isVersion2_9: boolean;
-  readonly createHeaders: () => MsgHdrs;
-  readonly createInbox: () => string;
+interface Consumer {
+  readonly name: string;
+  readonly num_pending: number;
 }
 
 interface Acknowledgement {
   readonly seq: number;
   readonly duplicate?: boolean;
-}
-
-function answerOf<Answer>(reply: Msg): Answer {
-  const answer = reply.json<Answer & { readonly error?: ConstructorParameters<typeof JetStreamError>[0] }>();
-  if (answer.error !== undefined) throw new JetStreamError(answer.error);
-  return answer;
-}
-
-/** Calls the API of JetStream, which is JSON over requests. */
-export async function callApi<Answer>(
-  { connection }: Client,
-  name: string,
-  body: object = {},
-): Promise<Answer> {
-  const options = { timeout: SERVER_TIMEOUT_MS };
-  return answerOf(await connection.request(`$JS.API.${name}`, JSON.stringify(body), options));
 }
 
 /** A message of the store. */
@@ -95,25 +57,40 @@ function sequenceOf({ reply = "" }: Msg): number {
 
 /** One stream, over one connection. Subjects are given without the part that all subjects of the stream share. */
 export class Stream<Head> {
+  /** The largest message that can be written, and read again. */
+  readonly messageBytesMax: number;
+
   readonly #client: Client;
   readonly #name: string;
   readonly #base: string;
   readonly #isReplicated: boolean;
+  /** Has the epoch. */
+  readonly #description: string | undefined;
+  readonly #infos = new Batcher(async (callers: readonly null[]) => {
+    const info = await this.#call<StreamInfo>("STREAM.INFO", {});
+    return callers.map(() => info);
+  });
   readonly #barriers = new Batcher(async (callers: readonly null[]) => {
     await this.#send("barrier", Buffer.alloc(0), {});
     return callers;
   });
 
-  constructor(client: Client, name: string, base: string, isReplicated: boolean) {
+  constructor(client: Client, config: StreamConfig, base: string, messageBytesMax: number) {
+    this.messageBytesMax = messageBytesMax;
     this.#client = client;
-    this.#name = name;
+    this.#name = config.name;
     this.#base = base;
-    this.#isReplicated = isReplicated;
+    this.#isReplicated = config.num_replicas > 1;
+    this.#description = config.description;
   }
 
-  /** The largest message that the server accepts, without a margin for headers. */
-  get messageBytesMax(): number {
-    return (this.#client.connection.info?.max_payload ?? Number.POSITIVE_INFINITY) - 256;
+  /**
+   * Rejects if the stream has another epoch than when it was opened: it was deleted and created again, or marked as restored. That counts
+   * as away, so the next link knows the new epoch, and nothing that this one has learned.
+   */
+  async requireSameEpoch(): Promise<void> {
+    const { config } = await this.#infos.add(null);
+    if (config.description !== this.#description) throw new Error(`the stream ${this.#name} has a new epoch`);
   }
 
   /** Resolves with the sequence of the message. The stream ignores a message with the `id` of a recent one. */
@@ -155,6 +132,15 @@ export class Stream<Head> {
     return this.#get({ last_by_subj: `${this.#base}.${subject}` });
   }
 
+  /** Whether a subject still ends with this message. Unlike `last`, it downloads no message while nothing has changed. */
+  async endsWith(subject: string, sequence: number): Promise<boolean> {
+    const filter = `${this.#base}.${subject}`;
+    const { state } = await this.#call<StreamInfo>("STREAM.INFO", { subjects_filter: filter });
+    if (Object.keys(state.subjects ?? {}).length === 0 || state.last_seq < sequence) return false;
+
+    return state.last_seq === sequence || !(await this.#get({ seq: sequence + 1, next_by_subj: filter }));
+  }
+
   at(sequence: number): Promise<StreamMessage<Head> | undefined> {
     return this.#get({ seq: sequence });
   }
@@ -166,7 +152,7 @@ export class Stream<Head> {
     const nextSequence = () => (messages.at(-1)?.sequence ?? from - 1) + 1;
 
     for (let reads = 0; nextSequence() <= until; reads++) {
-      // A consumer may run on a replica that is behind, so single reads fetch what it leaves out.
+      // A consumer may be refused, or run on a replica that is behind, so single reads fetch what it leaves out.
       if (reads === SINGLE_READS_MAX) messages = messages.concat(await this.#consume(filter, nextSequence()));
 
       const next = await this.#get({ seq: nextSequence(), next_by_subj: filter });
@@ -178,9 +164,7 @@ export class Stream<Head> {
 
   /** The subjects that have messages. */
   async subjects(): Promise<string[]> {
-    const { state } = await this.#call<{ state: { subjects?: object } }>("STREAM.INFO", {
-      subjects_filter: ">",
-    });
+    const { state } = await this.#call<StreamInfo>("STREAM.INFO", { subjects_filter: ">" });
     return Object.keys(state.subjects ?? {}).map((subject) => subject.slice(this.#base.length + 1));
   }
 
@@ -236,8 +220,9 @@ export class Stream<Head> {
     return found && decode(found.message.seq, Buffer.from(found.message.data, "base64"));
   }
 
-  async #consume(filter: string, from: number): Promise<StreamMessage<Head>[]> {
-    const { name, num_pending } = await this.#call<{ name: string; num_pending: number }>("CONSUMER.CREATE", {
+  /** Resolves with undefined if the account allows no further consumer. */
+  async #createConsumer(filter: string, from: number): Promise<Consumer | undefined> {
+    const creating = this.#call<Consumer>("CONSUMER.CREATE", {
       stream_name: this.#name,
       config: {
         filter_subject: filter,
@@ -249,13 +234,26 @@ export class Stream<Head> {
         inactive_threshold: SERVER_TIMEOUT_MS * NANOSECONDS_PER_MS,
       },
     });
+
+    return creating.catch((cause: unknown) => {
+      if (meaningOf(cause) === "away") throw cause;
+      return undefined;
+    });
+  }
+
+  async #consume(filter: string, from: number): Promise<StreamMessage<Head>[]> {
+    const created = await this.#createConsumer(filter, from);
+    if (created === undefined) return [];
+
+    const { name, num_pending } = created;
     const consumer = `${this.#name}.${name}`;
     const messages: StreamMessage<Head>[] = [];
 
     while (messages.length < num_pending) {
       const pulled = await this.#pull(consumer, Math.min(PULL.batch, num_pending - messages.length));
-      if (pulled.length === 0) break;
-      messages.push(...pulled);
+      messages.push(...pulled.messages);
+      // After a silence, the next pull could skip what was on its way.
+      if (pulled.messages.length === 0 || pulled.wasSilent) break;
     }
 
     // If this fails, the server removes the consumer after `inactive_threshold`.
@@ -263,7 +261,10 @@ export class Stream<Head> {
     return messages;
   }
 
-  async #pull(consumer: string, batch: number): Promise<StreamMessage<Head>[]> {
+  async #pull(
+    consumer: string,
+    batch: number,
+  ): Promise<{ messages: StreamMessage<Head>[]; wasSilent: boolean }> {
     const { connection, createInbox } = this.#client;
     const reply = createInbox();
     const subscription = connection.subscribe(reply, { max: batch });
@@ -272,13 +273,21 @@ export class Stream<Head> {
     });
 
     const messages: StreamMessage<Head>[] = [];
+    let wasSilent = false;
+    const silence = setTimeout(() => {
+      wasSilent = true;
+      subscription.unsubscribe();
+    }, PULL_SILENCE_MS);
+
     for await (const message of subscription) {
+      silence.refresh();
       // An empty message has a status, such as "no messages".
       if (message.data.length === 0) break;
       messages.push(decode(sequenceOf(message), Buffer.from(message.data)));
     }
 
+    clearTimeout(silence);
     subscription.unsubscribe();
-    return messages;
+    return { messages, wasSilent };
   }
 }

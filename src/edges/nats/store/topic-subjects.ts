@@ -5,7 +5,7 @@ import { gapIdPrefix } from "../../streams/stream-gaps.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { type Batch, type BatchHead, entriesOf, fitting, type NewMessage, startOf } from "./batch.js";
 import { ExpiringMap } from "./expiring-map.js";
-import type { Stream } from "./stream.js";
+import { REREAD_BYTES_MAX, type Stream } from "./stream.js";
 import { TopicTail } from "./topic-tail.js";
 
 /** A node forgets the ids of a topic that it has not written for this time, and reads them again when it needs them. */
@@ -44,6 +44,9 @@ export interface SubjectSettings {
   readonly writer: string;
 }
 
+/** What a comparison needs of the last batch of a topic. */
+type TopicEnd = Pick<BatchHead, "last" | "storeEpoch"> & { readonly sequence: number };
+
 const createEpoch = () => `e${randomBytes(8).toString("hex")}`;
 
 /**
@@ -58,6 +61,8 @@ export class TopicSubjects {
   readonly #host: StoreHistoryHost;
   /** The topics that this node writes. */
   readonly #tails: ExpiringMap<TopicTail>;
+  /** The topics that this node follows, if their last batch is large. */
+  readonly #largeEnds: ExpiringMap<TopicEnd>;
 
   constructor(stream: Stream<BatchHead>, settings: SubjectSettings, host: StoreHistoryHost) {
     this.#stream = stream;
@@ -66,15 +71,32 @@ export class TopicSubjects {
     this.#writer = settings.writer;
     this.#host = host;
     this.#tails = new ExpiringMap(host.clock, IDLE_MS);
+    this.#largeEnds = new ExpiringMap(host.clock, IDLE_MS);
   }
 
   async lastPositions(subjects: readonly string[]): Promise<(Position | undefined)[]> {
     this.#tails.sweep();
+    this.#largeEnds.sweep();
 
-    const batches = await Promise.all(subjects.map((subject) => this.#stream.last(subject)));
-    return batches.map((batch) =>
-      batch?.head.storeEpoch === this.#storeEpoch ? batch.head.last : undefined,
-    );
+    const reading = Promise.all(subjects.map((subject) => this.#endOf(subject)));
+    const [ends] = await Promise.all([reading, this.#stream.requireSameEpoch()]);
+    return ends.map((end) => (end?.storeEpoch === this.#storeEpoch ? end.last : undefined));
+  }
+
+  async #endOf(subject: string): Promise<TopicEnd | undefined> {
+    const known = this.#largeEnds.get(subject);
+    if (known !== undefined && (await this.#stream.endsWith(subject, known.sequence))) {
+      this.#largeEnds.set(subject, known);
+      return known;
+    }
+
+    this.#largeEnds.delete(subject);
+    const batch = await this.#stream.last(subject);
+    if (batch === undefined) return undefined;
+
+    const end = { sequence: batch.sequence, last: batch.head.last, storeEpoch: batch.head.storeEpoch };
+    if (batch.body.length > REREAD_BYTES_MAX) this.#largeEnds.set(subject, end);
+    return end;
   }
 
   async read(subject: string, after?: number): Promise<StreamPage> {
@@ -177,6 +199,9 @@ export class TopicSubjects {
       const nowMs = this.#host.clock.now();
       const isUsable = last?.head.storeEpoch === this.#storeEpoch && nowMs - last.head.atMs < positionMs / 2;
       if (isUsable) return last;
+
+      // A node with an outdated epoch would take the batches of the others for those of an earlier one, and they would do the same.
+      await this.#stream.requireSameEpoch();
 
       const head = this.#renewal(last, nowMs);
       const sequence = await this.#stream.addAfter(head.previous, subject, head, "");

@@ -1,84 +1,98 @@
 import type { Client, ClientConfig } from "pg";
+import { SimurghError } from "../../../runtime/errors.js";
 import { loadPackage } from "../../../runtime/load-package.js";
+import { withoutQuotes } from "../../servers/address-list.js";
 
-/** How long a connection or a query may take, in milliseconds. */
-const timeoutMs = 10_000;
+/** How long an attempt to connect, or a statement, may take. */
+export const POSTGRES_TIMEOUT_MS = 10_000;
 
-/** Loads the package `pg`, and returns a function that connects. Rejects with `engine_not_installed`. */
-export async function connector(
-  url: string | undefined,
+/**
+ * Begins a query, and ends its wait for a lock long before the node would give it up. Otherwise the server would go on waiting for a
+ * node that has opened another connection. A setting of the session would not pass PgBouncer.
+ */
+export const limitLockWait = "set local lock_timeout = '2s'";
+
+/** Options of a `Client` of the package `pg`. */
+export interface PostgresClientOptions {
+  readonly user?: string;
+  /** A function is called for each connection, so that tokens with a short life can be used. */
+  readonly password?: string | (() => string | Promise<string>);
+  /** TLS: true, or options of `tls.connect`. */
+  readonly ssl?: boolean | object;
+  readonly [option: string]: unknown;
+}
+
+/** Where a database is, and how to log in. */
+export interface PostgresAccess {
+  readonly url: string | undefined;
+  readonly client: PostgresClientOptions | undefined;
+}
+
+/** Rejects with `engine_not_installed`. */
+export async function loadPg(): Promise<typeof import("pg").default> {
+  return (await loadPackage("pg", () => import("pg"))).default;
+}
+
+/**
+ * A class of clients for one database. Each is closed when `dropped` is aborted, also while it connects. Rejects with
+ * `engine_not_installed`, or with `engine_refused` for an invalid URL.
+ */
+export async function clientClass(
+  { url, client: options = {} }: PostgresAccess,
   nodeName: string,
-  options: ClientConfig = {},
-): Promise<() => Promise<Client>> {
-  const { default: pg } = await loadPackage("pg", () => import("pg"));
+  dropped: AbortSignal,
+): Promise<new () => Client> {
+  const pg = await loadPg();
+  dropped.throwIfAborted();
 
-  // Otherwise `pg` ignores the option `ssl`.
-  const connectionString = options.ssl ? url?.replace(/(?<=[?&])ssl(mode)?=[^&]*/g, "") : url;
+  const connectionString = connectionStringOf(url, options);
   const config: ClientConfig = {
     ...(connectionString === undefined ? {} : { connectionString }),
     application_name: `simurgh ${nodeName}`,
     keepAlive: true,
-    connectionTimeoutMillis: timeoutMs,
-    query_timeout: timeoutMs,
+    connectionTimeoutMillis: POSTGRES_TIMEOUT_MS,
+    query_timeout: POSTGRES_TIMEOUT_MS,
     ...options,
   };
 
-  return async () => {
-    const client = new pg.Client(config);
-    // The next query fails, too.
-    client.on("error", () => {});
-    // `pg` prefers the password of the URL, also if that has none.
-    if (options.password) Object.assign(client, { password: options.password });
+  /** Each with whether it has connected. */
+  const clients = new Map<Client, boolean>();
+  dropped.addEventListener("abort", () => {
+    for (const [client, isConnected] of clients) close(client, isConnected);
+  });
 
-    // Otherwise the connection stays open, for example if the password is missing.
-    await client.connect().catch((cause) => {
-      close(client);
-      throw cause;
-    });
-    return client;
+  return class extends pg.Client {
+    constructor() {
+      super(config);
+      // `pg` prefers the password of the URL, also if that has none.
+      if (options.password) Object.assign(this, { password: options.password });
+
+      clients.set(this, false);
+      this.on("connect", () => clients.set(this, true));
+      this.on("end", () => clients.delete(this));
+      // The next query fails, too.
+      this.on("error", () => {});
+    }
   };
 }
 
-/** Closes a connection, also if a query is running. */
-export function close(client: Client | undefined): void {
-  client?.end().catch(() => {});
-}
+function connectionStringOf(given: string | undefined, { ssl }: PostgresClientOptions): string | undefined {
+  const url = withoutQuotes(given ?? "");
+  if (url === "") return undefined;
 
-/** Row level security keeps a node from reading or deleting messages. */
-export class RowsHiddenError extends Error {
-  readonly code = "ROWS_HIDDEN";
-
-  constructor() {
-    super("row level security hides messages from this role, or keeps it from deleting them");
+  // `pg` would take any other text for the name of a database on the host "base".
+  if (!/^([a-z][a-z0-9+.-]*:|\/)/i.test(url)) {
+    const expected = "postgresql://user:password@host:5432/database";
+    throw new SimurghError("engine_refused", `the address of the database is no URL; expected ${expected}`);
   }
+
+  // Otherwise `pg` ignores the option `ssl`.
+  return ssl ? url.replace(/(?<=[?&])ssl(mode)?=[^&]*/g, "") : url;
 }
 
-/** What to do if row level security applies to a node. */
-export const rowSecurityFix =
-  "connect as the owner of the outbox without FORCE ROW LEVEL SECURITY, or as a role with BYPASSRLS";
-
-const unknownAuthority = "pass the certificate of its authority: client: { ssl: { ca } }";
-
-/** What to do about errors of PostgreSQL, by their code. */
-const fixes: Readonly<Partial<Record<string, string>>> = {
-  "3F000": "install the outbox: npx simurgh postgres | psql",
-  "42P01": "install the outbox: npx simurgh postgres | psql",
-  "42501": "connect as the owner of the outbox",
-  ROWS_HIDDEN: rowSecurityFix,
-  DEPTH_ZERO_SELF_SIGNED_CERT: unknownAuthority,
-  SELF_SIGNED_CERT_IN_CHAIN: unknownAuthority,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: unknownAuthority,
-  ECONNREFUSED: "check that url is set, and that PostgreSQL runs there",
-  ENOTFOUND: "check url; characters such as @ and / in its password must be URL-encoded",
-  // A standby refuses transactions that can write.
-  "0A000": "connect to the primary server",
-};
-
-/** The fields of a log line about an error. */
-export function faultOf(cause: unknown): { readonly reason: string; readonly fix?: string } {
-  const { code, message, errors } = Object(cause);
-  // With several addresses, Node reports one error for each and no message.
-  const reason = String(message || errors?.[0]?.message || cause);
-  const fix = fixes[code];
-  return fix === undefined ? { reason } : { reason, fix };
+/** Says goodbye, but does not wait for a server that may be silent. Whoever waits for this client gets an error. */
+function close(client: Client, isConnected: boolean): void {
+  // After `end`, `pg` would never settle a `connect` that is under way.
+  if (isConnected) client.end().catch(() => {});
+  client.connection.stream.destroy();
 }

@@ -1,5 +1,5 @@
 import type { OutboxHost, OutboxStats } from "../../../contracts/outbox-relay.js";
-import { faultOf, rowSecurityFix } from "../connection/client.js";
+import { faultOf, rowSecurityFix } from "../connection/postgres-errors.js";
 import { Cursor } from "./cursor.js";
 import type { OutboxTables } from "./outbox-tables.js";
 import { sendBatch } from "./send-batch.js";

@@ -1,6 +1,8 @@
 import type { Client, QueryResult } from "pg";
 import type { OutboxStats } from "../../../contracts/outbox-relay.js";
-import { RowsHiddenError } from "../connection/client.js";
+import { limitLockWait } from "../connection/client.js";
+import { rowsOfLast } from "../connection/pool.js";
+import { RowsHiddenError } from "../connection/postgres-errors.js";
 import type { Floor, Survey } from "./cursor.js";
 
 /** Rows in one count for the metrics. */
@@ -51,7 +53,7 @@ export class OutboxTables {
 
   /** Counts the messages from the start. `mayHideRows`: row level security applies to their order. */
   async survey(): Promise<Survey & { readonly stats: OutboxStats; readonly mayHideRows: boolean }> {
-    const { rows } = await this.#client.query(`
+    const rows = await this.#read(`
       select count(*)::text as messages, min(n)::text as first,
         greatest(0, extract(epoch from clock_timestamp() - min(at)))::text as age,
         (select string_agg(id::text, ' ') from txid_snapshot_xip(txid_current_snapshot()) id) as open,
@@ -73,7 +75,7 @@ export class OutboxTables {
   async peek(
     floor: Floor | undefined,
   ): Promise<{ readonly ageS: number | undefined; readonly isFloorLost: boolean }> {
-    const { rows } = await this.#client.query(`
+    const rows = await this.#read(`
       select start::text, (
         select extract(epoch from clock_timestamp() - at)::text from ${this.#committed} where n > start order by n limit 1
       ) as age
@@ -134,8 +136,8 @@ export class OutboxTables {
   async adoptStranded(): Promise<number> {
     // Unlike a join, `except` is never quadratic, whatever the statistics say.
     const stranded = `select id from ${this.#outbox} except select id from ${this.#committed}`;
-    const found = await this.#client.query(`${stranded} limit 1`);
-    if (found.rows.length === 0) return 0;
+    const found = await this.#read(`${stranded} limit 1`);
+    if (found.length === 0) return 0;
 
     try {
       const [, lock] = await this.#lastTwoResults(this.#beginWithLock);
@@ -153,12 +155,14 @@ export class OutboxTables {
 
   /**
    * Begins a transaction, and takes the lock of the relays without waiting. All releases MUST use this lock. With sequential
-   * scans, PostgreSQL would read all of a long outbox for each batch.
+   * scans, PostgreSQL would read all of a long outbox for each batch. With JIT, it would compile a statement that cannot avoid one.
    */
   get #beginWithLock(): string {
     return `begin isolation level read committed read write;
       set local idle_in_transaction_session_timeout = '${suspendedS}s';
+      ${limitLockWait};
       set local enable_seqscan = off;
+      set local jit = off;
       select pg_try_advisory_xact_lock('${this.#outbox}'::regclass::oid::int, 0) as held,
         row_security_active('${this.#outbox}') or row_security_active('${this.#committed}') as restricted`;
   }
@@ -193,6 +197,10 @@ export class OutboxTables {
     await this.#client.query("rollback to trial");
 
     if (messages.rowCount !== rows.length || places.rowCount !== rows.length) throw new RowsHiddenError();
+  }
+
+  async #read(statement: string): Promise<QueryResult["rows"]> {
+    return rowsOfLast(await this.#client.query(`${limitLockWait}; ${statement}`));
   }
 
   /** Runs several statements in one query. */

@@ -1,22 +1,17 @@
 import type { Client } from "pg";
 import type { OutboxHost, OutboxRelay, OutboxStats } from "../../../contracts/outbox-relay.js";
+import { SimurghError } from "../../../runtime/errors.js";
 import { option } from "../../../runtime/options/option-checks.js";
 import { readOptions } from "../../../runtime/options/read-options.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
-import { close, connector, faultOf } from "../connection/client.js";
+import type { Meaning } from "../../servers/meaning.js";
+import { pause } from "../../servers/reconnecting/pause.js";
+import { ServerConnection } from "../../servers/server-connection.js";
+import { clientClass, loadPg, type PostgresClientOptions } from "../connection/client.js";
+import { faultOf, meaningOf } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
-
-/** Options of a `Client` of the package `pg`. */
-export interface PostgresClientOptions {
-  readonly user?: string;
-  /** A function is called for each connection, so that tokens with a short life can be used. */
-  readonly password?: string | (() => string | Promise<string>);
-  /** TLS: true, or options of `tls.connect`. */
-  readonly ssl?: boolean | object;
-  readonly [option: string]: unknown;
-}
 
 const defaults = {
   /** `postgresql://user:password@host:5432/database`. Default: the variables `PGHOST`, `PGUSER` and so on, as for `psql`. */
@@ -41,15 +36,25 @@ const stopMs = 3_000;
 
 const retryMs = 500;
 
-/** Keeps a connection to PostgreSQL, and decides when to look for messages. */
+interface Link {
+  readonly client: Client;
+  readonly reader: OutboxReader;
+  destroy(): void;
+}
+
+/** An error of the history is no reason to connect again. */
+function meaningInRelay(cause: unknown): Meaning {
+  return cause instanceof SimurghError ? "refused" : meaningOf(cause);
+}
+
+/** Keeps a connection to PostgreSQL, and decides when to look for messages. A batch is a transaction, so a pool would not serve. */
 class PostgresRelay implements OutboxRelay {
   readonly #options: typeof defaults;
-  #client: Client | undefined;
+  /** Undefined while there is no connection. */
   #reader: OutboxReader | undefined;
-  #isStopped = false;
-  #endPause = (): void => {};
-  /** Waits for the end of the relay, for a limited time. */
-  #untilEnded: () => Promise<unknown> = async () => {};
+  readonly #stopped = new AbortController();
+  /** Waits for the end of the relay, for a limited time, and closes its connection. */
+  #end: () => Promise<void> = async () => {};
   /** The failure that was logged, until messages are relayed again. */
   #loggedFault: string | undefined;
 
@@ -63,42 +68,69 @@ class PostgresRelay implements OutboxRelay {
   }
 
   async start(host: OutboxHost): Promise<void> {
-    const { url, client } = this.#options;
-    const connect = await connector(url, host.nodeName, client);
+    await loadPg();
 
-    const ended = this.#run(host, connect);
-    this.#untilEnded = () => settlesWithin(host.clock, stopMs, ended);
+    const connection = new ServerConnection<Link>(
+      { connect: (_request, dropped) => this.#connect(host, dropped), meaningOf: meaningInRelay },
+      host.clock,
+    );
+    const ended = this.#run(host, connection);
+
+    this.#end = async () => {
+      // The database may not answer. Another node then repeats the batch.
+      await settlesWithin(host.clock, stopMs, ended);
+      connection.close();
+    };
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#endPause();
-
-    // The database may not answer. Another node then repeats the batch.
-    await this.#untilEnded();
-    close(this.#client);
+  stop(): Promise<void> {
+    this.#stopped.abort();
+    return this.#end();
   }
 
-  async #run(host: OutboxHost, connect: () => Promise<Client>): Promise<void> {
-    while (!this.#isStopped) {
-      try {
-        this.#client = await connect();
-        this.#reader = new OutboxReader(host, new OutboxTables(this.#client, this.#options.schema));
-        while (!this.#isStopped) await this.#poll(host, this.#reader);
-      } catch (cause) {
-        this.#logFault(host, cause);
-      }
+  async #connect(host: OutboxHost, dropped: AbortSignal): Promise<Link> {
+    const OwnClient = await clientClass(this.#options, host.nodeName, dropped);
+    const client = new OwnClient();
+    await client.connect();
 
-      // PostgreSQL then ends an open transaction.
-      close(this.#client);
-      this.#client = undefined;
-      this.#reader = undefined;
-      await this.#pause(host, retryMs);
+    const reader = new OutboxReader(host, new OutboxTables(client, this.#options.schema));
+    this.#reader = reader;
+    return {
+      client,
+      reader,
+      destroy: () => {
+        if (this.#reader === reader) this.#reader = undefined;
+      },
+    };
+  }
+
+  async #run(host: OutboxHost, connection: ServerConnection<Link>): Promise<void> {
+    const { signal } = this.#stopped;
+
+    while (!signal.aborted) {
+      const pauseMs = await connection
+        .use((link) => this.#pollOrRollBack(host, link))
+        .catch((cause: unknown) => {
+          if (!signal.aborted) this.#logFault(host, cause);
+          return retryMs;
+        });
+
+      if (pauseMs > 0) await pause(host.clock, pauseMs, signal);
     }
   }
 
-  /** The first node by name relays. The others stand by, in case that it cannot. */
-  async #poll(host: OutboxHost, reader: OutboxReader): Promise<void> {
+  async #pollOrRollBack(host: OutboxHost, { client, reader }: Link): Promise<number> {
+    try {
+      return await this.#poll(host, reader);
+    } catch (cause) {
+      // PostgreSQL itself ends the transaction of a connection that is dropped.
+      if (meaningInRelay(cause) !== "away") await client.query("rollback");
+      throw cause;
+    }
+  }
+
+  /** The first node by name relays. The others stand by, in case that it cannot. Resolves with the pause before the next look. */
+  async #poll(host: OutboxHost, reader: OutboxReader): Promise<number> {
     const rank = host.nodes().filter((name) => name < host.nodeName).length;
     const outcome = rank === 0 ? await reader.relayNext() : await reader.relayOverdue();
 
@@ -107,8 +139,8 @@ class PostgresRelay implements OutboxRelay {
       host.logger.info("outbox relayed again");
     }
 
-    if (outcome === "relayed") return;
-    await this.#pause(host, rank === 0 ? this.#options.pollMs : Math.min(standbyMs * rank, standbyMsMax));
+    if (outcome === "relayed") return 0;
+    return rank === 0 ? this.#options.pollMs : Math.min(standbyMs * rank, standbyMsMax);
   }
 
   #logFault({ logger }: OutboxHost, cause: unknown): void {
@@ -117,18 +149,6 @@ class PostgresRelay implements OutboxRelay {
 
     this.#loggedFault = fault.reason;
     logger.error("outbox not relayed", fault);
-  }
-
-  async #pause({ clock }: OutboxHost, ms: number): Promise<void> {
-    if (this.#isStopped) return;
-
-    await new Promise<void>((resolve) => {
-      const cancel = clock.after(ms, resolve);
-      this.#endPause = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 }
 

@@ -1,152 +1,160 @@
-import type { Client } from "pg";
-import type { Clock } from "../../../contracts/clock.js";
+import type { Cancel, Clock } from "../../../contracts/clock.js";
 import type { Logger } from "../../../contracts/logger.js";
-import { requireKnownFormat, unusable } from "../../servers/store-errors.js";
-import { close, connector, faultOf } from "../connection/client.js";
+import { ServerConnection } from "../../servers/server-connection.js";
+import { cannotOpen } from "../../servers/store-errors.js";
+import { limitLockWait, type PostgresAccess } from "../connection/client.js";
 import { Pool } from "../connection/pool.js";
-import { installStoreSql } from "../install-sql.js";
-import type { PostgresClientOptions } from "../outbox/relay.js";
+import { faultOf, meaningOf } from "../connection/postgres-errors.js";
+import { explain, type Facts, inspect, inspectFirst } from "./inspection.js";
+import { ServerRuns } from "./server-runs.js";
+import { newEpochSql, requireKeysSql } from "./store-sql.js";
 
-/** How often each node removes what has expired, and how many rows one statement removes. */
+/** How often a node removes what has expired, and how many rows one statement removes. */
 const CLEAN_UP_MS = 10_000;
 const CLEAN_UP_ROWS = 5_000;
 
-export interface DatabaseSettings {
-  readonly url: string | undefined;
+export interface DatabaseSettings extends PostgresAccess {
   readonly schema: string;
   readonly prefix: string;
   readonly createTables: boolean;
-  readonly client: PostgresClientOptions | undefined;
 }
 
-/** A database with the tables of the store. */
-export interface Database {
+interface Host {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface Link {
   readonly pool: Pool;
-  readonly identity: string;
-  readonly dataLossRisk: string | undefined;
+  readonly facts: Facts;
+  destroy(): void;
 }
 
-interface Facts {
-  readonly id: string;
-  readonly format: string;
-  readonly name: string;
-  readonly encoding: string;
-  readonly fsync: string;
-  readonly synchronous_commit: string;
+/** A string for the text of a statement. */
+export function literal(text: string): string {
+  return `E'${text.replace(/['\\]/g, "$&$&")}'`;
 }
 
-/** The codes of a missing schema, table and function. */
-const missingCodes = ["3F000", "42P01", "42883"];
-
-function isMissing(cause: unknown): boolean {
-  return missingCodes.includes(Object(cause).code);
+export function literalArray(texts: readonly string[]): string {
+  return `array[${texts.map(literal).join()}]::text[]`;
 }
 
-/** Connects, and checks the tables and the settings. Rejects with `store_unusable` or `engine_not_installed`. */
-export async function openDatabase(settings: DatabaseSettings): Promise<Database> {
-  const { url, schema, prefix, client } = settings;
-  const connect = await connector(url, "store", client);
+/** A database with the tables of the store. Its methods reject like those of a `ServerConnection`. */
+export class Database {
+  identity = "";
+  dataLossRisk: string | undefined = undefined;
 
-  const facts = await inspect(connect, settings).catch((cause: unknown) => {
-    throw unusable("postgres", explain(cause, schema), cause);
-  });
-  requireKnownFormat("postgres", Number(facts.format));
-  if (facts.encoding !== "UTF8" && facts.encoding !== "SQL_ASCII")
-    throw unusable("postgres", `the encoding of the database is ${facts.encoding}: use one with UTF8`);
+  readonly #settings: DatabaseSettings;
+  readonly #host: Host;
+  readonly #connection: ServerConnection<Link>;
+  readonly #runs: ServerRuns;
+  readonly #requireKeys: string;
+  #state: "opening" | "open" | "closed" = "opening";
+  #cancelCleanUp: Cancel = () => {};
 
-  return {
-    pool: new Pool(() => connectToPrimary(connect, schema)),
-    identity: `${facts.name} ${facts.id} ${prefix}`,
-    dataLossRisk: dataLossRiskOf(facts),
-  };
-}
+  /** Connects, and checks the tables and the settings. Rejects with `store_unusable` or `engine_not_installed`. */
+  static async open(settings: DatabaseSettings, host: Host): Promise<Database> {
+    const database = new Database(settings, host);
 
-async function inspect(connect: () => Promise<Client>, settings: DatabaseSettings): Promise<Facts> {
-  const { schema, createTables } = settings;
-  const client = await connect();
-
-  const readFacts = async (): Promise<Facts> => {
-    const { rows } = await client.query(`
-      select id, format::text, ${schema}.current_epoch(), current_database()::text as name,
-        current_setting('server_encoding') as encoding,
-        current_setting('fsync') as fsync, current_setting('synchronous_commit') as synchronous_commit,
-        '${schema}.rooms'::regclass::text as rooms, '${schema}.messages'::regclass::text as messages
-      from ${schema}.store`);
-    if (rows.length === 0) throw new Error(`${schema}.store is empty, or row level security hides its row`);
-    return rows[0];
-  };
-
-  try {
-    return await readFacts();
-  } catch (cause) {
-    if (!createTables || !isMissing(cause)) throw cause;
-
-    await client.query(installStoreSql(schema));
-    return await readFacts();
-  } finally {
-    close(client);
-  }
-}
-
-/** A standby would answer reads with outdated rows. It refuses to read the epoch, whose table is unlogged. */
-async function connectToPrimary(connect: () => Promise<Client>, schema: string): Promise<Client> {
-  const client = await connect();
-
-  try {
-    await client.query(`select ${schema}.current_epoch()`);
-    return client;
-  } catch (cause) {
-    close(client);
-    throw cause;
-  }
-}
-
-function explain(cause: unknown, schema: string): string {
-  const { reason, fix } = faultOf(cause);
-  const install = `npx simurgh postgres --schema ${schema} | psql`;
-
-  if (isMissing(cause)) return `${reason}; install the tables: ${install}`;
-  if (Object(cause).code === "42501")
-    return `${reason}; run "${install}", and connect as the owner of the tables`;
-  return fix === undefined ? reason : `${reason}; ${fix}`;
-}
-
-function dataLossRiskOf(facts: Facts): string | undefined {
-  const off = (["fsync", "synchronous_commit"] as const).filter((name) => facts[name] === "off");
-  if (off.length === 0) return undefined;
-  return `PostgreSQL answers before a commit is on disk; set ${off.join(" and ")} to on`;
-}
-
-/** Regularly deletes the rows of a table whose `expires_at` has passed. Returns a function that ends this. */
-export function removeExpiredRows(
-  pool: Pool,
-  table: string,
-  host: { clock: Clock; logger: Logger },
-): () => void {
-  // Nodes that clean up together skip each other's rows.
-  const statement = `
-    with removed as (
-      delete from ${table} where ctid = any (array(
-        select ctid from ${table} where expires_at < now() order by expires_at limit ${CLEAN_UP_ROWS} for update skip locked
-      )) returning 1
-    ) select count(*) from removed`;
-  let isStopped = false;
-
-  const cleanUp = async (): Promise<void> => {
-    let hasMore = false;
     try {
-      const [removed] = await pool.query<{ count: string }>(statement);
-      hasMore = Number(removed?.count) === CLEAN_UP_ROWS;
+      const facts = await database.#connection.use(async (link) => link.facts);
+      database.identity = `${facts.name} ${facts.id} ${settings.prefix}`;
+      database.dataLossRisk = facts.dataLossRisk;
+      database.#state = "open";
+      return database;
     } catch (cause) {
-      if (!isStopped) host.logger.warn("expired rows not removed", { table, reason: faultOf(cause).reason });
+      database.close();
+      throw cannotOpen("postgres", cause, () => explain(cause, settings.schema));
     }
+  }
 
-    if (!isStopped) cancel = host.clock.after(hasMore ? 0 : CLEAN_UP_MS, () => void cleanUp());
-  };
-  let cancel = host.clock.after(CLEAN_UP_MS, () => void cleanUp());
+  private constructor(settings: DatabaseSettings, host: Host) {
+    this.#settings = settings;
+    this.#host = host;
+    this.#runs = new ServerRuns(settings.schema);
+    this.#requireKeys = requireKeysSql(settings.schema);
+    this.#connection = new ServerConnection(
+      { connect: (_request, dropped) => this.#connect(dropped), meaningOf },
+      host.clock,
+    );
+  }
 
-  return () => {
-    isStopped = true;
-    cancel();
-  };
+  /** Runs a statement on the tables. It takes no values, because other statements go before it: see {@link literal}. */
+  query<Row extends object>(statement: string): Promise<Row[]> {
+    // A standby would answer with outdated rows. It refuses to read the epoch, whose table is unlogged.
+    const text = `set transaction isolation level read committed; ${limitLockWait};
+      ${this.#requireKeys} from ${this.#settings.schema}.store_epoch; ${statement}`;
+    return this.#connection.use(({ pool }) => pool.query<Row>(text));
+  }
+
+  /** Runs a statement that calls a function of the store, and names no table. The functions limit their waits for locks themselves. */
+  call<Row extends object>(statement: string, values: readonly unknown[]): Promise<Row[]> {
+    const text = `with keys as (${this.#requireKeys}) ${statement}`;
+    return this.#connection.use(({ pool }) => pool.query<Row>(text, values));
+  }
+
+  /** Gives rooms and history a new epoch. */
+  async beginEpoch(): Promise<void> {
+    await this.query(newEpochSql(this.#settings.schema));
+  }
+
+  /** From now on, regularly deletes the rows of these tables whose `expires_at` has passed. */
+  removeExpiredRows(tables: readonly string[], delayMs = CLEAN_UP_MS): void {
+    if (this.#state === "closed") return;
+
+    this.#cancelCleanUp = this.#host.clock.after(delayMs, async () => {
+      const hasMore = await this.#cleanUp(tables);
+      this.removeExpiredRows(tables, hasMore ? 0 : CLEAN_UP_MS);
+    });
+  }
+
+  close(): void {
+    this.#state = "closed";
+    this.#cancelCleanUp();
+    this.#connection.close();
+  }
+
+  /** The connection aborts `dropped` if this rejects, and that ends the pool. */
+  async #connect(dropped: AbortSignal): Promise<Link> {
+    const settings = this.#settings;
+    const { clock, logger } = this.#host;
+    const pool = await Pool.create(settings, clock, dropped);
+
+    const isFirst = this.#state === "opening";
+    const facts = await (isFirst ? inspectFirst(pool, settings, logger) : inspect(pool, settings.schema));
+    if (facts.isUpToDate) {
+      await this.#runs.check(pool);
+      pool.onConnect = (session) => this.#runs.check(session);
+    }
+    return { pool, facts, destroy() {} };
+  }
+
+  /** Resolves with whether more rows have expired. Never rejects. */
+  async #cleanUp(tables: readonly string[]): Promise<boolean> {
+    let hasMore = false;
+
+    try {
+      // Behind PgBouncer, a connection can outlive a restart of the server.
+      await this.#connection.use(async ({ pool, facts }) => facts.isUpToDate && this.#runs.check(pool));
+
+      for (const table of tables.map((name) => `${this.#settings.schema}.${name}`)) {
+        // Nodes that clean up together skip each other's rows.
+        const [removed] = await this.query<{ count: string }>(`
+          with removed as (
+            delete from ${table} where ctid = any (array(
+              select ctid from ${table} where expires_at < now() order by expires_at limit ${CLEAN_UP_ROWS} for update skip locked
+            )) returning 1
+          ) select count(*) from removed`);
+        hasMore ||= Number(removed?.count) === CLEAN_UP_ROWS;
+      }
+      return hasMore;
+    } catch (cause) {
+      if (this.#state === "open")
+        this.#host.logger.warn("expired rows not removed", {
+          tables: tables.join(),
+          reason: faultOf(cause).reason,
+        });
+      return false;
+    }
+  }
 }

@@ -5,8 +5,7 @@ import type { Position } from "../../../core/history/position.js";
 import { Batcher } from "../../servers/batcher.js";
 import type { Appended, HistoryLog } from "../../streams/history-log.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../streams/stream-link.js";
-import type { Pool } from "../connection/pool.js";
-import { removeExpiredRows } from "./database.js";
+import { type Database, literal, literalArray } from "./database.js";
 
 /** Without a message, it only brings the row of the stream up to date. */
 interface Append {
@@ -51,25 +50,22 @@ function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry
 export class PostgresLog implements HistoryLog {
   readonly positionsMax = 1_000;
 
-  readonly #pool: Pool;
+  readonly #database: Database;
   readonly #schema: string;
   readonly #limits: HistoryLimits;
   /** How long the row of a stream stays. It is renewed when half of this time is left, and so outlives its messages. */
   readonly #positionMs: number;
-  readonly #cleanUps: readonly (() => void)[];
   readonly #appends = new Batcher(
     (appends: readonly Append[]) => this.#appendAll(appends),
     ({ message }) => message?.data.length ?? 0,
   );
 
-  constructor(pool: Pool, schema: string, host: StoreHistoryHost) {
-    this.#pool = pool;
+  constructor(database: Database, schema: string, host: StoreHistoryHost) {
+    this.#database = database;
     this.#schema = schema;
     this.#limits = host.limits;
     this.#positionMs = Math.max(positionMs, 2 * host.limits.ttlMs);
-    this.#cleanUps = ["messages", "topics"].map((table) =>
-      removeExpiredRows(pool, `${schema}.${table}`, host),
-    );
+    database.removeExpiredRows(["messages", "topics"]);
   }
 
   append(stream: string, id: string, data: Buffer): Promise<Appended> {
@@ -96,10 +92,9 @@ export class PostgresLog implements HistoryLog {
   }
 
   async lastPositions(streams: readonly string[]): Promise<(Position | undefined)[]> {
-    const rows = await this.#pool.query<{ key: string; epoch: string; number: string }>(
+    const rows = await this.#database.query<{ key: string; epoch: string; number: string }>(
       `select key, epoch, number from ${this.#schema}.topics
-      where key = any ($1) and store_epoch = (select ${this.#schema}.current_epoch())`,
-      [streams],
+      where key = any (${literalArray(streams)}) and store_epoch = (select ${this.#schema}.current_epoch())`,
     );
 
     const positions = new Map(rows.map(({ key, epoch, number }) => [key, { epoch, offset: Number(number) }]));
@@ -107,35 +102,29 @@ export class PostgresLog implements HistoryLog {
   }
 
   close(): void {
-    for (const stop of this.#cleanUps) stop();
-    this.#pool.close();
+    this.#database.close();
   }
 
   /** The newest message first. Has no row if the stream needs to be created or brought up to date. */
   #select(stream: string, after: number | undefined): Promise<ReadRow[]> {
     // A node that follows the stream gets more than a client can ask for, so that a burst does not look like a loss.
     const scale = after === undefined ? 1 : idsPerMessage;
+    const messagesMax = this.#limits.messages * scale;
+    const bytesMax = this.#limits.topicBytes * scale;
 
-    return this.#pool.query<ReadRow>(
+    return this.#database.query<ReadRow>(
       `select t.epoch as last_epoch, t.number as last_number, m.number, m.before, m.epoch, m.id_json, encode(m.data, 'base64') as data
       from ${this.#schema}.topics t
-      left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest($2, t.number - $3)
-        and m.bytes_until > t.bytes - $4 and m.expires_at > now()
-      where t.key = $1 and t.store_epoch = (select ${this.#schema}.current_epoch())
-        and t.expires_at > now() + $5 * interval '1 ms'
+      left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest(${after ?? 0}, t.number - ${messagesMax})
+        and m.bytes_until > t.bytes - ${bytesMax} and m.expires_at > now()
+      where t.key = ${literal(stream)} and t.store_epoch = (select ${this.#schema}.current_epoch())
+        and t.expires_at > now() + ${this.#positionMs / 3} * interval '1 ms'
       order by m.number desc`,
-      [
-        stream,
-        after ?? 0,
-        this.#limits.messages * scale,
-        this.#limits.topicBytes * scale,
-        this.#positionMs / 3,
-      ],
     );
   }
 
   async #appendAll(appends: readonly Append[]): Promise<Appended[]> {
-    const rows = await this.#pool.query<AppendRow>(
+    const rows = await this.#database.call<AppendRow>(
       `select * from ${this.#schema}.append_messages($1, $2, $3, $4, $5, $6, $7) order by place`,
       [
         this.#limits.ttlMs,

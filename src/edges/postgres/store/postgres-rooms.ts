@@ -1,20 +1,18 @@
 import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
 import { Batcher } from "../../servers/batcher.js";
 import { topicNames } from "../../servers/topic-names.js";
-import type { Pool } from "../connection/pool.js";
-import { type Database, type DatabaseSettings, removeExpiredRows } from "./database.js";
+import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
 
 /** Rooms in the tables `rooms` and `room_log`. The writes of one turn are one statement, and so are the reads. */
 export class PostgresRooms implements RoomStore {
   readonly identity: string;
   readonly dataLossRisk: string | undefined;
 
-  readonly #pool: Pool;
+  readonly #database: Database;
   readonly #schema: string;
   readonly #prefix: string;
   readonly #logMs: number;
   readonly #keyOf: (room: string) => string;
-  readonly #stopCleaning: () => void;
 
   readonly #reads = new Batcher((rooms: readonly string[]) => this.#readAll(rooms));
   readonly #writes = new Batcher(
@@ -25,12 +23,12 @@ export class PostgresRooms implements RoomStore {
   constructor(database: Database, { schema, prefix }: DatabaseSettings, host: RoomStoreHost) {
     this.identity = database.identity;
     this.dataLossRisk = database.dataLossRisk;
-    this.#pool = database.pool;
+    this.#database = database;
     this.#schema = schema;
     this.#prefix = prefix;
     this.#logMs = host.logMs;
     this.#keyOf = topicNames(prefix, ":");
-    this.#stopCleaning = removeExpiredRows(this.#pool, `${schema}.room_log`, host);
+    database.removeExpiredRows(["room_log"]);
   }
 
   read(room: string): Promise<StoredRoom> {
@@ -39,9 +37,8 @@ export class PostgresRooms implements RoomStore {
 
   async tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
     const keys = rooms.map(this.#keyOf);
-    const rows = await this.#pool.query<{ key: string; tag: string }>(
-      `select key, tag from ${this.#schema}.rooms where key = any ($1)`,
-      [keys],
+    const rows = await this.#database.query<{ key: string; tag: string }>(
+      `select key, tag from ${this.#schema}.rooms where key = any (${literalArray(keys)})`,
     );
 
     const tags = new Map(rows.map(({ key, tag }) => [key, tag]));
@@ -49,9 +46,8 @@ export class PostgresRooms implements RoomStore {
   }
 
   async log(room: string, afterVersion: number): Promise<string[]> {
-    const rows = await this.#pool.query<{ entry: string }>(
-      `select entry from ${this.#schema}.room_log where key = $1 and version > $2`,
-      [this.#keyOf(room), afterVersion],
+    const rows = await this.#database.query<{ entry: string }>(
+      `select entry from ${this.#schema}.room_log where key = ${literal(this.#keyOf(room))} and version > ${afterVersion}`,
     );
     return rows.map(({ entry }) => entry);
   }
@@ -61,37 +57,34 @@ export class PostgresRooms implements RoomStore {
   }
 
   async remove(room: string, tag: string): Promise<void> {
-    await this.#pool.query(`delete from ${this.#schema}.rooms where key = $1 and tag = $2`, [
-      this.#keyOf(room),
-      tag,
-    ]);
+    const key = literal(this.#keyOf(room));
+    await this.#database.query(
+      `delete from ${this.#schema}.rooms where key = ${key} and tag = ${literal(tag)}`,
+    );
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
-    const rows = await this.#pool.query<{ topic_json: string; due_at_ms: string }>(
+    const rows = await this.#database.query<{ topic_json: string; due_at_ms: string }>(
       `select topic_json, due_at_ms from ${this.#schema}.rooms
-      where prefix = $1 and due_at_ms between $2 and $3 order by due_at_ms limit $4`,
-      [this.#prefix, fromMs, untilMs, limit],
+      where prefix = ${literal(this.#prefix)} and due_at_ms between ${fromMs} and ${untilMs} order by due_at_ms limit ${limit}`,
     );
     return rows.map((row) => ({ room: JSON.parse(row.topic_json), dueAtMs: Number(row.due_at_ms) }));
   }
 
   async close(): Promise<void> {
-    this.#stopCleaning();
-    this.#pool.close();
+    this.#database.close();
   }
 
   async #readAll(rooms: readonly string[]): Promise<StoredRoom[]> {
-    const rows = await this.#pool.query<{ record: string | null; epoch: string }>(
+    const rows = await this.#database.query<{ record: string | null; epoch: string }>(
       `select (select record from ${this.#schema}.rooms where key = wanted), (select ${this.#schema}.current_epoch()) as epoch
-      from unnest($1::text[]) with ordinality as keys (wanted, place) order by place`,
-      [rooms.map(this.#keyOf)],
+      from unnest(${literalArray(rooms.map(this.#keyOf))}) with ordinality as keys (wanted, place) order by place`,
     );
     return rows.map(({ record, epoch }) => ({ record: record ?? undefined, epoch }));
   }
 
   async #writeAll(writes: readonly RoomWrite[]): Promise<boolean[]> {
-    const rows = await this.#pool.query<{ tag: string }>(
+    const rows = await this.#database.call<{ tag: string }>(
       `select ${this.#schema}.write_rooms($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) as tag`,
       [
         this.#prefix,

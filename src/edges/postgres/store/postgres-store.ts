@@ -2,12 +2,13 @@ import type { Store } from "../../../contracts/store.js";
 import { option } from "../../../runtime/options/option-checks.js";
 import { readOptions } from "../../../runtime/options/read-options.js";
 import { brokerPrefix } from "../../servers/broker-options.js";
-import { requirePrefix } from "../../servers/store-errors.js";
+import { hostWithoutNode } from "../../servers/host-without-node.js";
+import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
+import type { PostgresClientOptions } from "../connection/client.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
-import type { PostgresClientOptions } from "../outbox/relay.js";
-import { openDatabase } from "./database.js";
+import { Database } from "./database.js";
 import { PostgresLog } from "./postgres-log.js";
 import { PostgresRooms } from "./postgres-rooms.js";
 
@@ -19,7 +20,7 @@ export interface PostgresStoreOptions {
   readonly schema?: string;
   /** Separates clusters that share the tables. Default: `simurgh`. */
   readonly prefix?: string;
-  /** Creates the tables if they are missing, so that no migration is needed. Default: false. */
+  /** Creates the tables if they are missing, and updates their functions, so that no migration is needed. Default: false. */
   readonly createTables?: boolean;
   /** Other options of the client of the package `pg`, such as `ssl`, or `password` as a function. */
   readonly client?: PostgresClientOptions;
@@ -52,19 +53,31 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
 
   return {
     name: "postgres",
-    rooms: async (host) => new PostgresRooms(await openDatabase(settings), settings, host),
+    rooms: async (host) => new PostgresRooms(await Database.open(settings, host), settings, host),
 
     async history(host) {
-      const { pool, dataLossRisk } = await openDatabase(settings);
+      const database = await Database.open(settings, host);
+      const { dataLossRisk } = database;
       if (dataLossRisk !== undefined)
         host.logger.warn("store can lose messages of the history", { reason: dataLossRisk });
 
       return new LogHistory(
         "PostgreSQL",
-        new PostgresLog(pool, settings.schema, host),
+        new PostgresLog(database, settings.schema, host),
         topicNames(settings.prefix, ":"),
         host,
       );
+    },
+
+    async markRestored() {
+      const database = await Database.open(settings, hostWithoutNode);
+      try {
+        await database.beginEpoch();
+      } catch (cause) {
+        throw cannotOpen("postgres", cause);
+      } finally {
+        database.close();
+      }
     },
   };
 }

@@ -5,37 +5,96 @@ const vacuumOften = "autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_thres
 
 const randomId = "left(encode(sha256((random() || ' ' || clock_timestamp())::bytea), 'hex'), 16)";
 
-/** PostgreSQL keeps the plans of a function. One that it made for an empty table would later read all of a large one. */
-const withIndexes = "set enable_seqscan = off";
+/** The start of the server, in milliseconds since 1970. */
+const serverRun = "floor(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint";
 
-/** Statements of PL/pgSQL that install the store, or update it. They lock no table that exists, so nodes can keep running. */
+/** Ends the epochs of the messages that this run of the server appends. */
+const runMark = `right(to_hex(${serverRun}), 6)`;
+
+const newTopicEpoch = `'e' || left(${randomId}, 10) || ${runMark}`;
+
+/** The server must give up a wait for a lock before the node gives up the statement. */
+const limitsLockWait = "set lock_timeout = '2s'";
+
+/**
+ * PostgreSQL keeps the plans of a function. One that it made for an empty table would later read all of a large one. The setting against
+ * that adds a huge cost to a scan that cannot be avoided, for which PostgreSQL would compile the statement each time.
+ */
+const withIndexes = "set enable_seqscan = off set jit = off";
+
+/** The keys of the tables, with the names that PostgreSQL gives them. */
+export const storeKeys = [
+  { table: "store", name: "store_pkey", definition: "primary key (id)" },
+  { table: "store_epoch", name: "store_epoch_pkey", definition: "primary key (is_only_row)" },
+  { table: "rooms", name: "rooms_pkey", definition: "primary key (key)" },
+  { table: "room_log", name: "room_log_pkey", definition: "primary key (key, version, tag)" },
+  { table: "topics", name: "topics_pkey", definition: "primary key (key)" },
+  { table: "messages", name: "messages_pkey", definition: "primary key (key, number)" },
+  { table: "messages", name: "messages_id_hash_key_key", definition: "unique (id_hash, key)" },
+] as const;
+
+const indexes = [
+  { name: "rooms_prefix_due_at_ms_idx", definition: "rooms (prefix, due_at_ms) where due_at_ms is not null" },
+  { name: "room_log_expires_at_idx", definition: "room_log (expires_at)" },
+  { name: "topics_expires_at_idx", definition: "topics (expires_at)" },
+  { name: "messages_expires_at_idx", definition: "messages (expires_at)" },
+] as const;
+
+/**
+ * A query that fails while a key of the store is missing. `pg_restore` adds the keys last: before that, a read would miss rows, and a
+ * write could make the restore fail.
+ */
+export function requireKeysSql(schema: string): string {
+  return `select array[${storeKeys.map(({ name }) => `'${schema}.${name}'::regclass`).join()}]`;
+}
+
+/** Gives rooms and history a new epoch. If the table is empty, the next reader does that. */
+export function newEpochSql(schema: string): string {
+  return `update ${schema}.store_epoch set id = ${randomId}`;
+}
+
+/**
+ * Statements of PL/pgSQL that install the store, update it, or complete what a restore has left. They lock no table that is complete, so
+ * nodes can keep running.
+ */
 export function storeStatements(schema: string): string {
-  return `${storeTables(schema)}
-
-${roomTables(schema)}
-
-${historyTables(schema)}
-
-${epochFunction(schema)}
-
-${roomFunction(schema)}
-
-${topicFunction(schema)}
-
-${appendFunction(schema)}`;
+  return [
+    storeTables,
+    roomTables,
+    historyTables,
+    keysAndIndexes,
+    epochFunction,
+    runFunction,
+    roomFunction,
+    topicFunction,
+    appendFunction,
+  ]
+    .map((statements) => statements(schema))
+    .join("\n\n");
 }
 
 function storeTables(schema: string): string {
   return `if to_regclass('${schema}.store') is null then
-  create table ${schema}.store (id text primary key, format int not null);
-  insert into ${schema}.store values (${randomId}, ${format});
+  create table ${schema}.store (id text not null, format int not null);
 
   -- An unlogged table is empty whenever commits may be missing: after a crash, on a promoted standby, and in a restored backup.
-  create unlogged table ${schema}.store_epoch (is_only_row boolean primary key default true, id text not null);
+  create unlogged table ${schema}.store_epoch (is_only_row boolean not null default true, id text not null);
 end if;
 
-if (select format from ${schema}.store) > ${format} then
+if (select max(format) from ${schema}.store) > ${format} then
   raise exception 'a later release of Simurgh has installed ${schema}.store';
+end if;
+
+-- A dump of the schema leaves no row, and a dump of the data adds its own.
+if not exists (select from ${schema}.store) then
+  insert into ${schema}.store values (${randomId}, ${format});
+elsif (select count(*) from ${schema}.store) > 1 then
+  delete from ${schema}.store where ctid <> (select ctid from ${schema}.store order by ctid desc limit 1);
+end if;
+
+if to_regclass('${schema}.store_runs') is null then
+  -- When the server was started, each time.
+  create unlogged table ${schema}.store_runs (started_at_ms bigint not null);
 end if;`;
 }
 
@@ -43,14 +102,13 @@ function roomTables(schema: string): string {
   return `if to_regclass('${schema}.rooms') is null then
   -- The key is the prefix and the escaped topic. Records are text, because jsonb would reorder their keys.
   create table ${schema}.rooms (
-    key text collate "C" primary key,
+    key text collate "C" not null,
     prefix text collate "C" not null,
     topic_json text not null,
     tag text not null,
     record text not null,
     due_at_ms bigint
   ) with (fillfactor = 70, ${vacuumOften});
-  create index on ${schema}.rooms (prefix, due_at_ms) where due_at_ms is not null;
 
   -- The commits of the last minutes.
   create table ${schema}.room_log (
@@ -58,10 +116,8 @@ function roomTables(schema: string): string {
     version bigint not null,
     tag text collate "C" not null,
     entry text not null,
-    expires_at timestamptz not null,
-    primary key (key, version, tag)
+    expires_at timestamptz not null
   ) with (${vacuumOften});
-  create index on ${schema}.room_log (expires_at);
 end if;`;
 }
 
@@ -69,14 +125,13 @@ function historyTables(schema: string): string {
   return `if to_regclass('${schema}.topics') is null then
   -- The last position of each topic with history. Its row lock gives the messages their order: a sequence would not commit in order.
   create table ${schema}.topics (
-    key text collate "C" primary key,
+    key text collate "C" not null,
     epoch text not null,
     number bigint not null,
     bytes bigint not null,
     store_epoch text not null,
     expires_at timestamptz not null
   ) with (fillfactor = 50, ${vacuumOften});
-  create index on ${schema}.topics (expires_at);
 
   create table ${schema}.messages (
     key text collate "C" not null,
@@ -87,12 +142,25 @@ function historyTables(schema: string): string {
     id_hash bytea not null,
     data bytea not null,
     bytes_until bigint not null,
-    expires_at timestamptz not null,
-    primary key (key, number),
-    unique (id_hash, key)
+    expires_at timestamptz not null
   ) with (${vacuumOften});
-  create index on ${schema}.messages (expires_at);
 end if;`;
+}
+
+function keysAndIndexes(schema: string): string {
+  const unlessExists = (name: string, statement: string) =>
+    `if to_regclass('${schema}.${name}') is null then\n  ${statement};\nend if;`;
+
+  return [
+    "-- A node of an earlier release may have added an epoch during a restore.",
+    unlessExists("store_epoch_pkey", `delete from ${schema}.store_epoch`),
+    ...storeKeys.map(({ table, name, definition }) =>
+      unlessExists(name, `alter table ${schema}.${table} add constraint ${name} ${definition}`),
+    ),
+    ...indexes.map(({ name, definition }) =>
+      unlessExists(name, `create index ${name} on ${schema}.${definition}`),
+    ),
+  ].join("\n");
 }
 
 function epochFunction(schema: string): string {
@@ -106,12 +174,29 @@ begin
 end $$;`;
 }
 
+function runFunction(schema: string): string {
+  return `-- Records this run of the server. Begins a new epoch if the data is older than a run that the caller has seen in the same epoch.
+create or replace function ${schema}.check_run(known_run bigint, known_epoch text, out run bigint, out epoch text)
+  language plpgsql ${limitsLockWait} as $$
+begin
+  if not exists (select from ${schema}.store_runs where started_at_ms = known_run) and ${schema}.current_epoch() = known_epoch then
+    ${newEpochSql(schema)} where id || 'x' || xmin = known_epoch;
+  end if;
+
+  run := ${serverRun};
+  if not exists (select from ${schema}.store_runs where started_at_ms = run) then
+    insert into ${schema}.store_runs values (run);
+  end if;
+  epoch := ${schema}.current_epoch();
+end $$;`;
+}
+
 function roomFunction(schema: string): string {
   return `-- Makes conditional writes of rooms, and returns the tags of those that succeeded.
 create or replace function ${schema}.write_rooms(
   cluster_prefix text, log_ms int,
   keys text[], topics text[], expected_tags text[], tags text[], versions bigint[], records text[], entries text[], due_times bigint[]
-) returns setof text language plpgsql ${withIndexes} as $$
+) returns setof text language plpgsql ${withIndexes} ${limitsLockWait} as $$
 declare
   w record;
 begin
@@ -146,12 +231,13 @@ begin
     select * into t from ${schema}.topics where key = topic_key for update;
     exit when found;
 
-    insert into ${schema}.topics values (topic_key, 'e' || ${randomId}, 0, 0, current_epoch, now() + position_time) on conflict do nothing;
+    insert into ${schema}.topics values (topic_key, ${newTopicEpoch}, 0, 0, current_epoch, now() + position_time)
+    on conflict do nothing;
     if found then delete from ${schema}.messages where key = topic_key; end if;
   end loop;
 
   if t.store_epoch <> current_epoch then
-    new_epoch := 'e' || ${randomId};
+    new_epoch := ${newTopicEpoch};
     insert into ${schema}.messages
     values (topic_key, t.number + 1, t.epoch, new_epoch, '"gap:' || new_epoch || '"', new_epoch::bytea, '', t.bytes, message_expiry);
 
@@ -170,13 +256,15 @@ function appendFunction(schema: string): string {
   return `-- Appends the messages whose ids are new. Returns a position for each place in the arrays, with "before" if a message was added.
 create or replace function ${schema}.append_messages(
   ttl_ms float8, position_ms float8, rows_max bigint, keys text[], ids text[], id_hashes bytea[], payloads bytea[]
-) returns table (place bigint, before text, epoch text, number bigint) language plpgsql ${withIndexes} as $$
+) returns table (place bigint, before text, epoch text, number bigint) language plpgsql ${withIndexes} ${limitsLockWait} as $$
 #variable_conflict use_column
 declare
   current_epoch text := ${schema}.current_epoch();
   expiry timestamptz := now() + ttl_ms * interval '1 ms';
+  run_mark text := ${runMark};
   t ${schema}.topics;
   number_before bigint;
+  next_epoch text;
   m record;
 begin
   -- All nodes lock topics in the same order, so they cannot deadlock.
@@ -188,16 +276,19 @@ begin
     if t.key is distinct from m.key collate "C" then
       t := ${schema}.lock_topic(m.key, current_epoch, expiry, position_ms * interval '1 ms');
       number_before := t.number;
+      -- If the files of the server are put back, the same numbers are given again. Another epoch keeps their positions apart.
+      next_epoch := case when right(t.epoch, 6) = run_mark then t.epoch else ${newTopicEpoch} end;
     end if;
 
     before := null;
     if m.data is not null then
       insert into ${schema}.messages
-      values (t.key, t.number + 1, t.epoch, t.epoch, m.id_json, m.id_hash, m.data, t.bytes + length(m.data), expiry)
+      values (t.key, t.number + 1, t.epoch, next_epoch, m.id_json, m.id_hash, m.data, t.bytes + length(m.data), expiry)
       on conflict (id_hash, key) do nothing;
 
       if found then
         before := t.epoch;
+        t.epoch := next_epoch;
         t.number := t.number + 1;
         t.bytes := t.bytes + length(m.data);
       end if;

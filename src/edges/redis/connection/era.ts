@@ -1,4 +1,6 @@
-import { isRefusedCommand, type RedisLink } from "./redis-link.js";
+import type { Cancel, Clock } from "../../../contracts/clock.js";
+import { isRefusedCommand } from "./redis-errors.js";
+import type { RedisLink } from "./redis-link.js";
 
 /**
  * Redis confirms a write before the disk or a replica has it. After a restart or a failover it can be in an earlier state, which looks
@@ -60,8 +62,23 @@ async function identityOf(link: RedisLink): Promise<string> {
 interface EraParts {
   /** The key of the era. It is also the channel of the nodes that have checked the server. */
   readonly key: string;
-  readonly nowMs: () => number;
+  readonly clock: Clock;
   readonly createName: () => string;
+  /** `timing.idlePeriodMs` of the engine. */
+  readonly idlePeriodMs: number;
+}
+
+/** How often a node asks whether the server behind its link is still the same. */
+const CHECK_MS = 5_000;
+/** With `idlePeriodMs`, a node that has written nothing asks only after this number of such periods. */
+const CHECK_IDLE_PERIODS = 5;
+
+/** Begins a new era, although the server has not restarted. */
+export async function beginEra(link: RedisLink, key: string, name: string): Promise<void> {
+  const [seconds] = [await link.command(["TIME"])].flat();
+  const sinceMs = String(Number(String(seconds)) * 1_000);
+
+  await link.command(["HSET", key, "era", name, "server", await identityOf(link), "since", sinceMs]);
 }
 
 /** Notices that Redis may have gone back in time. */
@@ -70,14 +87,30 @@ export class Era {
   /** The result of the last check. */
   #known: { readonly era: string; readonly server: string } | undefined;
   #confirmedAtMs: number | undefined;
+  /** Time until an idle node checks the server. */
+  #untilCheckMs = 0;
 
   constructor(parts: EraParts) {
     this.#parts = parts;
   }
 
-  /** Redis has confirmed a message of this node. */
+  /** Redis has confirmed a write of this node. */
   onConfirmed(): void {
-    this.#confirmedAtMs = this.#parts.nowMs();
+    this.#confirmedAtMs = this.#parts.clock.monotonic();
+    this.#untilCheckMs = 0;
+  }
+
+  /** Calls `check` whenever it is time for `checkAgain`. */
+  whenCheckIsDue(check: () => void): Cancel {
+    const { clock, idlePeriodMs } = this.#parts;
+
+    return clock.every(CHECK_MS, () => {
+      this.#untilCheckMs -= CHECK_MS;
+      if (this.#untilCheckMs > 0) return;
+
+      this.#untilCheckMs = CHECK_IDLE_PERIODS * idlePeriodMs;
+      check();
+    });
   }
 
   /** Call it before a new link reads or writes a stream. Returns whether the era has changed. */
@@ -94,11 +127,12 @@ export class Era {
   }
 
   async #check(link: RedisLink, server: string, mayBeAnotherServer: boolean): Promise<boolean> {
-    const { key, createName, nowMs } = this.#parts;
+    const { key, createName, clock } = this.#parts;
     const before = this.#known;
 
     const witnesses = mayBeAnotherServer ? key : "";
-    const confirmedAgoMs = this.#confirmedAtMs === undefined ? "" : String(nowMs() - this.#confirmedAtMs);
+    const confirmedAgoMs =
+      this.#confirmedAtMs === undefined ? "" : String(clock.monotonic() - this.#confirmedAtMs);
     const memory = mayBeAnotherServer && before !== undefined ? [before.era, confirmedAgoMs] : [];
     const era = String(
       await link.command(["EVAL", source, "1", key, createName(), server, witnesses, ...memory]),

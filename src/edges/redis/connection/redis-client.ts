@@ -2,17 +2,10 @@ import { isIP } from "node:net";
 import type { createClient, RedisClientOptions } from "redis";
 import type { Clock } from "../../../contracts/clock.js";
 import { SimurghError } from "../../../runtime/errors.js";
-import { loadPackage } from "../../../runtime/load-package.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import { connectError, reasonOf } from "../../servers/connect-error.js";
-
-/** The package `redis`. {@link connectClient} loads it first. */
-export let redisPackage: typeof import("redis");
-
-/** Rejects with `engine_not_installed`. */
-export async function loadRedis(): Promise<void> {
-  redisPackage ??= await loadPackage("redis", () => import("redis"));
-}
+import { isLoginRefused } from "./redis-errors.js";
+import { loadRedis, redisPackage } from "./redis-package.js";
 
 export type RedisClient = ReturnType<typeof createClient>;
 
@@ -41,9 +34,6 @@ export interface RedisAccess {
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
-
-/** Errors that a retry does not solve. */
-const isRefusal = /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/;
 
 /** The answers of servers before Redis 6, and of some proxies, to version 3 of the protocol. */
 const lacksVersion3 = /(unknown|unsupported) command.*HELLO|NOPROTO/i;
@@ -153,7 +143,7 @@ async function connectOnce(access: RedisAccess, onLost: (reason: string) => void
     const reason = reasonOf(error);
     // Redis repeats the arguments of an unknown command, and those of HELLO have the password.
     const cause = error instanceof redisPackage.ErrorReply ? new Error(reason) : error;
-    throw connectError(cause, isRefusal.test(reason), `${where}: ${explain(reason)}`);
+    throw connectError(cause, isLoginRefused(error), `${where}: ${explain(reason)}`);
   }
 
   connected = true;

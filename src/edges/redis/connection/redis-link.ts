@@ -1,7 +1,9 @@
 import type { Random } from "../../../contracts/random.js";
 import { reasonOf } from "../../servers/connect-error.js";
 import type { BrokerLink, BrokerLinkHandler, BrokerMessage } from "../../servers/driver.js";
-import { connectClient, type RedisAccess, type RedisClient, redisPackage } from "./redis-client.js";
+import { connectClient, type RedisAccess, type RedisClient } from "./redis-client.js";
+import { isRefusedCommand } from "./redis-errors.js";
+import { redisPackage } from "./redis-package.js";
 import { isReplica, primaryOf, ReplicaError } from "./server-role.js";
 
 /** Protocol bytes of a published message in addition to name and data. */
@@ -20,17 +22,6 @@ export const copyMark = "sc";
 
 export function createPublisherId(random: Random): Uint8Array {
   return Buffer.concat([Buffer.from(mark), random.bytes(publisherBytes - mark.length)]);
-}
-
-/**
- * Error replies after which another connection can help: the server has another role, or lost the scripts of this one. Redis 6 repeats
- * such an error inside that of a script.
- */
-const isOutdated = /(^|: -)(READONLY|MASTERDOWN|LOADING|NOSCRIPT|NOAUTH)/;
-
-/** Whether Redis only refused the command, for example without memory. The link is not affected. */
-export function isRefusedCommand(error: unknown): boolean {
-  return error instanceof redisPackage.ErrorReply && !isOutdated.test(error.message);
 }
 
 /** A denied PING is also an answer. */

@@ -1,5 +1,6 @@
 import { SimurghError } from "../../../runtime/errors.js";
-import { type RedisClient, redisPackage } from "./redis-client.js";
+import type { RedisClient } from "./redis-client.js";
+import { redisPackage } from "./redis-package.js";
 
 /** The server copies or watches another one: what is published there does not reach the clients of its primary. */
 export class ReplicaError extends SimurghError {

@@ -1,5 +1,6 @@
 import type { Cancel } from "../../../contracts/clock.js";
 import { defaultLimits } from "../../../core/history/limits.js";
+import type { BrokerSettings } from "../../servers/broker-options.js";
 import { answered, reasonOf } from "../../servers/connect-error.js";
 import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../servers/driver.js";
 import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
@@ -7,13 +8,14 @@ import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
 import { StreamHistory } from "../../streams/stream-history.js";
 import { decodeEntry, type StreamLink } from "../../streams/stream-link.js";
 import { Era } from "../connection/era.js";
-import { isRefusedCommand, type RedisLink } from "../connection/redis-link.js";
+import { isRefusedCommand } from "../connection/redis-errors.js";
+import type { RedisLink } from "../connection/redis-link.js";
 import { keeperSuffix, StreamScript } from "./stream-script.js";
 
-/** How often a node asks whether the server behind its link is still the same. */
-const eraCheckMs = 5_000;
-/** With `idlePeriodMs`, a node that has sent no message asks only after this number of such periods. */
-const eraCheckIdlePeriods = 5;
+/** The key of the era of a cluster's history. */
+export function historyEraKey(settings: BrokerSettings): string {
+  return `${clusterPrefix(settings, ":")}:history.era`;
+}
 
 /** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
 export class RedisHistory extends StreamHistory implements BrokerHistory {
@@ -23,8 +25,6 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   readonly #connection: ReconnectingLink<RedisLink>;
   readonly #streamLinks = new WeakMap<RedisLink, StreamLink>();
   readonly #cancelEraCheck: Cancel;
-  /** Time until an idle node checks the era. */
-  #untilEraCheckMs = 0;
 
   constructor(driver: BrokerDriver<RedisLink>, request: HistoryRequest) {
     const { host, settings, listener } = request;
@@ -34,11 +34,16 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     const nameOf = topicNames(prefix, driver.separator);
     super({ server: "Redis", clock, listener, limits, sizes: settings.limits, nameOf });
 
-    const eraKey = `${prefix}.era`;
+    const eraKey = historyEraKey(settings);
     const createEpoch = () => `e${Buffer.from(random.bytes(8)).toString("hex")}`;
 
     this.#request = request;
-    this.#era = new Era({ key: eraKey, nowMs: () => clock.monotonic(), createName: createEpoch });
+    this.#era = new Era({
+      key: eraKey,
+      clock,
+      createName: createEpoch,
+      idlePeriodMs: settings.timing.idlePeriodMs,
+    });
     this.#script = new StreamScript({ prefix, eraKey, limits, createEpoch });
 
     this.#connection = new ReconnectingLink(driver, host, settings.timing, {
@@ -51,7 +56,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
       },
       onDown: (reason) => logger.warn("redis connection of the history lost, pushes wait", { reason }),
     });
-    this.#cancelEraCheck = clock.every(eraCheckMs, () => void this.#checkEra());
+    this.#cancelEraCheck = this.#era.whenCheckIsDue(() => void this.#checkEra());
   }
 
   /** Connects. Rejects with `engine_refused` or `engine_unreachable`. */
@@ -94,7 +99,6 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
       read: (stream, after = 0) => this.#script.read(link, stream, after),
       append: async (stream, id, data) => {
         const position = await this.#script.append(link, stream, id, data);
-        this.#untilEraCheckMs = 0;
         this.#era.onConfirmed();
         return position;
       },
@@ -111,9 +115,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
 
   async #checkEra(): Promise<void> {
     const link = this.#connection.current;
-    this.#untilEraCheckMs -= eraCheckMs;
-    if (link === undefined || this.#untilEraCheckMs > 0) return;
-    this.#untilEraCheckMs = eraCheckIdlePeriods * this.#request.settings.timing.idlePeriodMs;
+    if (link === undefined) return;
 
     try {
       if (!(await this.#era.checkAgain(link))) return;

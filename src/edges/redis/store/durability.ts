@@ -1,4 +1,5 @@
-import { isRefusedCommand, type RedisLink } from "../connection/redis-link.js";
+import { isRefusedCommand } from "../connection/redis-errors.js";
+import type { RedisLink } from "../connection/redis-link.js";
 
 /** With these settings, Redis has each write on disk before it answers, and never evicts a key. */
 const safeSettings = {

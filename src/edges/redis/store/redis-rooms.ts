@@ -4,24 +4,15 @@ import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from ".
 import type { BrokerSettings } from "../../servers/broker-options.js";
 import { answered, reasonOf } from "../../servers/connect-error.js";
 import type { BrokerConnect } from "../../servers/driver.js";
-import { ServerConnection } from "../../servers/server-connection.js";
+import { SERVER_TIMEOUT_MS, ServerConnection } from "../../servers/server-connection.js";
 import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
-import { Era } from "../connection/era.js";
+import { beginEra, Era } from "../connection/era.js";
 import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
-import { isRefusedCommand, type RedisLink } from "../connection/redis-link.js";
+import { meaningOf, movedTo } from "../connection/redis-errors.js";
+import type { RedisLink } from "../connection/redis-link.js";
 import { dataLossRiskOf } from "./durability.js";
 import { roomScripts, type Script } from "./room-scripts.js";
-
-/** How often a node asks whether the server behind its link is still the same. */
-const SERVER_CHECK_MS = 5_000;
-/** With `idlePeriodMs`, a node that has written nothing asks only after this number of such periods. */
-const SERVER_CHECK_IDLE_PERIODS = 5;
-
-/** In a Redis Cluster: the `host:port` of the server that has the keys, if the error names it. */
-function movedTo(cause: unknown): string | undefined {
-  return /^MOVED \d+ (\S+)/.exec(reasonOf(cause))?.[1];
-}
 
 function run(
   link: RedisLink,
@@ -49,9 +40,6 @@ export class RedisRooms implements RoomStore {
   readonly #era: Era;
   readonly #connection: ServerConnection<RedisLink>;
   readonly #stopChecking: Cancel;
-  readonly #idleCheckMs: number;
-  /** Time until an idle node checks the server. */
-  #untilCheckMs = 0;
   #id: string | undefined = undefined;
 
   /** Rejects with `store_unusable` or `engine_not_installed`. */
@@ -77,20 +65,25 @@ export class RedisRooms implements RoomStore {
 
     this.#servers = servers;
     this.#host = host;
-    this.#idleCheckMs = SERVER_CHECK_IDLE_PERIODS * timing.idlePeriodMs;
     this.#keys = { store: `${base}:store`, era: `${base}:era`, due: `${base}:due` };
     this.#roomKey = topicNames(`${base}:record`, ":");
     this.#logKey = topicNames(`${base}:log`, ":");
-    this.#era = new Era({ key: this.#keys.era, nowMs: () => clock.monotonic(), createName: randomUUID });
+    this.#era = new Era({
+      key: this.#keys.era,
+      clock,
+      createName: randomUUID,
+      idlePeriodMs: timing.idlePeriodMs,
+    });
 
     this.#connection = new ServerConnection(
       {
         connect: (request) => this.#connect(request),
-        isHarmless: (cause) => isRefusedCommand(cause) && movedTo(cause) === undefined,
+        meaningOf,
+        workMs: SERVER_TIMEOUT_MS,
       },
       clock,
     );
-    this.#stopChecking = clock.every(SERVER_CHECK_MS, () => void this.#checkServer());
+    this.#stopChecking = this.#era.whenCheckIsDue(() => void this.#checkServer());
   }
 
   get identity(): string {
@@ -129,7 +122,6 @@ export class RedisRooms implements RoomStore {
     ];
 
     const isWritten = (await this.#run(roomScripts.write, keys, args.map(String))) === 1;
-    this.#untilCheckMs = 0;
     if (isWritten) this.#era.onConfirmed();
     return isWritten;
   }
@@ -146,6 +138,18 @@ export class RedisRooms implements RoomStore {
     return pairs.flatMap((topic, index) =>
       index % 2 === 0 ? { room: JSON.parse(topic), dueAtMs: Number(pairs[index + 1]) } : [],
     );
+  }
+
+  /** Gives the rooms a new epoch, and the history with this key of its era, too. */
+  async markRestored(historyEraKey: string): Promise<void> {
+    await this.#connection.use(async (link) => {
+      await beginEra(link, this.#keys.era, randomUUID());
+
+      await beginEra(link, historyEraKey, randomUUID()).catch((cause: unknown) => {
+        // A Redis Cluster keeps no history.
+        if (movedTo(cause) === undefined) throw cause;
+      });
+    });
   }
 
   async close(): Promise<void> {
@@ -200,10 +204,6 @@ export class RedisRooms implements RoomStore {
 
   /** The server can become a replica, be emptied, or be replaced behind a proxy, while the link stays open. */
   async #checkServer(): Promise<void> {
-    this.#untilCheckMs -= SERVER_CHECK_MS;
-    if (this.#untilCheckMs > 0) return;
-    this.#untilCheckMs = this.#idleCheckMs;
-
     try {
       await this.#connection.use(async (link) => {
         await link.settled();

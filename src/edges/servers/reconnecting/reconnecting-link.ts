@@ -1,16 +1,13 @@
-import { backoffMs } from "../../../core/shared/backoff.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import type { BrokerTiming } from "../broker-options.js";
 import { reasonOf } from "../connect-error.js";
 import type { BrokerDriver, BrokerLink, BrokerLinkHandler, BrokerMessage, LinkHost } from "../driver.js";
+import { reconnectPauseMs } from "../meaning.js";
 import { type Candidate, prepareCandidate, stoppedError } from "./candidate.js";
 import { Handover } from "./handover.js";
 import { Heartbeat, pingPeriodMs } from "./heartbeat.js";
 import { pause } from "./pause.js";
-
-const backoffBaseMs = 100;
-const backoffMaxMs = 2_000;
 
 export interface ReconnectingLinkHandler<Link extends BrokerLink>
   extends Pick<BrokerLinkHandler, "onMessage" | "onRefused"> {
@@ -27,6 +24,8 @@ export interface ReconnectingLinkHandler<Link extends BrokerLink>
  * - It is lost: `#reconnect`.
  * - It is silent while the broker answers on another connection, or for too long: `#probe` and {@link Heartbeat}.
  * - Its server is about to stop: {@link Handover}. Only this case loses no message, and calls neither `onDown` nor `onUp`.
+ *
+ * The client libraries can reconnect by themselves. But they queue messages meanwhile, and do not notice a silent server in time.
  */
 export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   readonly #driver: BrokerDriver<Link>;
@@ -185,7 +184,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   }
 
   #backoffMs(attempt: number): number {
-    return backoffMs(attempt, backoffBaseMs, backoffMaxMs, this.#host.random.fraction());
+    return reconnectPauseMs(attempt, this.#host.random);
   }
 
   #pause(delayMs: number): Promise<void> {

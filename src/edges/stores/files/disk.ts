@@ -1,6 +1,6 @@
 /** File operations for a folder that several processes change at the same time. */
 
-import { mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
+import { constants, type FileHandle, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Resolves with undefined if the operation fails with one of the codes. */
@@ -33,6 +33,19 @@ export async function removeIfEmpty(folder: string): Promise<void> {
   await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], rmdir(folder));
 }
 
+/** Creates a folder and those above it, and waits until their names are on the disk. */
+async function createFolders(folder: string): Promise<void> {
+  const topmost = await unlessMissing(mkdir(folder, { recursive: true }));
+  if (topmost === undefined) return;
+
+  const parents: string[] = [];
+  for (let created = folder; created.length >= topmost.length; created = dirname(created)) {
+    parents.push(dirname(created));
+  }
+  // A process may be allowed to create a name in a folder that it cannot open.
+  await Promise.all(parents.map((parent) => unless(["EACCES"], syncFolder(parent))));
+}
+
 /** Creates a file, and its folder if necessary. Another process may remove that folder again while it is empty. */
 export async function inFolder<Result>(path: string, create: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
@@ -40,14 +53,32 @@ export async function inFolder<Result>(path: string, create: () => Promise<Resul
       return await create();
     } catch (cause) {
       if (Object(cause).code !== "ENOENT" || attempt === 5) throw cause;
-      await unlessMissing(mkdir(dirname(path), { recursive: true }));
+      await createFolders(dirname(path));
     }
   }
 }
 
-/** Writes or appends text, and waits until it is on the disk. */
-export async function writeSynced(path: string, text: string, mode: "w" | "a"): Promise<void> {
+/** Writes a new file, and waits until it is on the disk, with its name. */
+export function writeSynced(path: string, text: string): Promise<void> {
+  return createSynced(path, text, "w");
+}
+
+/** Appends to a file or creates it, and waits until the text is on the disk. */
+export async function appendSynced(path: string, text: string): Promise<void> {
+  const existing = await unlessMissing(open(path, constants.O_WRONLY | constants.O_APPEND));
+
+  if (existing === undefined) await createSynced(path, text, "a");
+  else await writeAndClose(existing, path, text);
+}
+
+async function createSynced(path: string, text: string, mode: "w" | "a"): Promise<void> {
   const file = await inFolder(path, () => open(path, mode, 0o600));
+
+  await writeAndClose(file, path, text);
+  await syncFolder(dirname(path));
+}
+
+async function writeAndClose(file: FileHandle, path: string, text: string): Promise<void> {
   try {
     // One call, so that the appends of several processes do not mix.
     const { bytesWritten } = await file.write(text);

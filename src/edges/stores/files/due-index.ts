@@ -34,6 +34,15 @@ export class DueIndex {
     if (path !== undefined) await removeFile(path);
   }
 
+  /** Removes the folders that a failed `add` has created. Others stay empty until their time has come. */
+  async removeEmptyFolders(key: string, name: RecordName): Promise<void> {
+    const path = this.#pathOf(key, name);
+    if (path === undefined) return;
+
+    for (let folder = dirname(path); folder !== this.#folder; folder = dirname(folder))
+      await removeIfEmpty(folder);
+  }
+
   /** The topic of the room. Undefined if the link is gone. */
   async roomOf({ key, name }: DueRecord): Promise<string | undefined> {
     const content = await unlessMissing(readFile(this.#pathOf(key, name) ?? "", "utf8"));

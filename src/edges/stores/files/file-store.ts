@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import { link, readFile, stat, writeFile } from "node:fs/promises";
+import { chmod, link, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { Cancel } from "../../../contracts/clock.js";
 import type {
@@ -10,7 +10,7 @@ import type {
   Store,
   StoredRoom,
 } from "../../../contracts/store.js";
-import { stackOf } from "../../../runtime/errors.js";
+import { SimurghError, stackOf } from "../../../runtime/errors.js";
 import { invalid } from "../../../runtime/options/option-checks.js";
 import { removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
 import { DueIndex } from "./due-index.js";
@@ -41,7 +41,26 @@ export interface FileStoreOptions {
  */
 export function fileStore({ folder = DEFAULT_STORE_FOLDER }: FileStoreOptions = {}): Store {
   const root = resolve(folder);
-  return { name: "files", rooms: async (host) => new FileRooms(root, await openFolder(root), host) };
+
+  return {
+    name: "files",
+    rooms: async (host) => new FileRooms(root, await openFolder(root), host),
+    markRestored: () => markRestored(root),
+  };
+}
+
+/** The file `restored` is a part of the epoch. A backup may have it, too, so it gets a content that it never had. */
+async function markRestored(root: string): Promise<void> {
+  if ((await unlessMissing(stat(join(root, "store")))) === undefined)
+    throw invalid(`there is no store in ${root}`);
+
+  const id = randomUUID();
+  const draft = join(root, `restored.${id}`);
+  await writeSynced(draft, id);
+  // The nodes may run as another user.
+  await chmod(draft, 0o644);
+  await rename(draft, join(root, "restored"));
+  await syncFolder(root);
 }
 
 /** Creates the folder if it is new. Resolves with its identity. */
@@ -70,9 +89,12 @@ async function createFolder(root: string, path: string): Promise<void> {
   const id = randomUUID();
   const draft = `${path}.${id}`;
 
-  await writeSynced(draft, JSON.stringify({ layout: LAYOUT, id }), "w");
-  await unless(["EEXIST"], link(draft, path));
-  await removeFile(draft);
+  try {
+    await writeSynced(draft, JSON.stringify({ layout: LAYOUT, id }));
+    await unless(["EEXIST"], link(draft, path));
+  } finally {
+    await removeFile(draft);
+  }
 
   await unless(["EEXIST"], writeFile(join(root, ".gitignore"), "*\n", { flag: "wx" }));
   await syncFolder(root);
@@ -105,7 +127,11 @@ class FileRooms implements RoomStore {
   }
 
   async read(room: string): Promise<StoredRoom> {
-    return { record: await this.#folderOf(keyOf(room)).read(), epoch: this.identity };
+    const [record, restored = ""] = await Promise.all([
+      this.#folderOf(keyOf(room)).read(),
+      unlessMissing(readFile(join(this.#root, "restored"), "utf8")),
+    ]);
+    return { record, epoch: this.identity + restored };
   }
 
   tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
@@ -116,7 +142,8 @@ class FileRooms implements RoomStore {
     return this.#logs.read(keyOf(room), afterVersion);
   }
 
-  async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
+  async write(write: RoomWrite): Promise<boolean> {
+    const { room, expectedTag, tag, version, dueAtMs } = write;
     const key = keyOf(room);
     const folder = this.#folderOf(key);
     const name = { version, dueAtMs, tag };
@@ -124,14 +151,47 @@ class FileRooms implements RoomStore {
     const head = await folder.head();
     if (head?.tag !== expectedTag) return false;
 
-    // All that belongs to the record exists before the record counts.
-    const preparing = folder.prepare(name, room, record).then(() => this.#addToIndex(key, folder, name));
-    await Promise.all([preparing, this.#logs.append(key, version, entry, this.#host.clock.now())]);
+    const isWritten = await this.#prepare(key, name, write)
+      .then(() => folder.moveHead(head, name))
+      .catch(async (cause: unknown) => {
+        await this.#undo(key, name);
+        // The disk is full or read-only, but not away: reads go on.
+        throw new SimurghError("store_refused", Object(cause).message, { cause });
+      });
 
-    const isWritten = await folder.moveHead(head, name);
     const unused = isWritten ? head : name;
     if (unused !== undefined) await this.#discard(key, unused);
     return isWritten;
+  }
+
+  /** All that belongs to a record exists before the record counts. If it rejects, none of its steps is still running. */
+  async #prepare(key: string, name: RecordName, { room, record, entry }: RoomWrite): Promise<void> {
+    const folder = this.#folderOf(key);
+    const steps = [
+      folder.prepare(name, room, record).then(() => this.#addToIndex(key, folder, name)),
+      this.#logs.append(key, name.version, entry, this.#host.clock.now()),
+    ];
+
+    await Promise.allSettled(steps);
+    await Promise.all(steps);
+  }
+
+  /** Removes the files of a write that has failed, as on a full disk. No other node could: to them, it may still succeed. Never rejects. */
+  async #undo(key: string, name: RecordName): Promise<void> {
+    const folder = this.#folderOf(key);
+
+    try {
+      // Only the last sync has failed.
+      if ((await folder.head())?.tag === name.tag) return;
+
+      await Promise.all([folder.removeDraft(name), this.#discard(key, name)]);
+      await Promise.all([folder.tidy(), this.#due.removeEmptyFolders(key, name)]);
+    } catch (cause) {
+      this.#host.logger.warn("files of a failed write not removed", {
+        folder: this.#root,
+        error: stackOf(cause),
+      });
+    }
   }
 
   async #addToIndex(key: string, folder: RoomFolder, name: RecordName): Promise<void> {

@@ -1,6 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { list, removeFile, removeIfEmpty, unlessMissing, writeSynced } from "./disk.js";
+import { appendSynced, list, removeFile, removeIfEmpty, unlessMissing } from "./disk.js";
 
 /** The entries of this many versions share a file. */
 const VERSIONS_PER_FILE = 128;
@@ -24,7 +24,7 @@ export class Logs {
     const period = Math.floor(nowMs / PERIOD_MS);
     const path = join(this.#folder, key, `${block}_${period}`);
 
-    return writeSynced(path, `\n${version} ${entry.length} ${entry}`, "a");
+    return appendSynced(path, `\n${version} ${entry.length} ${entry}`);
   }
 
   async read(key: string, afterVersion: number): Promise<string[]> {

@@ -96,8 +96,17 @@ export class RoomFolder {
 
   /** Writes a record that does not count yet. */
   async prepare(name: RecordName, room: string, record: string): Promise<void> {
-    await writeSynced(this.pathOf(name), `${JSON.stringify(room)}\n${record}`, "w");
-    await syncFolder(this.#folder);
+    await writeSynced(this.pathOf(name), `${JSON.stringify(room)}\n${record}`);
+  }
+
+  /** Removes what `moveHead` has left when it failed. */
+  async removeDraft(name: RecordName): Promise<void> {
+    await rm(this.#draftOf(name), { recursive: true, force: true });
+  }
+
+  /** The folder that becomes the head of a first record. */
+  #draftOf(name: RecordName): string {
+    return `${this.pathOf(name)}.head`;
   }
 
   /** Makes a prepared record the current one. Resolves with false if the head is not `from` any more. */
@@ -112,7 +121,7 @@ export class RoomFolder {
 
   /** A folder can be renamed onto another one only if that one is missing or empty. */
   async #createHead(name: RecordName): Promise<boolean> {
-    const draft = `${this.pathOf(name)}.head`;
+    const draft = this.#draftOf(name);
     await inFolder(draft, () => mkdir(draft));
     await writeFile(join(draft, formatName(name)), "");
     await syncFolder(draft);

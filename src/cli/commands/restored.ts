@@ -1,0 +1,37 @@
+import { type Command, Option } from "commander";
+import { defaultSchema } from "../../edges/postgres/install-sql.js";
+import { variables } from "../fleet/messages.js";
+import { prefixOption, withVariable } from "../options.js";
+import { createStore, type StoreChoice, storeChoices } from "../store.js";
+
+interface RestoredOptions {
+  readonly store: StoreChoice;
+  readonly prefix: string;
+  readonly schema: string;
+}
+
+const help = `
+It reads the address of the store from the same variable as "simurgh node".
+
+Example:
+  DATABASE_URL=postgresql://… simurgh restored --store postgres`;
+
+export function addRestored(program: Command): void {
+  const lasting = storeChoices.filter((choice) => choice !== "memory");
+  const store = new Option("--store <store>", "the kind of store").choices(lasting).makeOptionMandatory();
+
+  program
+    .command("restored")
+    .summary("record that a store was restored from a backup")
+    .description(
+      "Records that a store was restored from a backup. The nodes then tell their clients that rooms and history may have gone back in time.",
+    )
+    .addOption(withVariable(store, variables.store))
+    .addOption(prefixOption())
+    .option("--schema <name>", "the schema of the tables in PostgreSQL", defaultSchema)
+    .addHelpText("after", help)
+    .action(async ({ store: choice, prefix, schema }: RestoredOptions) => {
+      await createStore(choice, { prefix, schema, createTables: false }).markRestored?.();
+      process.stdout.write(`the store ${choice} has a new epoch\n`);
+    });
+}

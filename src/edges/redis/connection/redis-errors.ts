@@ -1,0 +1,32 @@
+import { reasonOf } from "../../servers/connect-error.js";
+import type { Meaning } from "../../servers/meaning.js";
+import { redisPackage } from "./redis-package.js";
+
+/**
+ * Error replies after which only another connection can help: the server has another role, lost the scripts or the login of this one,
+ * or is the wrong one of a cluster. Redis 6 repeats such an error inside that of a script.
+ */
+const isOutdated = /(^|: -)(READONLY|MASTERDOWN|LOADING|NOSCRIPT|NOAUTH)|^MOVED/;
+
+/** What an error of a command means. */
+export function meaningOf(error: unknown): Meaning {
+  if (!(error instanceof redisPackage.ErrorReply) || isOutdated.test(error.message)) return "away";
+  return error.message.startsWith("TRYAGAIN") ? "again" : "refused";
+}
+
+/** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
+export function isRefusedCommand(error: unknown): boolean {
+  return meaningOf(error) !== "away";
+}
+
+/** Whether another attempt to connect would fail alike. Other replies to a new connection, such as "too many clients", pass. */
+export function isLoginRefused(error: unknown): boolean {
+  return /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/.test(
+    reasonOf(error),
+  );
+}
+
+/** In a Redis Cluster: the `host:port` of the server that has the keys, if the error names it. */
+export function movedTo(error: unknown): string | undefined {
+  return /^MOVED \d+ (\S+)/.exec(reasonOf(error))?.[1];
+}

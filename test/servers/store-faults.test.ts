@@ -1,0 +1,229 @@
+/** What the clients of every store see at a refusal, a lock, an outage and a restore. */
+
+import { mesh } from "simurgh";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { faultyStores } from "../support/faulty-servers.js";
+import { startFleet } from "../support/fleet.js";
+import { ask, freePort } from "../support/http.js";
+import { lastingStores } from "../support/lasting-stores.js";
+import { createNotesNode, lasting, startNotesNode, startUser } from "../support/notes-app.js";
+import { psql } from "../support/postgres.js";
+import { fixture, runSimurgh, simurgh } from "../support/program.js";
+import { openRooms } from "../support/room-stores.js";
+import { requireServer } from "../support/servers.js";
+import { thisRelease } from "../support/stored-app.js";
+import { until } from "../support/wait.js";
+
+const loopback = { host: "127.0.0.1", port: 0 };
+
+for (const { name, program, start } of faultyStores) {
+  describe.skipIf(requireServer(program).missing)(`the store ${name}`, () => {
+    async function setUp(timeoutMs = 8_000) {
+      const server = await start();
+      const node = await startNotesNode(server.store, { rooms: { acceptDataLoss: true, timeoutMs } });
+      const user = await startUser(node.port);
+
+      await Promise.all([user.write("before"), user.say("before")]);
+      return { server, node, user };
+    }
+
+    it("keeps its connections while it refuses writes, fails those pushes, and goes on afterwards", async () => {
+      const { server, node, user } = await setUp(1_000);
+      const heal = await server.refuseWrites();
+      // A client would repeat the action for a minute.
+      const expectRefusals = async () => {
+        await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
+        const reply = await node.endpoint.room("board:1").call("write", { text: "refused" });
+        expect(reply.response).toEqual({ reason: "store unavailable" });
+      };
+
+      await expectRefusals();
+      await until(() => node.endpoint.room("board:1").state(), "the room can be read");
+      const [connections, recoveries] = [server.relay.accepted, node.countLines("answers again")];
+
+      for (let round = 0; round < 3; round++) await expectRefusals();
+      // A pool may grow to its limit.
+      expect(server.relay.accepted - connections).toBeLessThanOrEqual(4);
+      expect(node.countLines("answers again")).toBe(recoveries);
+      expect(node.countLines("store refused a request")).toBeGreaterThan(0);
+
+      await heal();
+      await until(() => user.write("after").then(() => true), "an action counts");
+      await until(() => user.say("after").then(() => true), "a message is kept");
+      await until(() => user.heard.includes("after") && user.texts()?.includes("after"), "both arrive");
+      expect([user.texts(), user.heard, user.roomGaps]).toEqual([
+        ["before", "after"],
+        ["before", "after"],
+        0,
+      ]);
+    });
+
+    it("lets pushes wait for a lock, and drops no connection", async () => {
+      const { server, node, user } = await setUp();
+      const closed = () => server.relay.accepted - server.relay.connections;
+      const closedBefore = closed();
+
+      const heal = await server.lock();
+      const pushes = Promise.all([user.write("locked"), user.say("locked")]);
+      await lasting(2_500);
+      await heal();
+      await pushes;
+
+      await until(() => user.heard.length === 2 && user.texts()?.length === 2, "both arrive");
+      expect([user.texts(), user.heard, user.roomGaps]).toEqual([
+        ["before", "locked"],
+        ["before", "locked"],
+        0,
+      ]);
+      expect(closed()).toBe(closedBefore);
+      expect(node.countLines("failed")).toBe(0);
+    });
+
+    it("lets pushes wait during an outage, backs off, and counts them once", async () => {
+      const { server, user } = await setUp();
+
+      const heal = await server.stop();
+      const connections = server.relay.accepted;
+      const pushes = Promise.all([user.write("away"), user.say("away")]);
+      await lasting(2_000);
+      expect(server.relay.accepted - connections).toBeLessThan(30);
+      await heal();
+      await pushes;
+
+      await until(() => user.heard.includes("away") && user.texts()?.length === 2, "both arrive");
+      expect(user.texts()).toEqual(["before", "away"]);
+      expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "away"]);
+    });
+
+    it("makes listen reject while it is away, and listen can be called again", async () => {
+      const server = await start();
+      const heal = await server.stop();
+      const { endpoint } = createNotesNode(server.store);
+      const options = {
+        ...loopback,
+        healthPort: await freePort(),
+        dashboardToken: "a-token-of-20-characters",
+      };
+
+      await expect(endpoint.listen(options)).rejects.toMatchObject({ code: "store_unusable" });
+      await heal();
+      const user = await startUser((await endpoint.listen(options)).port);
+
+      await Promise.all([user.write("first"), user.say("first")]);
+      expect((await ask(options.healthPort, "/ready")).status).toBe(200);
+    });
+
+    it("makes simurgh node wait while it is away, alive but not ready", async () => {
+      const server = await start();
+      const heal = await server.stop();
+      const healthPort = await freePort();
+      const args = ["--store", name, "--port", "0", "--health-port", String(healthPort)];
+      const node = simurgh(["node", fixture("notes-app.mjs"), ...args], server.env);
+      onTestFinished(() => void node.child.kill("SIGKILL"));
+
+      await until(
+        () => `${node.stdout}${node.stderr}`.includes("waiting for the store"),
+        "the node says why it waits",
+      );
+      expect((await ask(healthPort, "/health")).status).toBe(200);
+      expect((await ask(healthPort, "/ready")).status).toBe(503);
+
+      await heal();
+      await until(async () => (await ask(healthPort, "/ready")).status === 200, "the node is ready");
+    });
+
+    it("is not waited for if it refuses the login", async () => {
+      const server = await start();
+      const failure = await openRooms(server.storeOfStranger).catch((cause: unknown) => cause);
+
+      expect(failure).toMatchObject({ code: "store_unusable" });
+      expect(failure).not.toHaveProperty("isStoreAway");
+    });
+
+    it("lets the first client of a node join at once, beside a node that has the store, too", async () => {
+      const { store } = await start();
+      const [secret, meshPort] = ["a secret of enough bytes for all", await freePort()];
+      // With such a period, a node that waited for the next status would keep its clients waiting for minutes.
+      const fleet = { statusPeriodMs: 120_000 };
+
+      for (const options of [{ listen: { port: meshPort } }, { peers: [`127.0.0.1:${meshPort}`] }]) {
+        const { port } = await startNotesNode(store, { fleet, pubsub: mesh({ secret, ...options }) });
+        await (await startUser(port)).say("first");
+      }
+    });
+  });
+}
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)("a command whose store is away", () => {
+  const [{ start } = expect.fail()] = faultyStores;
+
+  it("waits beyond --ready-timeout under simurgh up", async () => {
+    const server = await start();
+    const heal = await server.stop();
+    const args = ["--nodes", "1", "--balancer", "embedded", "--store", "postgres", "--ready-timeout", "4"];
+    const fleet = await startFleet(args, "notes-app.mjs", undefined, server.env);
+    onTestFinished(() => fleet.end());
+
+    await until(
+      () => `${fleet.up.stdout}${fleet.up.stderr}`.includes("waiting for the store"),
+      "a node waits",
+    );
+    await lasting(4_000);
+    await heal();
+    await fleet.up.line("ready http");
+  });
+
+  it("fails at once for an unknown role", async () => {
+    const { env } = await start();
+    const DATABASE_URL = env.DATABASE_URL?.replace("postgres@", "stranger@");
+
+    const ended = await runSimurgh(["node", fixture("notes-app.mjs"), "--store", "postgres", "--port", "0"], {
+      DATABASE_URL,
+    });
+    expect(ended).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('role "stranger" does not exist'),
+    });
+  });
+});
+
+const variables = {
+  files: "SIMURGH_STORE_FOLDER",
+  postgres: "DATABASE_URL",
+  redis: "REDIS_URL",
+  nats: "NATS_URL",
+};
+
+describe("a restore that no node can notice", () => {
+  for (const { name, program, keepsHistory, start, open } of lastingStores) {
+    const isMissing = program !== undefined && requireServer(program).missing;
+
+    it.skipIf(isMissing)(`is told once after simurgh restored, with ${name}`, async () => {
+      const server = await start();
+      onTestFinished(() => server.end());
+      if (name === "postgres") await psql(server.address, thisRelease.installSql());
+      const store = open(thisRelease, server.address);
+
+      const before = await startNotesNode(store);
+      const user = await startUser(before.port);
+      await Promise.all([user.write("before"), user.say("before")]);
+      const { position } = await before.endpoint.history("chat:1");
+      await before.endpoint.stop();
+
+      // To the store, the backup is all that there has ever been.
+      const env = { [Reflect.get(variables, name)]: server.address };
+      expect(await runSimurgh(["restored", "--store", name], env)).toMatchObject({ code: 0, stderr: "" });
+
+      const after = createNotesNode(store);
+      await after.endpoint.listen({ ...loopback, port: before.port });
+      await Promise.all([user.write("after"), user.say("after")]);
+      await Promise.all([user.write("later"), user.say("later")]);
+
+      await until(() => user.heard.includes("later") && user.texts()?.includes("later"), "both arrive");
+      expect([user.texts(), user.roomGaps]).toEqual([["before", "after", "later"], 1]);
+      expect(user.heard).toEqual(["before", "told", "after", "later"]);
+      if (keepsHistory)
+        expect(await after.endpoint.history("chat:1", position)).toMatchObject({ recovered: false });
+    });
+  }
+});

@@ -1,0 +1,171 @@
+import { natsStore } from "simurgh/nats";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type Broker, startNats } from "../support/brokers.js";
+import { freePort } from "../support/http.js";
+import { askJetStream, startJetStreamCluster } from "../support/jetstream.js";
+import { lasting, startNotesNode, startUser } from "../support/notes-app.js";
+import { Relay } from "../support/relay.js";
+import { openRooms, writeAfter } from "../support/room-stores.js";
+import { requireServer } from "../support/servers.js";
+import { until } from "../support/wait.js";
+
+const natsServer = requireServer("nats-server");
+const jetStream = "jetstream { store_dir: data }";
+
+const storeAt = ({ port }: Pick<Broker, "port">) => natsStore({ servers: `127.0.0.1:${port}` });
+
+async function start(config: string): Promise<Broker> {
+  const server = await startNats(natsServer, config);
+  onTestFinished(() => server.end());
+  return server;
+}
+
+function startWithAccount(limits: string): Promise<Broker> {
+  return start(
+    `${jetStream}\naccounts { app { jetstream { ${limits} }, users: [{ user: app }] } }\nno_auth_user: app`,
+  );
+}
+
+/** Resolves with the leaf. */
+async function startLeaf(hubConfig: string, leafConfig: string): Promise<Broker> {
+  const port = await freePort();
+  const hub = await start(`leafnodes { listen: "127.0.0.1:${port}" }\n${hubConfig}`);
+  const leaf = await start(
+    `server_name: leaf\nleafnodes { remotes: [{ url: "nats://127.0.0.1:${port}" }] }\n${leafConfig}`,
+  );
+
+  await until(() => hub.output.includes("Leafnode connection created"), "the leaf has connected");
+  await until(() => askJetStream(leaf, "INFO"), "JetStream answers at the leaf");
+  return leaf;
+}
+
+describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () => {
+  it("reads long histories although the account allows no further consumer", async () => {
+    const server = await startWithAccount("max_consumers: 1");
+    const topics = Array.from({ length: 10 }, (_, index) => `chat:${index}` as const);
+    const writer = await startNotesNode(storeAt(server));
+
+    // Each message is a batch of its own.
+    for (let n = 1; n <= 30; n++) {
+      for (const topic of topics) writer.endpoint.broadcast(topic, "said", { text: String(n) });
+      const hasIt = async (topic: string) => (await writer.endpoint.history(topic)).messages.length === n;
+      await until(async () => (await Promise.all(topics.map(hasIt))).every(Boolean), "the messages are kept");
+    }
+    const config = { durable_name: "other", ack_policy: "explicit" };
+    await askJetStream(server, "CONSUMER.DURABLE.CREATE.simurgh_history.other", {
+      stream_name: "simurgh_history",
+      config,
+    });
+
+    const reader = await startNotesNode(storeAt(server));
+    const pages = await Promise.all(topics.map((topic) => reader.endpoint.history(topic)));
+    expect(pages.map(({ messages }) => messages.length)).toEqual(topics.map(() => 30));
+    expect(reader.countLines("failed")).toBe(0);
+  });
+
+  it("creates its streams in an account that demands their size, and leaves half of the account", async () => {
+    const server = await startWithAccount("max_bytes_required: true, max_file: 80000000");
+    const user = await startUser((await startNotesNode(storeAt(server))).port);
+    await Promise.all([user.write("first"), user.say("first")]);
+
+    for (const kind of ["rooms", "log", "due", "history"]) {
+      const { config } = await askJetStream<{ config: object }>(server, `STREAM.INFO.simurgh_${kind}`);
+      expect(config).toMatchObject({ max_bytes: 10_000_000, discard: "new" });
+    }
+  });
+
+  it("takes a leaf node with its own JetStream for a single server, and notices its restart", async () => {
+    const leaf = await startLeaf("", "jetstream { store_dir: data, domain: leaf }");
+    const rooms = await openRooms(storeAt(leaf));
+    const { epoch } = await rooms.read("room:1");
+    expect(rooms.dataLossRisk).toBeUndefined();
+
+    await leaf.kill();
+    await leaf.restart();
+    expect((await until(() => rooms.read("room:1"), "the store answers")).epoch).not.toBe(epoch);
+  });
+
+  it("refuses a message behind a leaf node if reading it would close the leaf connection", async () => {
+    const sharesApi = 'default_js_domain: { "$G": "" }';
+    const leaf = await startLeaf(`${jetStream}\n${sharesApi}`, sharesApi);
+    const user = await startUser((await startNotesNode(storeAt(leaf))).port);
+
+    await expect(user.say("x".repeat(850_000))).rejects.toThrow();
+    await user.say("x".repeat(780_000));
+
+    const { messages } = await (await startNotesNode(storeAt(leaf))).endpoint.history("chat:1");
+    expect(messages.map(({ payload }) => Object(payload).text.length)).toEqual([780_000]);
+    expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
+  });
+
+  it("compares large quiet rooms and topics without downloading them, and sees each change", async () => {
+    const server = await start(jetStream);
+    const relay = await Relay.start(`127.0.0.1:${server.port}`);
+    const counted = natsStore({ servers: relay.address, client: { ignoreClusterUpdates: true } });
+    const [writer, reader] = [await openRooms(storeAt(server)), await openRooms(counted)];
+    const record = JSON.stringify("x".repeat(50_000));
+    const writes = ["a", "b", "c"].map((room) => writeAfter(undefined, { room, record }));
+    const [first = expect.fail(), second = expect.fail(), third = expect.fail()] = writes;
+    const tags = () => reader.tags(["a", "b", "c"]);
+
+    for (const write of writes) await writer.write(write);
+    await tags();
+    const user = await startUser((await startNotesNode(counted)).port);
+    await user.say("x".repeat(50_000));
+    await lasting(1_200);
+
+    const bytesBefore = relay.answeredBytes;
+    expect(await tags()).toEqual(writes.map(({ tag }) => tag));
+    await lasting(1_200);
+    expect(relay.answeredBytes - bytesBefore).toBeLessThan(50_000);
+
+    const changed = writeAfter(first, { record });
+    await writer.write(changed);
+    await writer.remove(second.room, second.tag);
+    expect(await tags()).toEqual([changed.tag, undefined, third.tag]);
+  });
+
+  it("tells clients once if a stream is deleted while one of two nodes has no clients", async () => {
+    const server = await start(jetStream);
+    const [busy, idle] = [await startNotesNode(storeAt(server)), await startNotesNode(storeAt(server))];
+    const first = await startUser(busy.port);
+    await Promise.all([first.write("before"), first.say("before")]);
+
+    for (const kind of ["history", "rooms"]) await askJetStream(server, `STREAM.DELETE.simurgh_${kind}`);
+    await until(() => first.heard.includes("told") && first.roomGaps > 0, "the first client is told");
+
+    const second = await startUser(idle.port);
+    for (const [n, user] of [second, first, second, first].entries()) {
+      await Promise.all([user.write(String(n)), user.say(String(n))]);
+      await until(
+        () =>
+          [first, second].every(({ heard, texts }) => heard.includes(String(n)) && texts()?.length === n + 1),
+        "both have it",
+      );
+    }
+
+    expect([first.heard, first.roomGaps]).toEqual([["before", "told", "0", "1", "2", "3"], 1]);
+    expect([second.heard, second.roomGaps]).toEqual([["0", "1", "2", "3"], 0]);
+  });
+
+  it("keeps its link when several nodes of a cluster move the same timers", async () => {
+    const servers = await startJetStreamCluster(natsServer);
+    onTestFinished(async () => void (await Promise.all(servers.map((server) => server.end()))));
+    const nodes = [];
+    for (const server of servers) nodes.push(await openRooms(storeAt(server)));
+    const [writer = expect.fail()] = nodes;
+    const nowMs = Date.now();
+
+    for (let round = 0; round < 5; round++) {
+      const early = Array.from({ length: 20 }, (_, index) =>
+        writeAfter(undefined, { room: `room:${round}:${index}`, dueAtMs: nowMs }),
+      );
+      await Promise.all(early.map((write) => writer.write(write)));
+      await Promise.all(
+        early.map((write) => writer.write(writeAfter(write, { dueAtMs: nowMs + 3_600_000 }))),
+      );
+
+      expect(await Promise.all(nodes.map((rooms) => rooms.due(0, nowMs, 100)))).toEqual([[], [], []]);
+    }
+  });
+});

@@ -1,0 +1,187 @@
+import { chownSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { installSql, postgres, postgresStore } from "simurgh/postgres";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Authority } from "../support/certificates.js";
+import { freePort } from "../support/http.js";
+import { startNotesNode, startUser } from "../support/notes-app.js";
+import { createDatabase, psql, startPostgres, urlOf } from "../support/postgres.js";
+import { postgresUser } from "../support/postgres-user.js";
+import { systemParts } from "../support/pubsub-engines.js";
+import { Relay } from "../support/relay.js";
+import { readStored } from "../support/releases.js";
+import { newPrefix, openRooms, writeAfter } from "../support/room-stores.js";
+import { requireServer } from "../support/servers.js";
+import { until } from "../support/wait.js";
+
+const openssl = requireServer("openssl");
+
+async function newDatabase(sql?: string) {
+  const database = await createDatabase(undefined, sql);
+  onTestFinished(() => database.end());
+  return database;
+}
+
+async function newServer(settings?: readonly string[]) {
+  const server = await startPostgres(settings);
+  onTestFinished(() => server.end());
+  return { ...server, url: urlOf(server.folder, "postgres") };
+}
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreSQL as people have it", () => {
+  it("repeats statements at once if serializable is the default", async () => {
+    const { url, client } = await newDatabase();
+    await client.query(`alter database ${client.database} set default_transaction_isolation = serializable`);
+    const nodes = [
+      await startNotesNode(postgresStore({ url })),
+      await startNotesNode(postgresStore({ url })),
+    ];
+    const users = await Promise.all(nodes.map(({ port }) => startUser(port)));
+
+    await Promise.all(
+      users.map(async (user, side) => {
+        for (let n = 0; n < 50; n++)
+          await Promise.all([user.say(`${side} ${n}`), user.write(`${side} ${n}`)]);
+      }),
+    );
+
+    await until(
+      () => users.every((user) => user.heard.length === 100 && user.texts()?.length === 100),
+      "all arrive",
+    );
+    expect(nodes.map(({ countLines }) => countLines("could not serialize"))).toEqual([0, 0]);
+  });
+
+  it("leaves no statement waiting at the server while its tables are locked", async () => {
+    const { url, client } = await newDatabase();
+    // The default would need a longer lock.
+    const options = { url, client: { query_timeout: 3_000 } };
+    const node = await startNotesNode(postgresStore(options), { outbox: postgres(options) });
+    const user = await startUser(node.port);
+
+    await client.query("begin; lock table simurgh.rooms, simurgh.topics, simurgh.committed");
+    const pushes = Promise.allSettled([user.say("locked"), user.write("locked")]);
+    await client.query("select pg_sleep(7)");
+    const { rows } = await client.query(`select count(*)::int as sessions,
+        extract(epoch from max(clock_timestamp() - query_start) filter (where wait_event_type = 'Lock'))::float as "longestWaitS"
+      from pg_stat_activity where datname = current_database() and application_name like 'simurgh%'`);
+    await client.query("commit");
+    await pushes;
+
+    expect(rows[0].sessions).toBeLessThanOrEqual(7);
+    expect(rows[0].longestWaitS).toBeLessThan(3);
+    await until(() => user.write("after").then(() => true), "an action counts");
+  });
+
+  it("shares the connections that a role may have", async () => {
+    const { folder, url } = await newServer();
+    await psql(url, "create role app login connection limit 1; create schema simurgh authorization app");
+    const rooms = await openRooms(
+      postgresStore({ url: urlOf(folder, "postgres", "app"), createTables: true }),
+    );
+
+    const logs = await Promise.all(Array.from({ length: 20 }, (_, index) => rooms.log(`room:${index}`, 0)));
+    expect(logs.flat()).toEqual([]);
+  });
+
+  it("is installed by a role that owns the schema, but may not create one", async () => {
+    const { folder, url } = await newServer();
+    await psql(url, "create role app login; create schema simurgh authorization app");
+    const ownUrl = urlOf(folder, "postgres", "app");
+
+    await psql(ownUrl, installSql());
+    expect(await (await openRooms(postgresStore({ url: ownUrl }))).write(writeAfter())).toBe(true);
+  });
+
+  it("compiles no statement with JIT after ANALYZE", async () => {
+    const { client } = await newDatabase();
+    const plans: string[] = [];
+    client.on("notice", ({ message = "" }) => void plans.push(message));
+    await client.query(`select simurgh.current_epoch(); analyze; load 'auto_explain';
+      set auto_explain.log_min_duration = 0; set auto_explain.log_nested_statements = on; set auto_explain.log_level = notice`);
+
+    await client.query("select simurgh.append_messages(60000, 120000, 100, '{a}', '{1}', '{x}', '{x}')");
+    expect(plans.join()).toContain("store_epoch");
+    expect(plans.join()).not.toContain("JIT");
+  });
+
+  it.each([
+    [false, 1],
+    [true, 0],
+  ])(
+    "works with the functions of 0.3.0, and updates them if createTables is %s",
+    async (createTables, warnings) => {
+      const { url } = await newDatabase(readStored("0.3.0", "postgres-install.sql"));
+      const node = await startNotesNode(postgresStore({ url, createTables }));
+      const user = await startUser(node.port);
+
+      await Promise.all([user.write("first"), user.say("first")]);
+      expect(Math.min(node.countLines("functions of the store are outdated"), 1)).toBe(warnings);
+    },
+  );
+
+  it.each(['"URL"', "'URL'", " URL", "URL \r", '" URL" '])("takes the address %j", async (pattern) => {
+    const { url } = await newDatabase();
+    const rooms = await openRooms(postgresStore({ url: pattern.replace("URL", url), prefix: newPrefix() }));
+    expect(await rooms.write(writeAfter())).toBe(true);
+  });
+
+  it("refuses an address that is no URL, without repeating it", async () => {
+    const failure = await openRooms(postgresStore({ url: "host=127.0.0.1 password=secret" })).catch(String);
+
+    expect(failure).toContain("is no URL");
+    expect(failure).not.toContain("secret");
+  });
+
+  it("closes a connection that is still opening", async () => {
+    const port = await freePort();
+    await newServer(["listen_addresses=127.0.0.1", `port=${port}`]);
+    const relay = await Relay.start(`127.0.0.1:${port}`);
+    const store = postgresStore({
+      url: `postgresql://postgres@${relay.address}/postgres`,
+      createTables: true,
+    });
+    const rooms = await store.rooms({ ...systemParts, logMs: 1_000 });
+
+    relay.silence();
+    const requests = Promise.allSettled([1, 2, 3, 4].map((index) => rooms.log(`room:${index}`, 0)));
+    await until(() => relay.connections === 3, "the pool opens its other connections");
+    await rooms.close();
+
+    // Long before the attempts time out.
+    await until(() => relay.connections === 0, "all connections are closed", 5_000);
+    expect((await requests).map(({ status }) => status)).toEqual(Array(4).fill("rejected"));
+  });
+
+  it.skipIf(openssl.missing)("advises a way to name a private authority that a URL can take", async () => {
+    const authority = new Authority(openssl.path);
+    const folder = mkdtempSync(join(tmpdir(), "simurgh-tls-"));
+    onTestFinished(() => {
+      authority.dispose();
+      rmSync(folder, { recursive: true });
+    });
+
+    const files = { ...authority.issue("DNS:localhost"), ca: authority.ca };
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(folder, name), text, { mode: 0o600 });
+    for (const name of ["", "cert", "key"])
+      if (postgresUser) chownSync(join(folder, name), postgresUser.uid, postgresUser.gid);
+
+    const port = await freePort();
+    const tls = ["ssl=on", `ssl_cert_file=${folder}/cert`, `ssl_key_file=${folder}/key`];
+    await newServer(["listen_addresses=127.0.0.1", `port=${port}`, ...tls]);
+    const open = (query: string) =>
+      openRooms(
+        postgresStore({
+          url: `postgresql://postgres@localhost:${port}/postgres${query}`,
+          createTables: true,
+        }),
+      );
+
+    const [advice = ""] =
+      /\?sslmode=\S+FILE/.exec(String(await open("?sslmode=verify-full").catch(String))) ?? [];
+    expect(advice).not.toBe("");
+    expect(await (await open(advice.replace("FILE", join(folder, "ca")))).write(writeAfter())).toBe(true);
+  });
+});
