@@ -152,12 +152,15 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     const servers = await startJetStreamCluster(natsServer);
     onTestFinished(async () => void (await Promise.all(servers.map((server) => server.end()))));
     const nodes = [];
-    for (const server of servers) nodes.push(await openRooms(storeAt(server)));
+    for (const server of [...servers, ...servers]) nodes.push(await openRooms(storeAt(server)));
     const [writer = expect.fail()] = nodes;
     const nowMs = Date.now();
 
-    for (let round = 0; round < 5; round++) {
-      const early = Array.from({ length: 20 }, (_, index) =>
+    // With many rooms, nodes delete what another one reads. With a single one, they add its marker in the same moment.
+    const roomsByRound: number[] = [...Array(5).fill(20), ...Array(30).fill(1)];
+
+    for (const [round, length] of roomsByRound.entries()) {
+      const early = Array.from({ length }, (_, index) =>
         writeAfter(undefined, { room: `room:${round}:${index}`, dueAtMs: nowMs }),
       );
       await Promise.all(early.map((write) => writer.write(write)));
@@ -165,7 +168,8 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
         early.map((write) => writer.write(writeAfter(write, { dueAtMs: nowMs + 3_600_000 }))),
       );
 
-      expect(await Promise.all(nodes.map((rooms) => rooms.due(0, nowMs, 100)))).toEqual([[], [], []]);
+      const due = await Promise.all(nodes.map((rooms) => rooms.due(0, nowMs, 100)));
+      expect(due.flat()).toEqual([]);
     }
   });
 });

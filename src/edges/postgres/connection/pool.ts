@@ -6,6 +6,9 @@ import { hasCode, sqlStates } from "./postgres-errors.js";
 /** Enough for a batch of writes, a batch of reads, and a slow statement beside them. */
 const CONNECTIONS_MAX = 3;
 
+/** An unused connection is closed after this time. In a full database, another pool may be waiting for it. */
+const IDLE_MS = 30_000;
+
 /** For this time, a node takes it for granted that the database is still full, or still read-only. */
 const RECHECK_MS = 10_000;
 
@@ -49,7 +52,10 @@ export class Pool implements Session {
 
     const { connectionTimeoutMillis: given } = access.client ?? {};
     const connectionTimeoutMillis = typeof given === "number" ? given : POSTGRES_TIMEOUT_MS;
-    const pool = new Pool(new pg.Pool({ Client, connectionTimeoutMillis, idleTimeoutMillis: 0 }), clock);
+    const pool = new Pool(
+      new pg.Pool({ Client, connectionTimeoutMillis, idleTimeoutMillis: IDLE_MS }),
+      clock,
+    );
 
     dropped.addEventListener("abort", () => pool.#end());
     return pool;
