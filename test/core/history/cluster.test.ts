@@ -60,6 +60,20 @@ describe("a cluster is complete", () => {
     expect(cluster.isComplete).toBe(true);
   });
 
+  it("at once when a node returns that has failed twice, long ago", () => {
+    const cluster = linkedWith("b", "c");
+    cluster.onLost("b");
+    announce(cluster, "b", { incarnation: "b2" });
+    pass(cluster, 10_000);
+    cluster.onLost("b");
+    pass(cluster, 10_000);
+
+    cluster.onLinked("b");
+    cluster.tick();
+    announce(cluster, "b", { incarnation: "b3" });
+    expect(cluster.isComplete).toBe(true);
+  });
+
   it("not while a peer misses two nodes that this node has never met", () => {
     const cluster = linkedWith();
     announce(cluster, "b", { missing: ["c", "d"] });
