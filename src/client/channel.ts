@@ -61,8 +61,9 @@ export interface ClientChannel<Types = unknown> {
     listener: (payload: Received<Sends<Types>[Event]>) => void,
   ): () => void;
   /**
-   * Calls `listener` before the messages that `since` asks for, and after each rejoin, until the returned function is called. Only
-   * for a handle that has joined with `since`. While there is no such listener, the notice arrives as the event `history`.
+   * Calls `listener` before the messages that `since` asks for, and after each rejoin, until the returned function is called. If the
+   * handle has joined without `since`, it is called only when messages are missing. With `since` and without such a listener, the notice
+   * arrives as the event `history`.
    */
   onHistory(listener: (notice: HistoryEvent) => void): () => void;
   /**

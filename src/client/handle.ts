@@ -166,6 +166,10 @@ export class Handle implements Subscriber {
     this.#emit(event, payload);
   }
 
+  get listensForNotices(): boolean {
+    return this.#historyListeners.size > 0;
+  }
+
   deliverNotice(notice: HistoryEvent, isNameTaken: boolean): void {
     if (this.#historyListeners.size > 0) {
       for (const [listener] of [...this.#historyListeners]) safely(() => listener(notice));

@@ -245,7 +245,9 @@ export class TopicHistory {
   }
 
   #notify(subscriber: Subscriber, notice: HistoryEvent): void {
-    if (subscriber.since !== undefined) subscriber.deliverNotice(notice, this.#isNameTaken);
+    // The client resumes every topic. So whoever listens for notices hears of a gap, also without `since`.
+    const isWanted = subscriber.since !== undefined || (!notice.recovered && subscriber.listensForNotices);
+    if (isWanted) subscriber.deliverNotice(notice, this.#isNameTaken);
   }
 }
 

@@ -8,6 +8,8 @@ export interface Subscriber {
   since: string | undefined;
   /** Where the handle continues if it is behind its topic, or after the topic was refused. Undefined: at `since`. */
   position: string | undefined;
+  /** Whether it has a listener of `onHistory`. */
+  readonly listensForNotices: boolean;
   deliver(event: string, payload: unknown): void;
   /** Announces messages of the past. `isNameTaken`: the application is known to have an event `history` of its own. */
   deliverNotice(notice: HistoryEvent, isNameTaken: boolean): void;

@@ -67,7 +67,7 @@ export async function startUser(port: number) {
   chatChannel.on("said", ({ text }) => void user.heard.push(text));
   chatChannel.onHistory(({ recovered }) => void (recovered || user.heard.push("told")));
 
-  await Promise.all([boardChannel.join(), chatChannel.join({ since: "" })]);
+  await Promise.all([boardChannel.join(), chatChannel.join()]);
   await until(() => user.texts(), "the room has a state");
   return user;
 }
