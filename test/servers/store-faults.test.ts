@@ -42,8 +42,8 @@ for (const { name, program, start } of faultyStores) {
       const [connections, recoveries] = [server.relay.accepted, node.countLines("answers again")];
 
       for (let round = 0; round < 3; round++) await expectRefusals();
-      // A pool may grow to its limit.
-      expect(server.relay.accepted - connections).toBeLessThanOrEqual(4);
+      // PostgreSQL: the pools may grow, and a few short connections look for a writable server.
+      expect(server.relay.accepted - connections).toBeLessThanOrEqual(name === "postgres" ? 12 : 0);
       expect(node.countLines("answers again")).toBe(recoveries);
       expect(node.countLines("store refused a request")).toBeGreaterThan(0);
 

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../support/certificates.js";
 import { freePort } from "../support/http.js";
 import { startNotesNode, startUser } from "../support/notes-app.js";
-import { createDatabase, psql, startPostgres, urlOf } from "../support/postgres.js";
+import { copyServer, createDatabase, psql, startPostgres, urlOf } from "../support/postgres.js";
 import { postgresUser } from "../support/postgres-user.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { Relay } from "../support/relay.js";
@@ -72,6 +72,57 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     expect(rows[0].sessions).toBeLessThanOrEqual(7);
     expect(rows[0].longestWaitS).toBeLessThan(3);
     await until(() => user.write("after").then(() => true), "an action counts");
+  });
+
+  it("shows nothing of a former primary that stays up, read-only, with its connections", async () => {
+    const [oldPort, newPort] = [await freePort(), await freePort()];
+    const listenAt = (port: number) => [
+      "listen_addresses=127.0.0.1",
+      `port=${port}`,
+      "synchronous_commit=on",
+    ];
+    const old = await newServer(listenAt(oldPort));
+    const relay = await Relay.start(`127.0.0.1:${oldPort}`);
+    const store = postgresStore({
+      url: `postgresql://postgres@${relay.address}/postgres`,
+      createTables: true,
+    });
+    const [writer, reader] = [await openRooms(store), await openRooms(store)];
+    const first = writeAfter();
+    await writer.write(first);
+
+    const standby = await copyServer(old, listenAt(newPort), oldPort);
+    onTestFinished(() => standby.end());
+    await psql(
+      `${old.url}&port=${oldPort}`,
+      "alter system set default_transaction_read_only = on; select pg_reload_conf()",
+    );
+    const isRefused = (error: unknown) => Object(error).code === "store_refused";
+    await until(
+      () => writer.remove("room:none", "none").then(() => false, isRefused),
+      "the old primary is read-only",
+    );
+    expect((await reader.read(first.room)).record).toBe(first.record);
+
+    await standby.promote();
+    relay.target = `127.0.0.1:${newPort}`;
+    const second = writeAfter(first);
+    await until(() => writer.write(second), "the writer has found the new primary");
+
+    const { record } = await until(() => reader.read(first.room), "the reader gets an answer");
+    expect(record).toBe(second.record);
+  });
+
+  it("serves a role that has the grants of 0.3.0, and names the one that it lacks", async () => {
+    const { folder, url } = await newServer();
+    const grants = `create role app login; grant usage on schema simurgh to app;
+      grant select, insert, update, delete on all tables in schema simurgh to app;`;
+    await psql(url, readStored("0.3.0", "postgres-install.sql") + grants + installSql());
+
+    const node = await startNotesNode(postgresStore({ url: urlOf(folder, "postgres", "app") }));
+    const user = await startUser(node.port);
+    await Promise.all([user.write("first"), user.say("first")]);
+    expect(node.countLines("insert on simurgh.store_runs")).toBeGreaterThan(0);
   });
 
   it("shares the connections that a role may have", async () => {

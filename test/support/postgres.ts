@@ -121,12 +121,29 @@ export async function startPostgres(more?: readonly string[]): Promise<OwnServer
 }
 
 /** A hot standby that follows a server. */
-export async function copyServer(primary: PostgresServer): Promise<OwnServer & { promote(): Promise<void> }> {
+export async function copyServer(
+  primary: PostgresServer,
+  more: readonly string[] = [],
+  primaryPort = 5_432,
+): Promise<OwnServer & { promote(): Promise<void> }> {
   const folder = ownFolder();
   createFolder(folder);
   const data = join(folder, "data");
-  await run("pg_basebackup", ["-h", primary.folder, "-U", "postgres", "-D", data, "-R", "-N", "-c", "fast"]);
-  const standby = serverAt(folder, []);
+  await run("pg_basebackup", [
+    "-h",
+    primary.folder,
+    "-p",
+    String(primaryPort),
+    "-U",
+    "postgres",
+    "-D",
+    data,
+    "-R",
+    "-N",
+    "-c",
+    "fast",
+  ]);
+  const standby = serverAt(folder, more);
   await standby.start();
   return { ...withEnd(standby), promote: () => run("pg_ctl", ["-D", data, "-s", "-w", "promote"]) };
 }

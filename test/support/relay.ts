@@ -6,6 +6,8 @@ export class Relay {
   readonly address: string;
   readonly #server: net.Server;
   readonly #pairs = new Set<readonly [net.Socket, net.Socket]>();
+  /** Where new connections go, as `host:port`. */
+  target: string;
   #silent = false;
   #answersLeft = Number.POSITIVE_INFINITY;
   /** All connections so far. */
@@ -18,8 +20,12 @@ export class Relay {
   private constructor(server: net.Server, target: string) {
     this.#server = server;
     this.address = `127.0.0.1:${(server.address() as net.AddressInfo).port}`;
-    const [host, port] = target.split(":");
-    server.on("connection", (near) => this.#join(near, net.connect({ host, port: Number(port) })));
+    this.target = target;
+
+    server.on("connection", (near) => {
+      const [host, port] = this.target.split(":");
+      this.#join(near, net.connect({ host, port: Number(port) }));
+    });
   }
 
   /** Listens on a free port and forwards to `target`. */

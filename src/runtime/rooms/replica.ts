@@ -9,6 +9,7 @@ import {
   type RoomRecord,
 } from "../../core/rooms/record.js";
 import { Fifo } from "../../core/shared/fifo.js";
+import { isStoreRefusal } from "../errors.js";
 import { Draft, type Proposal, type Writer } from "./draft.js";
 import type { Operation } from "./operations.js";
 import { RecentReplies } from "./recent-replies.js";
@@ -180,12 +181,15 @@ export class Replica {
       }
 
       // Reads and writes take turns, so that a stream of joins cannot hold up the actions.
+      let step: "read" | "write" = "read";
       try {
         if (this.#wantsToRead) await this.#read();
         this.#followNotices();
+
+        step = "write";
         if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
       } catch (cause) {
-        await this.#recoverFrom(cause);
+        await this.#recoverFrom(cause, step);
       }
     }
   }
@@ -199,11 +203,11 @@ export class Replica {
     return hasWork && !this.#isLoadingReplies;
   }
 
-  /** A write that has failed may have succeeded in the store. The next read tells. */
-  async #recoverFrom(cause: unknown): Promise<void> {
+  /** A write that has failed may have succeeded in the store. The next read tells, or after a refusal the next write. */
+  async #recoverFrom(cause: unknown, step: "read" | "write"): Promise<void> {
     if (this.#loop === "closed") return;
 
-    this.#markDoubtful();
+    if (step === "read" || !isStoreRefusal(cause)) this.#markDoubtful();
     this.#dropExpiredOperations();
     this.#listener.failed(cause);
 

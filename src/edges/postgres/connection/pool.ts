@@ -1,7 +1,9 @@
 import type { Pool as PgPool, PoolClient, QueryResult } from "pg";
 import type { Clock } from "../../../contracts/clock.js";
 import { clientClass, loadPg, POSTGRES_TIMEOUT_MS, type PostgresAccess } from "./client.js";
-import { hasCode, sqlStates } from "./postgres-errors.js";
+import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
+import { ServerCheck } from "./server-check.js";
+import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
 
 /** Enough for a batch of writes, a batch of reads, and a slow statement beside them. */
 const CONNECTIONS_MAX = 3;
@@ -9,37 +11,18 @@ const CONNECTIONS_MAX = 3;
 /** An unused connection is closed after this time. In a full database, another pool may be waiting for it. */
 const IDLE_MS = 30_000;
 
-/** For this time, a node takes it for granted that the database is still full, or still read-only. */
+/** For this time, a node takes it for granted that the database is still full. */
 const RECHECK_MS = 10_000;
 
-/** An application can change how `pg` parses values, so all of them stay text. */
-const asText = { getTypeParser: () => (text: string) => text };
-
-/** One connection, or any of a pool. */
-export interface Session {
-  /** Resolves with the rows of the last statement. Only a single statement can have values. */
-  query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]>;
-}
-
-function sessionOf(client: PoolClient): Session {
-  return {
-    query: async (text, values = []) =>
-      rowsOfLast(await client.query({ text, values: [...values], types: asText })),
-  };
-}
-
 /**
- * A few connections, which are opened when statements need them. Each query is a transaction of its own and leaves no state in the
+ * A few connections to one run of one server, which are opened when statements need them. Each query is a transaction of its own and leaves no state in the
  * session, so PgBouncer can be in between.
  */
 export class Pool implements Session {
-  /** Runs on each new connection, before its first query. The server may have restarted since the last one was opened. */
-  onConnect: (session: Session) => Promise<void> = async () => {};
-
   readonly #pool: PgPool;
   readonly #clock: Clock;
-  /** When each connection was first used. */
-  readonly #openedAtMs = new WeakMap<PoolClient, number>();
+  readonly #check: ServerCheck;
+  readonly #checked = new WeakSet<PoolClient>();
   /** Fail the queries that wait for a connection. An ended pool of `pg` leaves them waiting. */
   readonly #waiting = new Set<(cause: Error) => void>();
   #isFullUntilMs = Number.NEGATIVE_INFINITY;
@@ -52,39 +35,60 @@ export class Pool implements Session {
 
     const { connectionTimeoutMillis: given } = access.client ?? {};
     const connectionTimeoutMillis = typeof given === "number" ? given : POSTGRES_TIMEOUT_MS;
-    const pool = new Pool(
-      new pg.Pool({ Client, connectionTimeoutMillis, idleTimeoutMillis: IDLE_MS }),
-      clock,
-    );
+    const pgPool = new pg.Pool({ Client, connectionTimeoutMillis, idleTimeoutMillis: IDLE_MS });
+
+    const check = new ServerCheck(async (use) => {
+      dropped.throwIfAborted();
+      const client = new Client();
+
+      try {
+        await client.connect();
+        await use(sessionOf(client));
+      } finally {
+        client.end().catch(() => {});
+      }
+    }, clock);
+    const pool = new Pool(pgPool, check, clock);
 
     dropped.addEventListener("abort", () => pool.#end());
     return pool;
   }
 
-  private constructor(pool: PgPool, clock: Clock) {
+  private constructor(pool: PgPool, check: ServerCheck, clock: Clock) {
     this.#pool = pool;
+    this.#check = check;
     this.#clock = clock;
     // An idle connection has failed. The pool has removed it.
     pool.on("error", () => {});
   }
 
-  async query<Row extends object>(text: string, values: readonly unknown[] = []): Promise<Row[]> {
+  async query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]> {
+    return rowsOfLast(await this.#run(text, values));
+  }
+
+  /** Like `query`, but never resolves with rows of a former primary. One of the statements MUST return `readOnlyColumn`. */
+  async queryCurrent<Row extends object>(text: string): Promise<Row[]> {
+    const results = await this.#run(text);
+    const rows = rowsOfLast(results);
+
+    const isReadOnly = results.some((result) => result.rows[0]?.is_read_only === "on");
+    if (isReadOnly && rows.length > 0) await this.#check.requireStillReadOnly();
+    return rows;
+  }
+
+  async #run(text: string, values?: readonly unknown[]): Promise<QueryResult[]> {
     const client = await this.#acquire();
-    const session = sessionOf(client);
-    const openedAtMs = this.#openedAtMs.get(client) ?? this.#clock.monotonic();
 
     try {
-      if (!this.#openedAtMs.has(client)) await this.onConnect(session);
-      this.#openedAtMs.set(client, openedAtMs);
+      if (!this.#checked.has(client)) await this.#check.requireSameServer(sessionOf(client));
+      this.#checked.add(client);
 
-      const rows = await session.query<Row>(text, values);
+      const results = await resultsOf(client, text, values);
       client.release();
-      return rows;
+      return results;
     } catch (cause) {
-      // A session stays read-only when its database or role is not any more, so only a new one can tell.
-      const isOld = this.#clock.monotonic() - openedAtMs > RECHECK_MS;
-      const isFromServer = Object(cause).severity !== undefined;
-      client.release(!isFromServer || (isOld && hasCode([sqlStates.readOnly], cause)));
+      client.release(meaningOf(cause) === "away");
+      if (hasCode([sqlStates.readOnly], cause)) await this.#check.onWriteRefused();
       throw cause;
     }
   }
@@ -121,9 +125,4 @@ export class Pool implements Session {
     void this.#pool.end();
     for (const fail of this.#waiting) fail(new Error("the connection to PostgreSQL was closed"));
   }
-}
-
-/** The types of `pg` do not know that several statements have a list of results. */
-export function rowsOfLast(results: QueryResult | readonly QueryResult[]): QueryResult["rows"] {
-  return [results].flat().at(-1)?.rows ?? [];
 }

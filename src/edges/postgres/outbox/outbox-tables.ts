@@ -1,8 +1,8 @@
 import type { Client, QueryResult } from "pg";
 import type { OutboxStats } from "../../../contracts/outbox-relay.js";
 import { limitLockWait } from "../connection/client.js";
-import { rowsOfLast } from "../connection/pool.js";
 import { RowsHiddenError } from "../connection/postgres-errors.js";
+import { rowsOfLast } from "../connection/session.js";
 import type { Floor, Survey } from "./cursor.js";
 
 /** Rows in one count for the metrics. */

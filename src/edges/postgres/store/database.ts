@@ -5,6 +5,7 @@ import { cannotOpen } from "../../servers/store-errors.js";
 import { limitLockWait, type PostgresAccess } from "../connection/client.js";
 import { Pool } from "../connection/pool.js";
 import { faultOf, meaningOf } from "../connection/postgres-errors.js";
+import { readOnlyColumn } from "../connection/server-check.js";
 import { explain, type Facts, inspect, inspectFirst } from "./inspection.js";
 import { ServerRuns } from "./server-runs.js";
 import { newEpochSql, requireKeysSql } from "./store-sql.js";
@@ -71,7 +72,7 @@ export class Database {
   private constructor(settings: DatabaseSettings, host: Host) {
     this.#settings = settings;
     this.#host = host;
-    this.#runs = new ServerRuns(settings.schema);
+    this.#runs = new ServerRuns(settings.schema, host.logger);
     this.#requireKeys = requireKeysSql(settings.schema);
     this.#connection = new ServerConnection(
       { connect: (_request, dropped) => this.#connect(dropped), meaningOf },
@@ -81,10 +82,18 @@ export class Database {
 
   /** Runs a statement on the tables. It takes no values, because other statements go before it: see {@link literal}. */
   query<Row extends object>(statement: string): Promise<Row[]> {
+    return this.#connection.use(({ pool }) => pool.query<Row>(this.#guarded(statement)));
+  }
+
+  /** Like `query`, for rows that clients get. In a read-only database, it costs a connection. */
+  queryCurrent<Row extends object>(statement: string): Promise<Row[]> {
+    return this.#connection.use(({ pool }) => pool.queryCurrent<Row>(this.#guarded(statement)));
+  }
+
+  #guarded(statement: string): string {
     // A standby would answer with outdated rows. It refuses to read the epoch, whose table is unlogged.
-    const text = `set transaction isolation level read committed; ${limitLockWait};
-      ${this.#requireKeys} from ${this.#settings.schema}.store_epoch; ${statement}`;
-    return this.#connection.use(({ pool }) => pool.query<Row>(text));
+    return `set transaction isolation level read committed; ${limitLockWait};
+      ${this.#requireKeys}, ${readOnlyColumn} from ${this.#settings.schema}.store_epoch; ${statement}`;
   }
 
   /** Runs a statement that calls a function of the store, and names no table. The functions limit their waits for locks themselves. */
@@ -122,10 +131,7 @@ export class Database {
 
     const isFirst = this.#state === "opening";
     const facts = await (isFirst ? inspectFirst(pool, settings, logger) : inspect(pool, settings.schema));
-    if (facts.isUpToDate) {
-      await this.#runs.check(pool);
-      pool.onConnect = (session) => this.#runs.check(session);
-    }
+    if (facts.isUpToDate) await this.#runs.check(pool);
     return { pool, facts, destroy() {} };
   }
 

@@ -112,7 +112,7 @@ export class PostgresLog implements HistoryLog {
     const messagesMax = this.#limits.messages * scale;
     const bytesMax = this.#limits.topicBytes * scale;
 
-    return this.#database.query<ReadRow>(
+    return this.#database.queryCurrent<ReadRow>(
       `select t.epoch as last_epoch, t.number as last_number, m.number, m.before, m.epoch, m.id_json, encode(m.data, 'base64') as data
       from ${this.#schema}.topics t
       left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest(${after ?? 0}, t.number - ${messagesMax})

@@ -76,7 +76,7 @@ export class PostgresRooms implements RoomStore {
   }
 
   async #readAll(rooms: readonly string[]): Promise<StoredRoom[]> {
-    const rows = await this.#database.query<{ record: string | null; epoch: string }>(
+    const rows = await this.#database.queryCurrent<{ record: string | null; epoch: string }>(
       `select (select record from ${this.#schema}.rooms where key = wanted), (select ${this.#schema}.current_epoch()) as epoch
       from unnest(${literalArray(rooms.map(this.#keyOf))}) with ordinality as keys (wanted, place) order by place`,
     );

@@ -1,5 +1,6 @@
-import type { Session } from "../connection/pool.js";
-import { hasCode, sqlStates } from "../connection/postgres-errors.js";
+import type { Logger } from "../../../contracts/logger.js";
+import { faultOf, hasCode, meaningOf, sqlStates } from "../connection/postgres-errors.js";
+import type { Session } from "../connection/session.js";
 import { requireKeysSql } from "./store-sql.js";
 
 /**
@@ -8,13 +9,16 @@ import { requireKeysSql } from "./store-sql.js";
  */
 export class ServerRuns {
   readonly #schema: string;
+  readonly #logger: Logger;
+  #hasWarned = false;
   #known: { readonly run: string; readonly epoch: string } | undefined = undefined;
 
-  constructor(schema: string) {
+  constructor(schema: string, logger: Logger) {
+    this.#logger = logger;
     this.#schema = schema;
   }
 
-  /** Call it before a new connection is used. */
+  /** Call it before a new link is used. */
   async check(session: Session): Promise<void> {
     const statement = `with keys as (${requireKeysSql(this.#schema)}) select * from ${this.#schema}.check_run($1, $2)`;
 
@@ -24,8 +28,17 @@ export class ServerRuns {
         this.#known?.epoch,
       ]);
     } catch (cause) {
-      // A read-only database can still be read, and the next check makes up for this one. So it does for a collision with another node.
-      if (!hasCode([sqlStates.readOnly, ...sqlStates.collision], cause)) throw cause;
+      // The next check makes up for this one. A read-only database can still be read, and a role may lack the grants for this table.
+      if (meaningOf(cause) === "away") throw cause;
+      if (hasCode([sqlStates.notPermitted], cause)) this.#onDenied(faultOf(cause).reason);
     }
+  }
+
+  #onDenied(reason: string): void {
+    if (this.#hasWarned) return;
+
+    this.#hasWarned = true;
+    const fix = `grant this role select and insert on ${this.#schema}.store_runs, and update on ${this.#schema}.store_epoch`;
+    this.#logger.warn("store not checked for a restore", { reason, fix });
   }
 }

@@ -1,0 +1,27 @@
+import type { ClientBase, QueryResult } from "pg";
+
+/** One connection, or any of a pool. */
+export interface Session {
+  /** Resolves with the rows of the last statement. Only a single statement can have values. */
+  query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]>;
+}
+
+/** An application can change how `pg` parses values, so all of them stay text. */
+const asText = { getTypeParser: () => (text: string) => text };
+
+/** The result of each statement in a query. The types of `pg` do not know that several statements have a list of results. */
+export async function resultsOf(
+  client: ClientBase,
+  text: string,
+  values: readonly unknown[] = [],
+): Promise<QueryResult[]> {
+  return [await client.query({ text, values: [...values], types: asText })].flat();
+}
+
+export function rowsOfLast(results: QueryResult | readonly QueryResult[]): QueryResult["rows"] {
+  return [results].flat().at(-1)?.rows ?? [];
+}
+
+export function sessionOf(client: ClientBase): Session {
+  return { query: async (text, values) => rowsOfLast(await resultsOf(client, text, values)) };
+}
