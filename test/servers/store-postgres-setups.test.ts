@@ -107,10 +107,11 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     await standby.promote();
     relay.target = `127.0.0.1:${newPort}`;
     const second = writeAfter(first);
-    await until(() => writer.write(second), "the writer has found the new primary");
+    expect(await (await openRooms(store)).write(second)).toBe(true);
 
     const { record } = await until(() => reader.read(first.room), "the reader gets an answer");
     expect(record).toBe(second.record);
+    await until(() => writer.write(writeAfter(second)), "the writer has found the new primary");
   });
 
   it("serves a role that has the grants of 0.3.0, and names the one that it lacks", async () => {
