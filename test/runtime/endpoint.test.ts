@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { memoryStore, type Store } from "simurgh";
+import { describe, expect, it, vi } from "vitest";
 import { EndpointCore, type EndpointCoreOptions } from "../../src/runtime/endpoint.js";
 import { SimurghError } from "../../src/runtime/errors.js";
 import { presence } from "../../src/runtime/presence/presence.js";
@@ -18,6 +19,7 @@ import {
   tryConnect,
   turn,
 } from "../support/node.js";
+import { counter } from "../support/room-apps.js";
 import { deferred } from "../support/wait.js";
 
 const users = socket();
@@ -52,10 +54,34 @@ describe("an endpoint", () => {
     const core = new EndpointCore(options({ adapter }));
     expect([core.state, core.serving]).toEqual(["idle", false]);
     const started = core.start();
+    await turn();
     expect([core.state, core.serving]).toEqual(["starting", false]);
     finishStart();
     await started;
     expect([core.state, core.serving]).toEqual(["ready", true]);
+  });
+
+  it("closes a store that opens after a stop, and never starts the engine", async () => {
+    const opening = deferred();
+    const close = vi.fn(async () => {});
+    const store: Store = {
+      name: "slow",
+      async rooms(host) {
+        await opening.promise;
+        return Object.assign(await memoryStore().rooms(host), { close });
+      },
+    };
+    const adapter = new FakeAdapter();
+    const core = new EndpointCore(options({ adapter, store, sockets: { "/socket": socket().channel("room:*", counter) } }));
+
+    const started = expect(core.start()).rejects.toThrow("the endpoint is stopped");
+    const stopped = core.stop();
+    await turn();
+    opening.resolve();
+    await Promise.all([started, stopped]);
+
+    expect(close).toHaveBeenCalledOnce();
+    expect(adapter.host).toBeUndefined();
   });
 
   const auth = { verifier: jsonVerifier };
