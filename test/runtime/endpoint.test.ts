@@ -72,7 +72,9 @@ describe("an endpoint", () => {
       },
     };
     const adapter = new FakeAdapter();
-    const core = new EndpointCore(options({ adapter, store, sockets: { "/socket": socket().channel("room:*", counter) } }));
+    const core = new EndpointCore(
+      options({ adapter, store, sockets: { "/socket": socket().channel("room:*", counter) } }),
+    );
 
     const started = expect(core.start()).rejects.toThrow("the endpoint is stopped");
     const stopped = core.stop();

@@ -171,7 +171,9 @@ describe.skipIf(server.missing)("a topic with history that an earlier release st
     ends.push(() => returning.end());
     // The earlier release has broadcast the first two pushes, but not answered them.
     for (let n = 1; n <= 3; n++) clients[0]?.push();
-    await until(() => returning.numbersOf("c0").includes(3), "the new message arrives");
+    const hasNew = (client?: ResumingClient) => client?.numbersOf("c0").includes(3);
+    await until(() => hasNew(returning) && hasNew(clients[1]), "the new message arrives");
+    await until(() => clients[0]?.waiting === 0, "the pushes are answered");
     expect(clients[0]?.answered).toEqual(new Set([1, 2, 3]));
     expect(returning.received).toEqual([
       { from: "c0", n: 2 },
