@@ -1,3 +1,4 @@
+import { connect } from "@nats-io/transport-node";
 import { natsStore } from "simurgh/nats";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startNats } from "../support/brokers.js";
@@ -72,6 +73,30 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
       const { config } = await askJetStream<{ config: object }>(server, `STREAM.INFO.simurgh_${kind}`);
       expect(config).toMatchObject({ max_bytes: 10_000_000, discard: "new" });
     }
+  });
+
+  // A server gives this answer if another node creates the same stream in the same moment.
+  it("waits for the stream of another node if its subjects are taken", async () => {
+    const server = await start(jetStream);
+    await askJetStream(server, "STREAM.CREATE.other", { name: "other", subjects: ["simurgh.>"] });
+    const spy = await connect({ servers: `127.0.0.1:${server.port}` });
+    onTestFinished(() => spy.close());
+    const searches = spy.subscribe("$JS.API.STREAM.INFO.simurgh_rooms", { callback() {} });
+    await spy.flush();
+
+    const opening = openRooms(storeAt(server));
+    await Promise.race([opening, until(() => searches.getReceived() > 1, "the node looks again")]);
+    await askJetStream(server, "STREAM.DELETE.other");
+    const other = await openRooms(storeAt(server));
+
+    expect((await opening).identity).toBe(other.identity);
+  });
+
+  it("names a stream of somebody else that has its subjects", async () => {
+    const server = await start(jetStream);
+    await askJetStream(server, "STREAM.CREATE.other", { name: "other", subjects: ["simurgh.>"] });
+
+    await expect(openRooms(storeAt(server))).rejects.toThrow("subjects overlap");
   });
 
   it("takes a leaf node with its own JetStream for a single server, and notices its restart", async () => {

@@ -4,7 +4,8 @@ import type { Meaning } from "../../servers/meaning.js";
 export const jetStreamCodes = {
   wrongSequence: [10071, 10164],
   noMessage: [10037, 10043, 10057],
-  nameInUse: [10058],
+  /** The name of a new stream, or its subjects. */
+  inUse: [10058, 10065],
   noStream: [10059],
   /** The server is no cluster, or the account has no limits for streams with this number of replicas. */
   noReplicas: [10074, 10120],
@@ -26,7 +27,7 @@ export class JetStreamError extends Error {
   }
 }
 
-function hasCode(codes: readonly number[], error: unknown): boolean {
+export function hasCode(codes: readonly number[], error: unknown): boolean {
   return error instanceof JetStreamError && codes.includes(error.code);
 }
 

@@ -1,7 +1,7 @@
 /** Finds a stream of the store, or creates it within what the servers and the account allow. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { jetStreamCodes, unlessCode } from "../connection/nats-errors.js";
+import { hasCode, jetStreamCodes, unlessCode } from "../connection/nats-errors.js";
 import { type Client, callApi, type StreamConfig, type StreamInfo } from "./jetstream-api.js";
 
 const OPEN_ATTEMPTS = 3;
@@ -36,19 +36,22 @@ export async function findOrCreate(client: Client, wanted: StreamConfig): Promis
 }
 
 async function findOrCreateOnce(client: Client, wanted: StreamConfig): Promise<StreamInfo> {
-  const describe = () => callApi<StreamInfo>(client, `STREAM.INFO.${wanted.name}`);
-  const find = () => unlessCode(jetStreamCodes.noStream, describe());
+  const find = () =>
+    unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${wanted.name}`));
 
-  const stream = (await find()) ?? (await unlessCode(jetStreamCodes.nameInUse, create(client, wanted)));
-  if (stream !== undefined) return stream;
+  try {
+    return (await find()) ?? (await create(client, wanted));
+  } catch (cause) {
+    if (!hasCode(jetStreamCodes.inUse, cause)) throw cause;
 
-  // Another node was faster.
-  for (let attempt = 1; attempt < NEW_STREAM.attempts; attempt++) {
-    const ofOtherNode = await find();
-    if (ofOtherNode !== undefined) return ofOtherNode;
-    await pause(NEW_STREAM.pauseMs);
+    // Another node was faster, unless a stream of somebody else has these subjects.
+    for (let attempt = 0; attempt < NEW_STREAM.attempts; attempt++) {
+      const ofOtherNode = await find();
+      if (ofOtherNode !== undefined) return ofOtherNode;
+      await pause(NEW_STREAM.pauseMs);
+    }
+    throw cause;
   }
-  return describe();
 }
 
 async function create(client: Client, wanted: StreamConfig): Promise<StreamInfo> {
