@@ -1,7 +1,7 @@
 /** PostgreSQL as the store of a cluster, and broadcasts from its transactions. */
 
 export type { OutboxHost, OutboxMessage, OutboxRelay, OutboxStats } from "./contracts/outbox-relay.js";
-export type { PostgresClientOptions } from "./edges/postgres/connection/client.js";
+export type { PostgresClientOptions } from "./edges/postgres/connection/access.js";
 export { installSql } from "./edges/postgres/install-sql.js";
 export {
   broadcast,

@@ -2,6 +2,7 @@ import type { Client, ClientConfig } from "pg";
 import { SimurghError } from "../../../runtime/errors.js";
 import { loadPackage } from "../../../runtime/load-package.js";
 import { withoutQuotes } from "../../servers/address-list.js";
+import type { PostgresAccess, PostgresClientOptions } from "./access.js";
 
 /** How long an attempt to connect, or a statement, may take. */
 export const POSTGRES_TIMEOUT_MS = 10_000;
@@ -11,22 +12,6 @@ export const POSTGRES_TIMEOUT_MS = 10_000;
  * node that has opened another connection. A setting of the session would not pass PgBouncer.
  */
 export const limitLockWait = "set local lock_timeout = '2s'";
-
-/** Options of a `Client` of the package `pg`. */
-export interface PostgresClientOptions {
-  readonly user?: string;
-  /** A function is called for each connection, so that tokens with a short life can be used. */
-  readonly password?: string | (() => string | Promise<string>);
-  /** TLS: true, or options of `tls.connect`. */
-  readonly ssl?: boolean | object;
-  readonly [option: string]: unknown;
-}
-
-/** Where a database is, and how to log in. */
-export interface PostgresAccess {
-  readonly url: string | undefined;
-  readonly client: PostgresClientOptions | undefined;
-}
 
 /** Rejects with `engine_not_installed`. */
 export async function loadPg(): Promise<typeof import("pg").default> {

@@ -1,6 +1,7 @@
 import type { Pool as PgPool, PoolClient, QueryResult } from "pg";
 import type { Clock } from "../../../contracts/clock.js";
-import { clientClass, loadPg, POSTGRES_TIMEOUT_MS, type PostgresAccess } from "./client.js";
+import type { PostgresAccess } from "./access.js";
+import { clientClass, loadPg, POSTGRES_TIMEOUT_MS } from "./client.js";
 import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
 import { ServerCheck } from "./server-check.js";
 import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";

@@ -6,7 +6,7 @@ import { hostWithoutNode } from "../../servers/host-without-node.js";
 import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
-import type { PostgresClientOptions } from "../connection/client.js";
+import type { PostgresClientOptions } from "../connection/access.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { Database } from "./database.js";
 import { PostgresLog } from "./postgres-log.js";
