@@ -147,13 +147,13 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
         const body = { action, payload: requireJson(payload), assigns };
         const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
         const path = topicPath("call", topic);
-        return JSON.parse(await request({ path, body, ...retries, resultField: "status", signal }));
+        return request({ path, body, ...retries, resultField: "status", signal });
       },
 
       async state() {
         try {
           const path = topicPath("state", topic);
-          return JSON.parse(await request({ path, resultField: "state", signal })).state;
+          return (await request<{ state: unknown }>({ path, resultField: "state", signal })).state;
         } catch (error) {
           if (error instanceof PublishError && error.code === "no_room") return undefined;
           throw error;
@@ -173,7 +173,7 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 
     async history(topic, since = "-50", { signal } = {}) {
       const path = topicPath("history", topic, { since });
-      return JSON.parse(await request({ path, resultField: "messages", signal }));
+      return request<HistoryPage>({ path, resultField: "messages", signal });
     },
 
     async disconnect(id, { signal } = {}) {

@@ -34,7 +34,7 @@ export interface ApiRequest extends RequestOptions {
 }
 
 type Outcome =
-  | { readonly kind: "done"; readonly text: string }
+  | { readonly kind: "done"; readonly result: object }
   | { readonly kind: "refused"; readonly error: PublishError }
   | { readonly kind: "temporary"; readonly error: PublishError; readonly retryAfterMs: number };
 
@@ -47,17 +47,17 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 const VISIBLE_ASCII = /^[\x21-\x7e]+$/;
 
 /**
- * Returns a function that sends a request until it succeeds or no retries are left, and resolves with the body of the response. Every
+ * Returns a function that sends a request until it succeeds or no retries are left, and resolves with the JSON of the response. Every
  * request must be safe to repeat.
  */
-export function requester(options: PublisherOptions): (request: ApiRequest) => Promise<string> {
+export function requester(options: PublisherOptions): <Result>(request: ApiRequest) => Promise<Result> {
   const { retries = 5, timeoutMs = 15_000 } = options;
   if (!Number.isInteger(retries) || retries < 0) throw new TypeError("retries must be a whole number from 0");
   if (!(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX)) {
     throw new TypeError(`timeoutMs must be a number from 1 to ${TIMEOUT_MS_MAX}`);
   }
 
-  return async (request) => {
+  return async <Result>(request: ApiRequest) => {
     // The address and the key are checked here, because builds import modules without the variables of the environment.
     const url = `${baseOf(options.url)}/${request.path}`;
     const init = initOf(request, options.key);
@@ -66,7 +66,8 @@ export function requester(options: PublisherOptions): (request: ApiRequest) => P
     request.signal?.throwIfAborted();
     for (let retry = 0; ; retry++) {
       const outcome = await attempt(options.fetch ?? fetch, url, init, request, timeoutMs);
-      if (outcome.kind === "done") return outcome.text;
+      // The API answers each route with the type that its caller names.
+      if (outcome.kind === "done") return outcome.result as Result;
       if (outcome.kind === "refused" || retry >= retries || outcome.retryAfterMs > PAUSE_MS_MAX) {
         throw outcome.error;
       }
@@ -132,8 +133,10 @@ async function attempt(
   try {
     const response = await send(url, { ...init, signal: controller.signal });
     // The body is always read, which frees the connection.
-    const text = await response.text();
-    return isSuccess(response, text, resultField) ? { kind: "done", text } : failureOf(response, text, url);
+    const body = readRecord(await response.text());
+    return isSuccess(response, body, resultField)
+      ? { kind: "done", result: body }
+      : failureOf(response, body, url);
   } catch (cause) {
     signal?.throwIfAborted();
 
@@ -147,18 +150,26 @@ async function attempt(
 }
 
 /** A web server that answers every path with a page has the status 200, too. */
-function isSuccess({ status }: Response, text: string, resultField: string | undefined): boolean {
-  return resultField === undefined ? status === 202 : status === 200 && resultField in readRecord(text);
+function isSuccess({ status }: Response, body: object, resultField: string | undefined): boolean {
+  return resultField === undefined ? status === 202 : status === 200 && resultField in body;
 }
 
-function failureOf({ status, headers }: Response, text: string, url: string): Outcome {
-  const { error: code, message } = readRecord(text);
+function failureOf(
+  { status, headers }: Response,
+  body: Readonly<Record<string, unknown>>,
+  url: string,
+): Outcome {
+  const { error: code, message } = body;
   const error =
     typeof code === "string" && typeof message === "string"
       ? new PublishError(code, message, { status })
-      : new PublishError("unexpected_response", `${url} responded with ${status}, but not as the HTTP API`, {
-          status,
-        });
+      : new PublishError(
+          "unexpected_response",
+          `${url} responded with ${status}, and the response is not from the HTTP API`,
+          {
+            status,
+          },
+        );
 
   const isTemporary = status === 408 || status === 429 || status >= 500;
   if (!isTemporary) return { kind: "refused", error };
