@@ -15,12 +15,11 @@ export interface OldNodes {
 export class OldNodeSearch {
   /** Resolves when this node knows whether there are old nodes. It takes long only if a connected node stays silent. */
   readonly done: Promise<void>;
-  hasWaitedForAnswers = false;
 
   readonly #nodes: OldNodes;
   readonly #clock: Clock;
-  /** The nodes that have a store. Undefined when the search is done. */
-  #heard: Set<string> | undefined = new Set();
+  #stage: "waiting for answers" | "waiting for silent nodes" | "done" = "waiting for answers";
+  readonly #nodesWithStore = new Set<string>();
   #resolve = (): void => {};
   readonly #cancels: Cancel[] = [];
 
@@ -32,20 +31,25 @@ export class OldNodeSearch {
     });
   }
 
+  get hasWaitedForAnswers(): boolean {
+    return this.#stage !== "waiting for answers";
+  }
+
   /** Call it as soon as the engine has started, so that it hears how the other nodes answer. */
   start(onOldNode: () => void): void {
     const onHeard = (node: string, hasStore: boolean): void => {
-      if (hasStore) {
-        this.#heard?.add(node);
+      if (!hasStore) {
+        onOldNode();
+        this.#end();
+      } else if (this.#stage !== "done") {
+        this.#nodesWithStore.add(node);
         this.#endIfAllHeard();
-        return;
       }
-
-      onOldNode();
-      this.#end();
     };
     const onAnswerTime = (): void => {
-      this.hasWaitedForAnswers = true;
+      if (this.#stage === "done") return;
+
+      this.#stage = "waiting for silent nodes";
       this.#endIfAllHeard();
     };
 
@@ -62,15 +66,13 @@ export class OldNodeSearch {
   }
 
   #endIfAllHeard(): void {
-    const heard = this.#heard;
-    if (heard === undefined || !this.hasWaitedForAnswers) return;
+    if (this.#stage !== "waiting for silent nodes") return;
 
-    if (this.#nodes.connectedNodes().every((node) => heard.has(node))) this.#end();
+    if (this.#nodes.connectedNodes().every((node) => this.#nodesWithStore.has(node))) this.#end();
   }
 
   #end(): void {
-    this.#heard = undefined;
-    this.hasWaitedForAnswers = true;
+    this.#stage = "done";
     this.#resolve();
   }
 }

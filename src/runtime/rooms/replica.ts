@@ -181,15 +181,12 @@ export class Replica {
       }
 
       // Reads and writes take turns, so that a stream of joins cannot hold up the actions.
-      let step: "read" | "write" = "read";
       try {
-        if (this.#wantsToRead) await this.#read();
+        if (this.#wantsToRead) await this.#readOrDoubt();
         this.#followNotices();
-
-        step = "write";
         if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
       } catch (cause) {
-        await this.#recoverFrom(cause, step);
+        await this.#recoverFrom(cause);
       }
     }
   }
@@ -203,11 +200,14 @@ export class Replica {
     return hasWork && !this.#isLoadingReplies;
   }
 
-  /** A write that has failed may have succeeded in the store. The next read tells, or after a refusal the next write. */
-  async #recoverFrom(cause: unknown, step: "read" | "write"): Promise<void> {
+  /**
+   * A write that has failed may have succeeded in the store, so the next step is a read. A refused write needs none: if it has counted
+   * after all, the next write conflicts with it.
+   */
+  async #recoverFrom(cause: unknown): Promise<void> {
     if (this.#loop === "closed") return;
 
-    if (step === "read" || !isStoreRefusal(cause)) this.#markDoubtful();
+    if (!isStoreRefusal(cause)) this.#markDoubtful();
     this.#dropExpiredOperations();
     this.#listener.failed(cause);
 
@@ -224,6 +224,15 @@ export class Replica {
 
       if (isNext) this.#advance({ record, commits: [commit], hasGap: false });
       else if (record.version > (this.#record?.version ?? 0)) this.#markDoubtful();
+    }
+  }
+
+  async #readOrDoubt(): Promise<void> {
+    try {
+      await this.#read();
+    } catch (cause) {
+      this.#markDoubtful();
+      throw cause;
     }
   }
 
