@@ -1,7 +1,7 @@
 import type { Clock } from "../contracts/clock.js";
 import type { Logger } from "../contracts/logger.js";
 import type { Random } from "../contracts/random.js";
-import { backoffMs } from "../core/shared/backoff.js";
+import { reconnectPauseMs } from "../core/shared/backoff.js";
 import { isStoreAway } from "./errors.js";
 
 /** Rooms or history. */
@@ -48,7 +48,7 @@ export async function openStores(users: readonly StoreUser[], context: StoreCont
       loggedReason = reason;
     }
 
-    const pauseMs = backoffMs(attempt, 100, 2_000, random.fraction());
+    const pauseMs = reconnectPauseMs(attempt, random.fraction());
     await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
   }
 }

@@ -1,10 +1,11 @@
 import type { Clock } from "../../contracts/clock.js";
+import { reconnectPauseMs } from "../../core/shared/backoff.js";
 import { SimurghError } from "../../runtime/errors.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 import { systemRandom } from "../system/random.js";
 import { connectError, reasonOf } from "./connect-error.js";
 import type { BrokerConnect } from "./driver.js";
-import { type Meaning, reconnectPauseMs } from "./meaning.js";
+import type { Meaning } from "./meaning.js";
 
 /** How long an attempt to connect to Redis or NATS, or a request to them, may take. */
 export const SERVER_TIMEOUT_MS = 5_000;
@@ -126,7 +127,7 @@ export class ServerConnection<Link extends { destroy(): void }> {
   #fail(attempt: Attempt<Link>, cause: unknown): void {
     if (this.#state.kind !== "linked" || this.#state.attempt !== attempt) return;
 
-    const pauseMs = this.#failures === 0 ? 0 : reconnectPauseMs(this.#failures, systemRandom);
+    const pauseMs = this.#failures === 0 ? 0 : reconnectPauseMs(this.#failures, systemRandom.fraction());
     this.#failures++;
     this.#state = { kind: "backing off", cause, untilMs: this.#clock.monotonic() + pauseMs };
     drop(attempt);

@@ -8,10 +8,13 @@ import type { PostgresAccess, PostgresClientOptions } from "./access.js";
 export const POSTGRES_TIMEOUT_MS = 10_000;
 
 /**
- * Begins a query, and ends its wait for a lock long before the node would give it up. Otherwise the server would go on waiting for a
- * node that has opened another connection. A setting of the session would not pass PgBouncer.
+ * The server must stop waiting for a lock before the node gives up the statement. Otherwise the session would go on waiting while the
+ * node opens another one.
  */
-export const limitLockWait = "set local lock_timeout = '2s'";
+export const lockTimeout = "lock_timeout = '2s'";
+
+/** The first statement of a query. It is `set local`, because PgBouncer would pass a setting of the session on to other clients. */
+export const limitLockWait = `set local ${lockTimeout}`;
 
 /** Rejects with `engine_not_installed`. */
 export async function loadPg(): Promise<typeof import("pg").default> {

@@ -1,3 +1,5 @@
+import { lockTimeout } from "../connection/client.js";
+
 /** The version of the store's tables and functions. The table `store` records it. */
 const format = 1;
 
@@ -12,9 +14,6 @@ const serverRun = "floor(extract(epoch from pg_postmaster_start_time()) * 1000):
 const runMark = `right(to_hex(${serverRun}), 6)`;
 
 const newTopicEpoch = `'e' || left(${randomId}, 10) || ${runMark}`;
-
-/** The server must give up a wait for a lock before the node gives up the statement. */
-const limitsLockWait = "set lock_timeout = '2s'";
 
 /**
  * PostgreSQL keeps the plans of a function. One that it made for an empty table would later read all of a large one. The setting against
@@ -177,7 +176,7 @@ end $$;`;
 function runFunction(schema: string): string {
   return `-- Records this run of the server. Begins a new epoch if the data is older than a run that the caller has seen in the same epoch.
 create or replace function ${schema}.check_run(known_run bigint, known_epoch text, out run bigint, out epoch text)
-  language plpgsql ${limitsLockWait} as $$
+  language plpgsql set ${lockTimeout} as $$
 begin
   if not exists (select from ${schema}.store_runs where started_at_ms = known_run) and ${schema}.current_epoch() = known_epoch then
     ${newEpochSql(schema)} where id || 'x' || xmin = known_epoch;
@@ -196,7 +195,7 @@ function roomFunction(schema: string): string {
 create or replace function ${schema}.write_rooms(
   cluster_prefix text, log_ms int,
   keys text[], topics text[], expected_tags text[], tags text[], versions bigint[], records text[], entries text[], due_times bigint[]
-) returns setof text language plpgsql ${withIndexes} ${limitsLockWait} as $$
+) returns setof text language plpgsql ${withIndexes} set ${lockTimeout} as $$
 declare
   w record;
 begin
@@ -256,7 +255,7 @@ function appendFunction(schema: string): string {
   return `-- Appends the messages whose ids are new. Returns a position for each place in the arrays, with "before" if a message was added.
 create or replace function ${schema}.append_messages(
   ttl_ms float8, position_ms float8, rows_max bigint, keys text[], ids text[], id_hashes bytea[], payloads bytea[]
-) returns table (place bigint, before text, epoch text, number bigint) language plpgsql ${withIndexes} ${limitsLockWait} as $$
+) returns table (place bigint, before text, epoch text, number bigint) language plpgsql ${withIndexes} set ${lockTimeout} as $$
 #variable_conflict use_column
 declare
   current_epoch text := ${schema}.current_epoch();

@@ -1,9 +1,9 @@
+import { reconnectPauseMs } from "../../../core/shared/backoff.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import type { BrokerTiming } from "../broker-options.js";
 import { reasonOf } from "../connect-error.js";
 import type { BrokerDriver, BrokerLink, BrokerLinkHandler, BrokerMessage, LinkHost } from "../driver.js";
-import { reconnectPauseMs } from "../meaning.js";
 import { type Candidate, prepareCandidate, stoppedError } from "./candidate.js";
 import { Handover } from "./handover.js";
 import { Heartbeat, pingPeriodMs } from "./heartbeat.js";
@@ -184,7 +184,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   }
 
   #backoffMs(attempt: number): number {
-    return reconnectPauseMs(attempt, this.#host.random);
+    return reconnectPauseMs(attempt, this.#host.random.fraction());
   }
 
   #pause(delayMs: number): Promise<void> {
