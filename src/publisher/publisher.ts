@@ -186,7 +186,7 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
   };
 }
 
-/** Proxies such as nginx decode a slash in the path, and merge several. So such a topic is also in the query, which counts. */
+/** Proxies such as nginx decode and merge the slashes in a path. So a topic with a slash is also sent in the query, which they keep. */
 function topicPath(route: string, topic: string, params: Readonly<Record<string, string>> = {}): string {
   if (/\p{Surrogate}/u.test(topic))
     throw new TypeError("the topic has half of a surrogate pair, which no URL can carry");

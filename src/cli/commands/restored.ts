@@ -32,6 +32,6 @@ export function addRestored(program: Command): void {
     .addHelpText("after", help)
     .action(async ({ store: choice, prefix, schema }: RestoredOptions) => {
       await createStore(choice, { prefix, schema, createTables: false }).markRestored?.();
-      process.stdout.write(`the store ${choice} has a new epoch\n`);
+      process.stdout.write(`restore recorded in the store ${choice}: the nodes will tell their clients\n`);
     });
 }

@@ -184,5 +184,5 @@ function dataLossRiskOf(config: StreamConfig, isSingleServer: boolean): string |
   if (config.persist_mode === "async")
     return `the stream ${config.name} answers before it writes; create it without persist_mode`;
   if (config.num_replicas > 1 || isSingleServer) return undefined;
-  return `the stream ${config.name} is on one server, whose restarts this node cannot see; give it ${REPLICAS} replicas, or connect to that server alone`;
+  return `the stream ${config.name} is on one server, whose restarts this node cannot see; give it ${REPLICAS} replicas, or connect directly to that server`;
 }

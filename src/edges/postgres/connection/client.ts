@@ -43,7 +43,7 @@ export async function clientClass(
     ...options,
   };
 
-  /** Each with whether it has connected. */
+  /** The value is true once the client has connected. */
   const clients = new Map<Client, boolean>();
   dropped.addEventListener("abort", () => {
     for (const [client, isConnected] of clients) close(client, isConnected);

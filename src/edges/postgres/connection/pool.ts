@@ -16,8 +16,8 @@ const IDLE_MS = 30_000;
 const RECHECK_MS = 10_000;
 
 /**
- * A few connections to one run of one server, which are opened when statements need them. Each query is a transaction of its own and leaves no state in the
- * session, so PgBouncer can be in between.
+ * A few connections to one server, which are opened when statements need them. Each query is a transaction of its own and leaves no
+ * state in the session, so PgBouncer can be in between.
  */
 export class Pool implements Session {
   readonly #pool: PgPool;

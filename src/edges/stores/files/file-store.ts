@@ -176,7 +176,7 @@ class FileRooms implements RoomStore {
     await Promise.all(steps);
   }
 
-  /** Removes the files of a write that has failed, as on a full disk. No other node could: to them, it may still succeed. Never rejects. */
+  /** Removes the files of a failed write. Other nodes leave them, because they cannot know that the write has failed. Never rejects. */
   async #undo(key: string, name: RecordName): Promise<void> {
     const folder = this.#folderOf(key);
 
