@@ -25,8 +25,8 @@ const replaced: Record<string, string> = JSON.parse(process.env.SIMURGH_TEST_PAC
 for (const [name, replacement] of Object.entries(replaced))
   alias.push({ find: new RegExp(`^${name}$`), replacement });
 
-/** More workers than cores would starve the tests that use real timers. */
-const sharedWorkers = Math.max(2, availableParallelism() - 1);
+/** A worker waits for half of its time, so two cores can serve three. More would starve the tests that use real timers. */
+const sharedWorkers = Math.max(3, availableParallelism() - 1);
 
 /** Vitest runs the projects of one group together, with one pool of workers, and the groups one after the other. */
 function schedulingOf({ workers }: Layer, index: number) {

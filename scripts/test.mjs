@@ -77,7 +77,10 @@ function commandStage(name, command, args, variables = {}) {
 
 function packagesStage() {
   if (!isInstalled()) console.log("installing into node_modules: the packages of package-lock.json");
-  return commandStage("packages", process.execPath, ["scripts/prepare.mjs", "--packages-only"]);
+
+  // Only `test:all` may change something outside the clone and the temporary folder.
+  const cache = isAll ? {} : { npm_config_cache: join(scratch, "npm") };
+  return commandStage("packages", process.execPath, ["scripts/prepare.mjs", "--packages-only"], cache);
 }
 
 /** Without `CI=true`, a missing program is no failure: its tests are skipped. */
