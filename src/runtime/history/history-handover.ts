@@ -1,19 +1,17 @@
-import type { Cancel, Clock } from "../../contracts/clock.js";
+import type { Cancel } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
 import type { Logger } from "../../contracts/logger.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import { parseSince, type Resumed } from "../../core/history/replay.js";
-import { OldNodeSearch, type OldNodes } from "./old-node-search.js";
+import { OldNodeSearch, type SearchContext } from "./old-node-search.js";
 
 /** How long the handover goes on after the last status of an old node: as long as its clients usually stay away. */
 const LINGER_MS = 120_000;
 
 const EVERYTHING = `-${Number.MAX_SAFE_INTEGER}`;
 
-export interface HandoverContext {
-  readonly clock: Clock;
+export interface HandoverContext extends SearchContext {
   readonly logger: Logger;
-  readonly oldNodes: OldNodes;
   /** Creates the history of the engine, which the old nodes use. */
   readonly createEngineHistory: (
     listener: Pick<HistoryListener, "deliver" | "missed">,
@@ -39,18 +37,22 @@ export class HistoryHandover implements HistoryStore {
   constructor(store: HistoryStore, context: HandoverContext) {
     this.#store = store;
     this.#context = context;
-    this.#search = new OldNodeSearch(context.oldNodes, context.clock);
+    this.#search = new OldNodeSearch(context, {
+      onOldNode: () => this.#onOldNode(),
+      hasOldNodes: () => this.#cancelEnd !== undefined,
+    });
   }
 
   /** Call it when the engine has started. */
   async start(): Promise<void> {
-    this.#search.start(() => this.#onOldNode());
+    const searching = this.#search.start();
 
     // It stays idle without old nodes. Were it created later, they would take this node for one without history.
     this.#engine = await this.#context.createEngineHistory({
       deliver: (topic, message) => queueMicrotask(() => this.#passToStore(topic, message)),
       missed: () => {},
     });
+    await searching;
   }
 
   get isReady(): boolean {

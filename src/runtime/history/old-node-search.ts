@@ -1,4 +1,10 @@
 import type { Cancel, Clock } from "../../contracts/clock.js";
+import type { StoreHistoryHost } from "../../contracts/store.js";
+
+/** A starting node asks here whether there are old nodes. A node that knows of none answers. Each message is one byte. */
+const CHANNEL = "old-nodes";
+const QUESTION = 1;
+const THERE_ARE_NONE = 2;
 
 /** Finds the nodes whose history is not in a store. */
 export interface OldNodes {
@@ -11,21 +17,37 @@ export interface OldNodes {
   readonly heardWithinMs: number;
 }
 
-/** Finds out, when a node starts, whether its cluster has nodes without a store. Afterwards it goes on reporting them. */
+export interface SearchContext {
+  readonly clock: Clock;
+  readonly oldNodes: OldNodes;
+  readonly notices: Pick<StoreHistoryHost, "publish" | "subscribe">;
+}
+
+export interface SearchListener {
+  onOldNode(): void;
+  hasOldNodes(): boolean;
+}
+
+/**
+ * Finds out, when a node starts, whether its cluster has nodes without a store. Afterwards it goes on reporting them.
+ *
+ * Usually a running node with a store answers at once. Only without one can this be the deploy that adds the store, and then the node
+ * waits for the statuses of the others.
+ */
 export class OldNodeSearch {
   /** Resolves when this node knows whether there are old nodes. It takes long only if a connected node stays silent. */
   readonly done: Promise<void>;
 
-  readonly #nodes: OldNodes;
-  readonly #clock: Clock;
+  readonly #context: SearchContext;
+  readonly #listener: SearchListener;
   #stage: "waiting for answers" | "waiting for silent nodes" | "done" = "waiting for answers";
   readonly #nodesWithStore = new Set<string>();
   #resolve = (): void => {};
   readonly #cancels: Cancel[] = [];
 
-  constructor(nodes: OldNodes, clock: Clock) {
-    this.#nodes = nodes;
-    this.#clock = clock;
+  constructor(context: SearchContext, listener: SearchListener) {
+    this.#context = context;
+    this.#listener = listener;
     this.done = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -36,10 +58,36 @@ export class OldNodeSearch {
   }
 
   /** Call it as soon as the engine has started, so that it hears how the other nodes answer. */
-  start(onOldNode: () => void): void {
+  async start(): Promise<void> {
+    this.#watchStatuses();
+
+    const { notices } = this.#context;
+    const subscription = notices.subscribe(CHANNEL, ([message]) => this.#onMessage(message));
+    this.#cancels.push(subscription.end);
+
+    await subscription.ready;
+    if (this.#stage !== "done") notices.publish(CHANNEL, Uint8Array.of(QUESTION));
+  }
+
+  stop(): void {
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#end();
+  }
+
+  #onMessage(message: number | undefined): void {
+    if (message === THERE_ARE_NONE) this.#end();
+
+    const knowsOfNone = this.#stage === "done" && !this.#listener.hasOldNodes();
+    if (message === QUESTION && knowsOfNone)
+      this.#context.notices.publish(CHANNEL, Uint8Array.of(THERE_ARE_NONE));
+  }
+
+  #watchStatuses(): void {
+    const { clock, oldNodes } = this.#context;
+
     const onHeard = (node: string, hasStore: boolean): void => {
       if (!hasStore) {
-        onOldNode();
+        this.#listener.onOldNode();
         this.#end();
       } else if (this.#stage !== "done") {
         this.#nodesWithStore.add(node);
@@ -54,21 +102,16 @@ export class OldNodeSearch {
     };
 
     this.#cancels.push(
-      this.#nodes.watch(onHeard),
-      this.#clock.after(this.#nodes.answerMs, onAnswerTime),
-      this.#clock.after(this.#nodes.heardWithinMs, () => this.#end()),
+      oldNodes.watch(onHeard),
+      clock.after(oldNodes.answerMs, onAnswerTime),
+      clock.after(oldNodes.heardWithinMs, () => this.#end()),
     );
-  }
-
-  stop(): void {
-    for (const cancel of this.#cancels.splice(0)) cancel();
-    this.#end();
   }
 
   #endIfAllHeard(): void {
     if (this.#stage !== "waiting for silent nodes") return;
 
-    if (this.#nodes.connectedNodes().every((node) => this.#nodesWithStore.has(node))) this.#end();
+    if (this.#context.oldNodes.connectedNodes().every((node) => this.#nodesWithStore.has(node))) this.#end();
   }
 
   #end(): void {

@@ -47,10 +47,11 @@ export async function openStoreHistory(
     clock,
     logger,
     oldNodes,
+    notices,
     createEngineHistory: (own) => pubsub.createHistory({ ...listener, ...own }, limits),
   });
 
-  const start = async () => void (await Promise.all([handover.start(), notices.start()]));
+  const start = async () => void (await Promise.all([notices.start(), handover.start()]));
   return { store: handover, start };
 }
 
