@@ -1,8 +1,11 @@
 import type { Clock } from "../../../contracts/clock.js";
-import { Batcher } from "../../servers/batcher.js";
+import { TokenBucket } from "../../../core/limits/token-bucket.js";
 import type { Session } from "./session.js";
 
-/** The pause between two checks of a read-only database doubles from the first of these times to the second. */
+/** Each check of a read-only database opens a connection. Beyond this rate, requests wait and share the next check. */
+const CHECKS = { perS: 1, burst: 5 };
+
+/** While writes are refused, the pause between two checks doubles from the first of these times to the second. */
 const PAUSE_MS = { first: 1_000, max: 10_000 };
 
 /** A column for the first row of a statement, by which a pool notices a read-only session. */
@@ -19,23 +22,19 @@ type WithNewSession = (use: (session: Session) => Promise<void>) => Promise<void
  */
 export class ServerCheck {
   readonly #clock: Clock;
-  readonly #checks: Batcher<null, null>;
+  readonly #withNewSession: WithNewSession;
   /** When the server of the first connection was started. */
   #serverStart: string | undefined = undefined;
   #readOnlySinceMs: number | undefined = undefined;
-  #nextCheckAtMs: number;
+  #nextWriteCheckAtMs: number;
+  readonly #checks = new TokenBucket(CHECKS.perS, CHECKS.burst);
+  /** It has not begun yet, so all who ask now can share it. */
+  #nextCheck: Promise<void> | undefined = undefined;
 
   constructor(withNewSession: WithNewSession, clock: Clock) {
     this.#clock = clock;
-    this.#nextCheckAtMs = clock.monotonic() + PAUSE_MS.first;
-
-    this.#checks = new Batcher(async (callers: readonly null[]) => {
-      await withNewSession(async (session) => {
-        const isReadOnly = await this.requireSameServer(session);
-        if (!isReadOnly) throw new Error("the database is writable again");
-      });
-      return callers;
-    });
+    this.#withNewSession = withNewSession;
+    this.#nextWriteCheckAtMs = clock.monotonic() + PAUSE_MS.first;
   }
 
   /** Call it for each new connection. Resolves with whether that is read-only. */
@@ -51,18 +50,33 @@ export class ServerCheck {
   }
 
   /** Rejects unless a new connection leads to the same server, and is read-only, too. */
-  async requireStillReadOnly(): Promise<void> {
-    await this.#checks.add(null);
+  requireStillReadOnly(): Promise<void> {
+    this.#nextCheck ??= this.#check();
+    return this.#nextCheck;
   }
 
   /** Like `requireStillReadOnly`, but ever more seldom: a switchover takes seconds, and a full disk can take hours. */
   async onWriteRefused(): Promise<void> {
     const nowMs = this.#clock.monotonic();
     this.#readOnlySinceMs ??= nowMs;
-    if (nowMs < this.#nextCheckAtMs) return;
+    if (nowMs < this.#nextWriteCheckAtMs) return;
 
     const pauseMs = Math.min(Math.max(nowMs - this.#readOnlySinceMs, PAUSE_MS.first), PAUSE_MS.max);
-    this.#nextCheckAtMs = nowMs + pauseMs;
+    this.#nextWriteCheckAtMs = nowMs + pauseMs;
     await this.requireStillReadOnly();
+  }
+
+  async #check(): Promise<void> {
+    const clock = this.#clock;
+    const pauseMs = this.#checks.waitMs(clock.monotonic());
+    await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+
+    this.#nextCheck = undefined;
+    this.#checks.spend(1, clock.monotonic());
+
+    await this.#withNewSession(async (session) => {
+      const isReadOnly = await this.requireSameServer(session);
+      if (!isReadOnly) throw new Error("the database is writable again");
+    });
   }
 }
