@@ -23,6 +23,14 @@ export function unusable(store: string, reason: string, cause?: unknown): Simurg
   return new SimurghError("store_unusable", `${store}: ${reason}`, { cause });
 }
 
+/** The error of a command that finds nothing with its prefix. */
+export function noStoreWith(store: string, prefix: string): SimurghError {
+  return unusable(
+    store,
+    `the server has no rooms or history with the prefix ${prefix}; use the address and the prefix of the nodes`,
+  );
+}
+
 /** The error of a store whose first request has failed. `explain` adds what to change. */
 export function cannotOpen(store: string, cause: unknown, explain = plainReasonOf): SimurghError {
   const code = cause instanceof SimurghError ? cause.code : "engine_unreachable";

@@ -11,7 +11,7 @@ import { meaningOf } from "../connection/nats-errors.js";
 import type { NatsLink } from "../connection/nats-link.js";
 import { type Client, callApi, NANOSECONDS_PER_MS, type StreamConfig } from "./jetstream-api.js";
 import { Stream } from "./stream.js";
-import { findOrCreate } from "./stream-creation.js";
+import { findOrCreate, findStream } from "./stream-creation.js";
 import { messageBytesMaxAt, placeOf } from "./stream-place.js";
 
 /** The copies of a new stream in a cluster. */
@@ -57,7 +57,7 @@ const describe = (storeId: string) =>
 export function connectJetStream<Parts extends object>(
   { driver, prefix }: NatsSettings,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-  prepare: (open: StreamOpener) => Promise<Parts>,
+  prepare: (open: StreamOpener, hasStream: (kind: string) => Promise<boolean>) => Promise<Parts>,
 ): ServerConnection<Parts & { destroy(): void }> {
   const streams = new Streams(prefix, logger);
 
@@ -68,7 +68,10 @@ export function connectJetStream<Parts extends object>(
 
         try {
           const client = await clientOf(link);
-          const parts = await prepare((needs) => streams.open(client, needs));
+          const parts = await prepare(
+            (needs) => streams.open(client, needs),
+            (kind) => streams.has(client, kind),
+          );
           return { ...parts, destroy: () => link.destroy() };
         } catch (cause) {
           link.destroy();
@@ -115,8 +118,12 @@ class Streams {
     this.#logger = logger;
   }
 
+  async has(client: Client, kind: string): Promise<boolean> {
+    return (await findStream(client, this.#nameOf(kind))) !== undefined;
+  }
+
   async open<Head>(client: Client, needs: StreamNeeds): Promise<OpenStream<Head>> {
-    const name = `${this.#prefix.replaceAll(".", "+")}_${needs.kind}`;
+    const name = this.#nameOf(needs.kind);
     const base = `${this.#prefix}.store.${needs.kind}`;
     const wanted = {
       name,
@@ -158,6 +165,10 @@ class Streams {
         await callApi(client, `STREAM.UPDATE.${name}`, { ...config, description: describe(id) });
       },
     };
+  }
+
+  #nameOf(kind: string): string {
+    return `${this.#prefix.replaceAll(".", "+")}_${kind}`;
   }
 }
 

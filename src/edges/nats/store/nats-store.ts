@@ -2,7 +2,7 @@ import type { RoomStore, RoomStoreHost, Store } from "../../../contracts/store.j
 import { checkNames } from "../../../runtime/options/read-options.js";
 import { brokerPrefix } from "../../servers/broker-options.js";
 import { hostWithoutNode } from "../../servers/host-without-node.js";
-import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
+import { cannotOpen, noStoreWith, requirePrefix } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
@@ -40,10 +40,16 @@ export function natsStore(options: NatsStoreOptions = {}): Store {
   };
 }
 
+/** It opens only what the nodes have used, so that a wrong prefix fails. */
 async function markRestored(settings: NatsSettings): Promise<void> {
-  const connection = connectJetStream(settings, hostWithoutNode, async (open) => ({
-    streams: [await openRoomStreams(open, hostWithoutNode), await openHistoryStream(open, 0)],
-  }));
+  const connection = connectJetStream(settings, hostWithoutNode, async (open, hasStream) => {
+    const streams: { beginEpoch(): Promise<void> }[] = [];
+    if (await hasStream("rooms")) streams.push(await openRoomStreams(open, hostWithoutNode));
+    if (await hasStream("history")) streams.push(await openHistoryStream(open, 0));
+
+    if (streams.length === 0) throw noStoreWith("nats", settings.prefix);
+    return { streams };
+  });
 
   try {
     await connection.use(({ streams }) => Promise.all(streams.map(({ beginEpoch }) => beginEpoch())));

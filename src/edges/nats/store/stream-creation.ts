@@ -24,6 +24,10 @@ interface AccountInfo {
   readonly tiers?: Readonly<Record<string, { readonly limits: AccountLimits }>>;
 }
 
+export function findStream(client: Client, name: string): Promise<StreamInfo | undefined> {
+  return unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${name}`));
+}
+
 /** If several nodes create a stream at the same moment, as at the first start, a cluster may leave one of them without an answer. */
 export async function findOrCreate(client: Client, wanted: StreamConfig): Promise<StreamInfo> {
   for (let attempt = 1; ; attempt++) {
@@ -36,17 +40,14 @@ export async function findOrCreate(client: Client, wanted: StreamConfig): Promis
 }
 
 async function findOrCreateOnce(client: Client, wanted: StreamConfig): Promise<StreamInfo> {
-  const find = () =>
-    unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${wanted.name}`));
-
   try {
-    return (await find()) ?? (await create(client, wanted));
+    return (await findStream(client, wanted.name)) ?? (await create(client, wanted));
   } catch (cause) {
     if (!hasCode(jetStreamCodes.inUse, cause)) throw cause;
 
     // Another node was faster, unless a stream of somebody else has these subjects.
     for (let attempt = 0; attempt < NEW_STREAM.attempts; attempt++) {
-      const ofOtherNode = await find();
+      const ofOtherNode = await findStream(client, wanted.name);
       if (ofOtherNode !== undefined) return ofOtherNode;
       await pause(NEW_STREAM.pauseMs);
     }

@@ -4,7 +4,7 @@ import type { Clock } from "../../../contracts/clock.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import { connectError, reasonOf } from "../../servers/connect-error.js";
-import { isLoginRefused } from "./redis-errors.js";
+import { meaningOf } from "./redis-errors.js";
 import { loadRedis, redisPackage } from "./redis-package.js";
 
 export type RedisClient = ReturnType<typeof createClient>;
@@ -143,7 +143,7 @@ async function connectOnce(access: RedisAccess, onLost: (reason: string) => void
     const reason = reasonOf(error);
     // Redis repeats the arguments of an unknown command, and those of HELLO have the password.
     const cause = error instanceof redisPackage.ErrorReply ? new Error(reason) : error;
-    throw connectError(cause, isLoginRefused(error), `${where}: ${explain(reason)}`);
+    throw connectError(cause, meaningOf(error, "login") === "refused", `${where}: ${explain(reason)}`);
   }
 
   connected = true;

@@ -8,8 +8,13 @@ import { redisPackage } from "./redis-package.js";
  */
 const isOutdated = /(^|: -)(READONLY|MASTERDOWN|LOADING|NOSCRIPT|NOAUTH)|^MOVED/;
 
-/** What an error of a command means. */
-export function meaningOf(error: unknown): Meaning {
+/** Another attempt to connect would fail alike. Other replies to a new connection, such as "too many clients", pass. */
+const isWrongLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/;
+
+/** What an error of a command or a login means. */
+export function meaningOf(error: unknown, request: "command" | "login" = "command"): Meaning {
+  if (request === "login") return isWrongLogin.test(reasonOf(error)) ? "refused" : "away";
+
   if (!(error instanceof redisPackage.ErrorReply) || isOutdated.test(error.message)) return "away";
   return error.message.startsWith("TRYAGAIN") ? "again" : "refused";
 }
@@ -17,13 +22,6 @@ export function meaningOf(error: unknown): Meaning {
 /** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
 export function isRefusedCommand(error: unknown): boolean {
   return meaningOf(error) !== "away";
-}
-
-/** Whether another attempt to connect would fail alike. Other replies to a new connection, such as "too many clients", pass. */
-export function isLoginRefused(error: unknown): boolean {
-  return /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/.test(
-    reasonOf(error),
-  );
 }
 
 /** In a Redis Cluster: the `host:port` of the server that has the keys, if the error names it. */

@@ -2,17 +2,16 @@ import { randomUUID } from "node:crypto";
 import type { Cancel } from "../../../contracts/clock.js";
 import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
-import { answered, reasonOf } from "../../servers/connect-error.js";
-import type { BrokerConnect } from "../../servers/driver.js";
-import { SERVER_TIMEOUT_MS, ServerConnection } from "../../servers/server-connection.js";
+import { reasonOf } from "../../servers/connect-error.js";
+import type { ServerConnection } from "../../servers/server-connection.js";
 import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
-import { beginEra, Era } from "../connection/era.js";
-import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
-import { meaningOf, movedTo } from "../connection/redis-errors.js";
+import { Era } from "../connection/era.js";
+import type { RedisServers } from "../connection/redis-driver.js";
 import type { RedisLink } from "../connection/redis-link.js";
 import { dataLossRiskOf } from "./durability.js";
 import { roomScripts, type Script } from "./room-scripts.js";
+import { connectToStore, roomKeys } from "./store-connection.js";
 
 function run(
   link: RedisLink,
@@ -28,11 +27,10 @@ function textsOf(reply: unknown): string[] {
   throw new TypeError("Redis did not answer with a list");
 }
 
-/** Rooms in Redis. All keys have the prefix as their hash tag, so that one server of a Redis Cluster has them all. */
+/** Rooms in Redis. */
 export class RedisRooms implements RoomStore {
   dataLossRisk: string | undefined = undefined;
 
-  readonly #servers: RedisServers;
   readonly #host: RoomStoreHost;
   readonly #keys: Readonly<Record<"store" | "era" | "due", string>>;
   readonly #roomKey: (room: string) => string;
@@ -61,11 +59,10 @@ export class RedisRooms implements RoomStore {
 
   private constructor(servers: RedisServers, { prefix, timing }: BrokerSettings, host: RoomStoreHost) {
     const { clock } = host;
-    const base = `{${prefix}}:rooms`;
+    const { base, ...keys } = roomKeys(prefix);
 
-    this.#servers = servers;
     this.#host = host;
-    this.#keys = { store: `${base}:store`, era: `${base}:era`, due: `${base}:due` };
+    this.#keys = keys;
     this.#roomKey = topicNames(`${base}:record`, ":");
     this.#logKey = topicNames(`${base}:log`, ":");
     this.#era = new Era({
@@ -75,14 +72,7 @@ export class RedisRooms implements RoomStore {
       idlePeriodMs: timing.idlePeriodMs,
     });
 
-    this.#connection = new ServerConnection(
-      {
-        connect: (request) => this.#connect(request),
-        meaningOf,
-        workMs: SERVER_TIMEOUT_MS,
-      },
-      clock,
-    );
+    this.#connection = connectToStore(servers, clock, (link) => this.#prepare(link));
     this.#stopChecking = this.#era.whenCheckIsDue(() => void this.#checkServer());
   }
 
@@ -140,18 +130,6 @@ export class RedisRooms implements RoomStore {
     );
   }
 
-  /** Gives the rooms a new epoch, and the history with this key of its era, too. */
-  async markRestored(historyEraKey: string): Promise<void> {
-    await this.#connection.use(async (link) => {
-      await beginEra(link, this.#keys.era, randomUUID());
-
-      await beginEra(link, historyEraKey, randomUUID()).catch((cause: unknown) => {
-        // A Redis Cluster keeps no history.
-        if (movedTo(cause) === undefined) throw cause;
-      });
-    });
-  }
-
   async close(): Promise<void> {
     this.#stopChecking();
     this.#connection.close();
@@ -159,31 +137,6 @@ export class RedisRooms implements RoomStore {
 
   #run(script: Script, keys: readonly string[], args?: readonly string[]): Promise<unknown> {
     return this.#connection.use((link) => run(link, script, keys, args));
-  }
-
-  async #connect(request: BrokerConnect): Promise<RedisLink> {
-    try {
-      return await this.#connectTo(this.#servers, request);
-    } catch (cause) {
-      const address = movedTo(cause);
-      if (address === undefined) throw cause;
-
-      const { urls, client } = this.#servers;
-      const target = withAddress({ url: urls[0], client }, address);
-      return this.#connectTo({ urls: [target.url], client: target.client }, request);
-    }
-  }
-
-  async #connectTo(servers: RedisServers, request: BrokerConnect): Promise<RedisLink> {
-    const link = await redisDriver(servers).connect(request);
-
-    try {
-      await answered(request.clock, request.timeoutMs, this.#prepare(link));
-      return link;
-    } catch (cause) {
-      link.destroy();
-      throw cause;
-    }
   }
 
   async #prepare(link: RedisLink): Promise<void> {

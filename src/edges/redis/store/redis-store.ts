@@ -1,11 +1,10 @@
 import type { Store } from "../../../contracts/store.js";
 import { checkNames } from "../../../runtime/options/read-options.js";
 import { brokerPrefix, resolveBrokerOptions } from "../../servers/broker-options.js";
-import { hostWithoutNode } from "../../servers/host-without-node.js";
 import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
 import { parseServers, type RedisOptions, redisDriver } from "../connection/redis-driver.js";
-import { historyEraKey } from "../history/redis-history.js";
 import { RedisRooms } from "./redis-rooms.js";
+import { markRestored } from "./restored.js";
 
 /** Options of {@link redisStore}. They mean the same as for the engine. */
 export interface RedisStoreOptions extends Pick<RedisOptions, "url" | "client" | "prefix"> {
@@ -50,15 +49,6 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
       }
     },
 
-    async markRestored() {
-      const rooms = await RedisRooms.open(servers, settings, hostWithoutNode);
-      try {
-        await rooms.markRestored(historyEraKey(settings));
-      } catch (cause) {
-        throw cannotOpen("redis", cause);
-      } finally {
-        await rooms.close();
-      }
-    },
+    markRestored: () => markRestored(servers, settings),
   };
 }
