@@ -49,10 +49,13 @@ export function fileStore({ folder = DEFAULT_STORE_FOLDER }: FileStoreOptions = 
   };
 }
 
+async function hasStore(root: string): Promise<boolean> {
+  return (await unlessMissing(stat(join(root, "store")))) !== undefined;
+}
+
 /** The file `restored` is a part of the epoch. A backup may have it, too, so it gets a content that it never had. */
 async function markRestored(root: string): Promise<void> {
-  if ((await unlessMissing(stat(join(root, "store")))) === undefined)
-    throw invalid(`there is no store in ${root}`);
+  if (!(await hasStore(root))) throw invalid(`there is no store in ${root}`);
 
   const id = randomUUID();
   const draft = join(root, `restored.${id}`);
@@ -68,7 +71,7 @@ async function openFolder(root: string): Promise<string> {
   const path = join(root, "store");
 
   try {
-    if ((await unlessMissing(stat(path))) === undefined) await createFolder(root, path);
+    if (!(await hasStore(root))) await createFolder(root, path);
   } catch (cause) {
     throw invalid(
       `the store cannot write to ${root}: ${Object(cause).message}. Choose another folder or store`,
@@ -131,11 +134,16 @@ class FileRooms implements RoomStore {
       this.#folderOf(keyOf(room)).read(),
       unlessMissing(readFile(join(this.#root, "restored"), "utf8")),
     ]);
+
+    if (record === undefined) await this.#requireFolder();
     return { record, epoch: this.identity + restored };
   }
 
-  tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
-    return Promise.all(rooms.map(async (room) => (await this.#folderOf(keyOf(room)).head())?.tag));
+  async tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
+    const heads = await Promise.all(rooms.map((room) => this.#folderOf(keyOf(room)).head()));
+
+    if (heads.includes(undefined)) await this.#requireFolder();
+    return heads.map((head) => head?.tag);
   }
 
   log(room: string, afterVersion: number): Promise<string[]> {
@@ -149,6 +157,7 @@ class FileRooms implements RoomStore {
     const name = { version, dueAtMs, tag };
 
     const head = await folder.head();
+    if (head === undefined) await this.#requireFolder();
     if (head?.tag !== expectedTag) return false;
 
     const isWritten = await this.#prepare(key, name, write)
@@ -228,12 +237,22 @@ class FileRooms implements RoomStore {
       if (room !== undefined) rooms.push({ room, dueAtMs });
       if (rooms.length === limit) break;
     }
+
+    if (rooms.length === 0) await this.#requireFolder();
     return rooms;
   }
 
   async close(): Promise<void> {
     this.#cancelTidying();
     await this.#tidying;
+  }
+
+  /** Call it when nothing was found. If the disk is not mounted, the store is away, and not empty. */
+  async #requireFolder(): Promise<void> {
+    if (await hasStore(this.#root)) return;
+    throw new Error(
+      `the store in ${this.#root} is gone: put it back, or restart the nodes to begin an empty one`,
+    );
   }
 
   #folderOf(key: string): RoomFolder {
