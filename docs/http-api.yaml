@@ -206,7 +206,12 @@ components:
   securitySchemes:
     key: { type: http, scheme: bearer }
   parameters:
-    Topic: { name: topic, in: path, required: true, schema: { type: string, examples: ["room:lobby"] } }
+    Topic:
+      name: topic
+      in: path
+      required: true
+      description: A proxy may decode a slash in it. Then leave this part of the path out, and pass the query parameter `topic`.
+      schema: { type: string, examples: ["room:lobby"] }
   responses:
     Accepted: { description: The request was accepted. Delivery is at most once. }
     Error:

@@ -15,8 +15,8 @@ import { until } from "../support/wait.js";
 const version = releasesWithStores.at(-1) ?? "";
 const topic = "notes:1";
 
-/** As in a deploy: a node of the release runs, then the migration, and then a node of today starts. */
-async function startNodes({ name, start, open }: LastingStore) {
+/** As in a deploy: a node of the release runs. `startNewer` runs the migration, and then starts a node of today. */
+async function startOlder({ name, start, open }: LastingStore) {
   const server = await start();
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
@@ -45,10 +45,16 @@ async function startNodes({ name, start, open }: LastingStore) {
 
   const release = await loadRelease<ReleaseWithStores>(version);
   const older = await startNode(release, meshPorts[0], readStored(version, "postgres-install.sql"));
-  const newer = await startNode(thisRelease, meshPorts[1], thisRelease.installSql());
 
-  await until(() => [older, newer].every(({ endpoint }) => endpoint.nodes().length === 1), "they are linked");
-  return { older, newer };
+  async function startNewer() {
+    const newer = await startNode(thisRelease, meshPorts[1], thisRelease.installSql());
+    await until(
+      () => [older, newer].every(({ endpoint }) => endpoint.nodes().length === 1),
+      "they are linked",
+    );
+    return newer;
+  }
+  return { server, older, startNewer };
 }
 
 async function enter({ connect, history }: typeof thisClient, port: number) {
@@ -68,8 +74,47 @@ describe(`nodes of release ${version} and this one`, () => {
     const { name, program } = lasting;
     const isMissing = program !== undefined && requireServer(program).missing;
 
+    it.skipIf(isMissing)(`lose nothing of the pushes during the deploy, in ${name}`, async () => {
+      const { server, older, startNewer } = await startOlder(lasting);
+      const client = thisClient.connect(`ws://127.0.0.1:${older.port}/socket`, { transport: WebSocket });
+      onTestFinished(() => client.disconnect());
+
+      const [notes, chat] = [client.channel(topic), client.channel("chat:1")];
+      const seen = { said: [] as string[], gaps: 0 };
+      notes.on("room_gap", () => void seen.gaps++);
+      chat.onHistory(({ recovered }) => void (recovered || seen.gaps++));
+      chat.on("said", (payload: unknown) => void seen.said.push(Object(payload).text));
+      await Promise.all([notes.join(), chat.join()]);
+
+      const pushed: string[] = [];
+      let isDeploying = true;
+      async function pushMeanwhile(): Promise<void> {
+        while (isDeploying) {
+          const text = String(pushed.length);
+          pushed.push(text);
+          await Promise.all([notes.push("write", { text }), chat.push("say", { text })]);
+        }
+      }
+      async function deploy() {
+        try {
+          // A migration may run more than once.
+          if (name === "postgres")
+            for (const _round of [1, 2, 3]) await psql(server.address, thisRelease.installSql());
+          return await startNewer();
+        } finally {
+          isDeploying = false;
+        }
+      }
+      const [newer] = await Promise.all([deploy(), pushMeanwhile()]);
+
+      await until(() => seen.said.length >= pushed.length, "all messages have arrived");
+      expect(seen).toEqual({ said: pushed, gaps: 0 });
+      expect(await newer.room.state()).toEqual({ texts: pushed });
+    });
+
     it.skipIf(isMissing)(`share rooms and history in ${name}`, async () => {
-      const { older, newer } = await startNodes(lasting);
+      const { older, startNewer } = await startOlder(lasting);
+      const newer = await startNewer();
       const olderClient = await import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
       const pages = [await enter(thisClient, older.port), await enter(olderClient, newer.port)];
 

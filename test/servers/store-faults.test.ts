@@ -2,21 +2,20 @@
 
 import { mesh } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { faultyStores } from "../support/faulty-servers.js";
+import { type FaultyServer, faultyPostgres, faultyServers, faultyStores } from "../support/faulty-servers.js";
 import { startFleet } from "../support/fleet.js";
 import { ask, freePort } from "../support/http.js";
-import { lastingStores } from "../support/lasting-stores.js";
-import { createNotesNode, lasting, startNotesNode, startUser } from "../support/notes-app.js";
-import { psql } from "../support/postgres.js";
+import { createNotesNode, lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { fixture, runSimurgh, simurgh } from "../support/program.js";
 import { openRooms } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
-import { thisRelease } from "../support/stored-app.js";
 import { until } from "../support/wait.js";
 
 const loopback = { host: "127.0.0.1", port: 0 };
 
 for (const { name, program, start } of faultyStores) {
+  const keepsHistory = name !== "files";
+
   describe.skipIf(requireServer(program).missing)(`the store ${name}`, () => {
     async function setUp(timeoutMs = 8_000) {
       const server = await start();
@@ -32,7 +31,7 @@ for (const { name, program, start } of faultyStores) {
       const heal = await server.refuseWrites();
       // A client would repeat the action for a minute.
       const expectRefusals = async () => {
-        await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
+        if (keepsHistory) await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
         const reply = await node.endpoint.room("board:1").call("write", { text: "refused" });
         expect(reply.response).toEqual({ reason: "store unavailable" });
       };
@@ -80,13 +79,14 @@ for (const { name, program, start } of faultyStores) {
     });
 
     it("lets pushes wait during an outage, backs off, and counts them once", async () => {
-      const { server, user } = await setUp();
+      const { server, node, user } = await setUp();
 
       const heal = await server.stop();
       const connections = server.relay.accepted;
       const pushes = Promise.all([user.write("away"), user.say("away")]);
       await lasting(2_000);
       expect(server.relay.accepted - connections).toBeLessThan(30);
+      expect([user.texts(), node.countLines("answers again")]).toEqual([["before"], 0]);
       await heal();
       await pushes;
 
@@ -95,6 +95,56 @@ for (const { name, program, start } of faultyStores) {
       expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "away"]);
     });
 
+    /** The user has seen "lost", which the backup lacks. Before she returns, others write so much that her positions exist again. */
+    async function expectToldOnce(afterRestore: (server: FaultyServer) => Promise<void>) {
+      const { server, node, user } = await setUp();
+      const putBack = await server.backUp();
+      await pushBoth(user, "lost");
+
+      await node.endpoint.stop();
+      await putBack();
+      await afterRestore(server);
+
+      const other = await startNotesNode(server.store);
+      await pushBoth(await startUser(other.port), "new 1", "new 2");
+      await other.endpoint.stop();
+
+      await createNotesNode(server.store).endpoint.listen({ ...loopback, port: node.port });
+      await pushBoth(user, "after", "later");
+
+      expect([user.texts(), user.roomGaps]).toEqual([["before", "new 1", "new 2", "after", "later"], 1]);
+      const kept = keepsHistory ? ["new 1", "new 2"] : [];
+      expect(user.heard).toEqual(["before", "lost", "told", ...kept, "after", "later"]);
+    }
+
+    it("tells clients once of a restore, after simurgh restored", () =>
+      expectToldOnce(async ({ env }) => {
+        expect(await runSimurgh(["restored", "--store", name], env)).toMatchObject({ code: 0, stderr: "" });
+      }));
+
+    if (name === "postgres" || name === "redis")
+      it("tells clients once of a restore, also without the command", () => expectToldOnce(async () => {}));
+
+    if (name === "redis" || name === "nats") {
+      it("makes simurgh restored fail for a prefix that no node has used", async () => {
+        const { server } = await setUp();
+
+        // The first attempt must leave nothing that the second one takes for a store.
+        for (const _attempt of [1, 2]) {
+          expect(
+            await runSimurgh(["restored", "--store", name, "--prefix", "typo"], server.env),
+          ).toMatchObject({
+            code: 1,
+            stderr: expect.stringContaining("no rooms or history with the prefix typo"),
+          });
+        }
+      });
+    }
+  });
+}
+
+for (const { name, program, start } of faultyServers) {
+  describe.skipIf(requireServer(program).missing)(`at the start of a node, the store ${name}`, () => {
     it("makes listen reject while it is away, and listen can be called again", async () => {
       const server = await start();
       const heal = await server.stop();
@@ -133,8 +183,8 @@ for (const { name, program, start } of faultyStores) {
     });
 
     it("is not waited for if it refuses the login", async () => {
-      const server = await start();
-      const failure = await openRooms(server.storeOfStranger).catch((cause: unknown) => cause);
+      const { storeOfStranger = expect.fail() } = await start();
+      const failure = await openRooms(storeOfStranger).catch((cause: unknown) => cause);
 
       expect(failure).toMatchObject({ code: "store_unusable" });
       expect(failure).not.toHaveProperty("isStoreAway");
@@ -155,7 +205,7 @@ for (const { name, program, start } of faultyStores) {
 }
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("a command whose store is away", () => {
-  const [{ start } = expect.fail()] = faultyStores;
+  const { start } = faultyPostgres;
 
   it("waits beyond --ready-timeout under simurgh up", async () => {
     const server = await start();
@@ -185,45 +235,4 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("a command whose store i
       stderr: expect.stringContaining('role "stranger" does not exist'),
     });
   });
-});
-
-const variables = {
-  files: "SIMURGH_STORE_FOLDER",
-  postgres: "DATABASE_URL",
-  redis: "REDIS_URL",
-  nats: "NATS_URL",
-};
-
-describe("a restore that no node can notice", () => {
-  for (const { name, program, keepsHistory, start, open } of lastingStores) {
-    const isMissing = program !== undefined && requireServer(program).missing;
-
-    it.skipIf(isMissing)(`is told once after simurgh restored, with ${name}`, async () => {
-      const server = await start();
-      onTestFinished(() => server.end());
-      if (name === "postgres") await psql(server.address, thisRelease.installSql());
-      const store = open(thisRelease, server.address);
-
-      const before = await startNotesNode(store);
-      const user = await startUser(before.port);
-      await Promise.all([user.write("before"), user.say("before")]);
-      const { position } = await before.endpoint.history("chat:1");
-      await before.endpoint.stop();
-
-      // To the store, the backup is all that there has ever been.
-      const env = { [Reflect.get(variables, name)]: server.address };
-      expect(await runSimurgh(["restored", "--store", name], env)).toMatchObject({ code: 0, stderr: "" });
-
-      const after = createNotesNode(store);
-      await after.endpoint.listen({ ...loopback, port: before.port });
-      await Promise.all([user.write("after"), user.say("after")]);
-      await Promise.all([user.write("later"), user.say("later")]);
-
-      await until(() => user.heard.includes("later") && user.texts()?.includes("later"), "both arrive");
-      expect([user.texts(), user.roomGaps]).toEqual([["before", "after", "later"], 1]);
-      expect(user.heard).toEqual(["before", "told", "after", "later"]);
-      if (keepsHistory)
-        expect(await after.endpoint.history("chat:1", position)).toMatchObject({ recovered: false });
-    });
-  }
 });

@@ -1,10 +1,11 @@
-import { connect } from "@nats-io/transport-node";
+import { connect, jwtAuthenticator } from "@nats-io/transport-node";
 import { natsStore } from "simurgh/nats";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startNats } from "../support/brokers.js";
 import { freePort } from "../support/http.js";
 import { askJetStream, startJetStreamCluster } from "../support/jetstream.js";
-import { lasting, startNotesNode, startUser } from "../support/notes-app.js";
+import { hostedAccount } from "../support/nats-accounts.js";
+import { lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { Relay } from "../support/relay.js";
 import { openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
@@ -72,6 +73,36 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     for (const kind of ["rooms", "log", "due", "history"]) {
       const { config } = await askJetStream<{ config: object }>(server, `STREAM.INFO.simurgh_${kind}`);
       expect(config).toMatchObject({ max_bytes: 10_000_000, discard: "new" });
+    }
+  });
+
+  it.each([
+    [1, ["R1"], { num_replicas: 1, max_bytes: 15_000_000 }],
+    [3, ["R1", "R3"], { num_replicas: 3, max_bytes: 5_000_000 }],
+  ])("fits its streams into a hosted account: %i servers, limits for %j", async (count, tiers, expected) => {
+    const limits = { disk_storage: 120_000_000, streams: 10, consumer: 10, max_bytes_required: true };
+    const { config, token, seed } = hostedAccount(Object.fromEntries(tiers.map((tier) => [tier, limits])));
+    const login = { authenticator: jwtAuthenticator(token, seed) };
+
+    const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
+    const routes = ports.map((port) => `nats://127.0.0.1:${port}`).join(", ");
+    const clusterAt = (port: number) =>
+      `cluster { name: test, listen: "127.0.0.1:${port}", routes: [${routes}] }`;
+    const [server = expect.fail()] = await Promise.all(
+      ports.map((port) =>
+        start(`server_name: n${port}\n${jetStream}\n${count > 1 ? clusterAt(port) : ""}${config}`),
+      ),
+    );
+    const ask = (name: string, body?: object) =>
+      askJetStream<{ config: object }>({ ...server, login }, name, body);
+    const probe = { name: "probe", num_replicas: count, max_bytes: 1_000_000 };
+    await until(() => ask("STREAM.CREATE.probe", probe), "the servers can create streams", 40_000);
+
+    const node = await startNotesNode(natsStore({ servers: `127.0.0.1:${server.port}`, client: login }));
+    await pushBoth(await startUser(node.port), "first");
+
+    for (const kind of ["rooms", "log", "due", "history"]) {
+      expect((await ask(`STREAM.INFO.simurgh_${kind}`)).config).toMatchObject(expected);
     }
   });
 

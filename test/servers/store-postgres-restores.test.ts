@@ -2,22 +2,14 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createNotesNode, lasting, startNotesNode, startUser } from "../support/notes-app.js";
+import { createNotesNode, lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { copyAsOwner, createDatabase, pgDump, psql, startPostgres, urlOf } from "../support/postgres.js";
 import { requireServer } from "../support/servers.js";
-import { until } from "../support/wait.js";
 
 async function newDatabase(sql?: string) {
   const database = await createDatabase(undefined, sql);
   onTestFinished(() => database.end());
   return database;
-}
-
-async function pushBoth(user: Awaited<ReturnType<typeof startUser>>, ...texts: string[]): Promise<void> {
-  for (const text of texts) {
-    await Promise.all([user.write(text), user.say(text)]);
-    await until(() => user.heard.includes(text) && user.texts()?.includes(text), `"${text}" arrives`);
-  }
 }
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("a restore of PostgreSQL", () => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { installSql, postgres, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Authority } from "../support/certificates.js";
+import { faultyPostgres } from "../support/faulty-servers.js";
 import { freePort } from "../support/http.js";
 import { startNotesNode, startUser } from "../support/notes-app.js";
 import { copyServer, createDatabase, psql, startPostgres, urlOf } from "../support/postgres.js";
@@ -112,6 +113,27 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     const { record } = await until(() => reader.read(first.room), "the reader gets an answer");
     expect(record).toBe(second.record);
     await until(() => writer.write(writeAfter(second)), "the writer has found the new primary");
+  });
+
+  it("limits the new connections for the reads of a read-only database", async () => {
+    const server = await faultyPostgres.start();
+    const rooms = await openRooms(server.store);
+    const write = writeAfter();
+    await rooms.write(write);
+
+    const heal = await server.refuseWrites();
+    await until(() => rooms.read(write.room), "the room can be read");
+    const [acceptedBefore, startMs] = [server.relay.accepted, performance.now()];
+
+    for (let round = 0; round < 8; round++) {
+      const reads = await Promise.all([1, 2, 3].map(() => rooms.read(write.room)));
+      expect(reads.map(({ record }) => record)).toEqual([write.record, write.record, write.record]);
+    }
+
+    // Five at once, and then one a second. The pool may grow by two.
+    const seconds = (performance.now() - startMs) / 1_000;
+    expect(server.relay.accepted - acceptedBefore).toBeLessThanOrEqual(5 + seconds + 2);
+    await heal();
   });
 
   it("serves a role that has the grants of 0.3.0, and names the one that it lacks", async () => {

@@ -1,43 +1,97 @@
-/** The servers of the stores, and the faults that each of them can have. Nodes reach them through a relay, which counts connections. */
+/** The lasting stores, and the faults that each of them can have. Nodes reach a server through a relay, which counts connections. */
 
+import { execFileSync } from "node:child_process";
+import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import pg from "pg";
 import { createClient } from "redis";
-import type { Store } from "simurgh";
+import { fileStore, type Store } from "simurgh";
 import { natsStore } from "simurgh/nats";
 import { postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { onTestFinished } from "vitest";
 import { type Broker, startNats, startRedis } from "./brokers.js";
 import { freePort } from "./http.js";
-import { askJetStream } from "./jetstream.js";
-import { startPostgres } from "./postgres.js";
+import { askJetStream, backUpStreams } from "./jetstream.js";
+import { pgDump, psql, startPostgres } from "./postgres.js";
+import { fixture, startProgram } from "./program.js";
 import { Relay } from "./relay.js";
+import { newStoreFolder } from "./room-stores.js";
 import { requireServer, type ServerName } from "./servers.js";
 
 /** Ends a fault. */
 type Heal = () => Promise<unknown>;
 
 export interface FaultyServer {
-  readonly relay: Relay;
+  /** The connections of the nodes: all so far, and those that are open. */
+  readonly relay: Pick<Relay, "accepted" | "connections">;
   /** The variable of the commands, with the address. */
   readonly env: Readonly<Record<string, string>>;
   readonly store: Store;
   /** The server does not know the login of this one. */
-  readonly storeOfStranger: Store;
+  readonly storeOfStranger?: Store;
   /** The server answers reads, and refuses writes. */
   refuseWrites(): Promise<Heal>;
   /** Requests wait. */
   lock(): Promise<Heal>;
   /** Stops the server. It returns with its data. */
   stop(): Promise<Heal>;
+  /** Makes a backup as the manual says. Resolves with the function that puts it back. */
+  backUp(): Promise<() => Promise<unknown>>;
 }
 
 export interface FaultyStore {
   /** As for `--store`. */
   readonly name: string;
+  /** What the store or its faults need. */
   readonly program: ServerName;
   /** The server ends with the test. */
   start(): Promise<FaultyServer>;
+}
+
+async function startFolder(): Promise<FaultyServer> {
+  const parent = newStoreFolder();
+  const [folder, elsewhere] = [join(parent, "store"), join(parent, "elsewhere")];
+  const limitFileSize = (bytes: string) =>
+    execFileSync("prlimit", [`--pid=${process.pid}`, `--fsize=${bytes}:`]);
+
+  return {
+    relay: { accepted: 0, connections: 0 },
+    env: { SIMURGH_STORE_FOLDER: folder },
+    store: fileStore({ folder }),
+
+    // As a quota does. The nodes run in this process.
+    async refuseWrites() {
+      const heal = async () => void limitFileSize("unlimited");
+      onTestFinished(heal);
+      limitFileSize("0");
+      return heal;
+    },
+
+    async lock() {
+      const holder = startProgram(requireServer("python3").path, [fixture("hold-leases.py"), folder]);
+      onTestFinished(() => void holder.child.kill());
+      await holder.line("held");
+      return async () => holder.child.kill();
+    },
+
+    // As when its disk is unmounted.
+    async stop() {
+      renameSync(folder, elsewhere);
+      return async () => renameSync(elsewhere, folder);
+    },
+
+    // The file `store` keeps its inode, as after the snapshot of a disk is rolled back.
+    async backUp() {
+      cpSync(folder, elsewhere, { recursive: true });
+
+      return async () => {
+        for (const name of readdirSync(folder))
+          if (name !== "store") rmSync(join(folder, name), { recursive: true });
+        cpSync(elsewhere, folder, { recursive: true, force: false });
+      };
+    },
+  };
 }
 
 async function startPostgresServer(): Promise<FaultyServer> {
@@ -79,10 +133,15 @@ async function startPostgresServer(): Promise<FaultyServer> {
       await server.stop("fast");
       return () => server.start();
     },
+
+    async backUp() {
+      const dump = await pgDump(urlOf("postgres"), "--schema=simurgh", "--clean");
+      return () => psql(urlOf("postgres"), dump);
+    },
   };
 }
 
-async function faultsOf(server: Broker): Promise<Pick<FaultyServer, "relay" | "lock" | "stop">> {
+async function faultsOf(server: Broker): Promise<Pick<FaultyServer, "lock" | "stop"> & { relay: Relay }> {
   onTestFinished(() => server.end());
 
   return {
@@ -121,6 +180,18 @@ async function startRedisServer(): Promise<FaultyServer> {
       await limitMemory(1);
       return () => limitMemory(0);
     },
+
+    async backUp() {
+      const [files, copy] = [join(server.folder, "appendonlydir"), join(server.folder, "copy")];
+      cpSync(files, copy, { recursive: true });
+
+      return async () => {
+        await server.kill();
+        rmSync(files, { recursive: true });
+        renameSync(copy, files);
+        await server.restart();
+      };
+    },
   };
 }
 
@@ -148,11 +219,25 @@ async function startNatsServer(): Promise<FaultyServer> {
       await limitMessages(1);
       return () => limitMessages(-1);
     },
+
+    backUp: () => backUpStreams(server),
   };
 }
 
-export const faultyStores: readonly FaultyStore[] = [
-  { name: "postgres", program: "pg_ctlcluster", start: startPostgresServer },
+export const faultyPostgres: FaultyStore = {
+  name: "postgres",
+  program: "pg_ctlcluster",
+  start: startPostgresServer,
+};
+
+/** The stores on a server. They keep the history, too. */
+export const faultyServers: readonly FaultyStore[] = [
+  faultyPostgres,
   { name: "redis", program: "redis-server", start: startRedisServer },
   { name: "nats", program: "nats-server", start: startNatsServer },
+];
+
+export const faultyStores: readonly FaultyStore[] = [
+  { name: "files", program: "python3", start: startFolder },
+  ...faultyServers,
 ];

@@ -72,6 +72,17 @@ export async function startUser(port: number) {
   return user;
 }
 
+/** Writes each text to the board and the chat, and waits until the user has it from both. */
+export async function pushBoth(
+  user: Awaited<ReturnType<typeof startUser>>,
+  ...texts: string[]
+): Promise<void> {
+  for (const text of texts) {
+    await Promise.all([user.write(text), user.say(text)]);
+    await until(() => user.heard.includes(text) && user.texts()?.includes(text), `"${text}" arrives`);
+  }
+}
+
 /** Lets a fault, or a time without one, last. */
 export function lasting(durationMs: number): Promise<void> {
   return pause(durationMs);
