@@ -159,6 +159,14 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     expect(logs.flat()).toEqual([]);
   });
 
+  // The server counts a closed connection until its process has ended, so it could refuse a second one.
+  it("installs its tables over the connection that has found them missing", async () => {
+    const { store, relay } = await faultyPostgres.start();
+
+    await openRooms(store);
+    expect(relay.accepted).toBe(1);
+  });
+
   it("is installed by a role that owns the schema, but may not create one", async () => {
     const { folder, url } = await newServer();
     await psql(url, "create role app login; create schema simurgh authorization app");

@@ -88,7 +88,8 @@ export class Pool implements Session {
       client.release();
       return results;
     } catch (cause) {
-      client.release(meaningOf(cause) === "away");
+      // Missing tables may be installed next, and the database may allow no other connection for that.
+      client.release(meaningOf(cause) === "away" && !hasCode(sqlStates.missing, cause));
       if (hasCode([sqlStates.readOnly], cause)) await this.#check.onWriteRefused();
       throw cause;
     }
