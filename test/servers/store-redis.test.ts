@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
+import { createClient } from "redis";
 import { redis, redisStore } from "simurgh/redis";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startRedis } from "../support/brokers.js";
-import { startNotesNode, startUser } from "../support/notes-app.js";
+import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
 import { newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
@@ -114,6 +115,34 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
 
     expect(node.countLines("NOPERM")).toBe(0);
     expect((await openRooms(redisStore(options))).dataLossRisk).toContain("set appendonly to yes");
+  });
+
+  it.each([
+    ["channels", ["~*"], "allow this user the channels simurgh:*"],
+    ["the keys of rooms", ["~simurgh*", "&*"], "allow this user the keys {simurgh}:*"],
+  ])("does not start without permission for %s, and says which", async (_what, rules, fix) => {
+    const { port } = await start(["--user", "app", "on", ">secret", "resetchannels", ...rules, "+@all"]);
+    const starting = startNotesNode(redisStore({ url: `redis://app:secret@127.0.0.1:${port}` }));
+
+    await expect(starting).rejects.toMatchObject({
+      code: "store_unusable",
+      message: expect.stringContaining(fix),
+    });
+  });
+
+  it("lets a join wait while Redis refuses the channel of its topic, and goes on when it is allowed", async () => {
+    const channelsOfStart = ["&{simurgh}:*", "&simurgh:history.era", "&simurgh:history:t:phx*"];
+    const rules = ["~*", "resetchannels", ...channelsOfStart, "+@all"];
+    const { port } = await start(["--user", "app", "on", ">secret", ...rules]);
+    const node = await startNotesNode(redisStore({ url: `redis://app:secret@127.0.0.1:${port}` }));
+    const joining = startUser(node.port);
+    await until(() => node.countLines("NOPERM") > 0, "the node logs the refusal");
+
+    const admin = await createClient({ url: `redis://127.0.0.1:${port}` }).connect();
+    await admin.sendCommand(["ACL", "SETUSER", "app", "&*"]);
+    admin.destroy();
+
+    await pushBoth(await joining, "first");
   });
 
   it("says what to do about a missing password", async () => {

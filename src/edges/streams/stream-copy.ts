@@ -47,6 +47,8 @@ export class StreamCopy {
   #isOpen = false;
   /** The link that was told to send new messages of this topic. */
   #subscribed: StreamLink | undefined;
+  /** The server has refused to send them. */
+  #isRefused = false;
   #isReading = false;
   #readAtMs = 0;
   /** The stream has more than the copy. A read that begins later has it. */
@@ -105,10 +107,13 @@ export class StreamCopy {
       return;
     }
 
+    this.#isRefused = false;
     try {
       await link.follow(this.#name);
-    } catch {
-      // The next link begins again.
+    } catch (error) {
+      // `tick` or the next link tries again.
+      this.#isRefused = link.isRefusal(error);
+      if (this.#isRefused) this.#context.onRefused(`follow ${this.#name}`, reasonOf(error));
       return;
     }
     if (!this.#isOpen) {
@@ -160,6 +165,7 @@ export class StreamCopy {
 
   tick(nowMs: number): void {
     this.#pushes.expire(nowMs);
+    if (this.#isOpen && this.#isRefused) void this.connect();
 
     // The server forgets the last position of unused topics.
     const isReadDue = nowMs - this.#readAtMs > positionMs / 4;

@@ -20,7 +20,7 @@ export interface StreamPage {
 
 /** One connection to a server that orders and stores the messages of topics. After a failure, another link takes its place. */
 export interface StreamLink {
-  /** Resolves when new entries of the stream are passed to the history. Rejects if the link is lost. */
+  /** Resolves when new entries of the stream are passed to the history. Rejects if the server refuses that, or the link is lost. */
   follow(stream: string): Promise<void>;
   unfollow(stream: string): void;
   /** Reads the entries after an offset, or all that a client can ask for. Where the server may have lost some, the stream has a gap. */

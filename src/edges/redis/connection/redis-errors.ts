@@ -1,4 +1,4 @@
-import { reasonOf } from "../../servers/connect-error.js";
+import { plainReasonOf, reasonOf } from "../../servers/connect-error.js";
 import type { Meaning } from "../../servers/meaning.js";
 import { redisPackage } from "./redis-package.js";
 
@@ -22,6 +22,11 @@ export function meaningOf(error: unknown, request: "command" | "login" = "comman
 /** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
 export function isRefusedCommand(error: unknown): boolean {
   return meaningOf(error) !== "away";
+}
+
+/** Whether the rules of the user lack a command, a key or a channel. */
+export function isNotPermitted(error: unknown): boolean {
+  return plainReasonOf(error).startsWith("NOPERM");
 }
 
 /** In a Redis Cluster: the `host:port` of the server that has the keys, if the error names it. */

@@ -2,7 +2,7 @@ import type { Random } from "../../../contracts/random.js";
 import { reasonOf } from "../../servers/connect-error.js";
 import type { BrokerLink, BrokerLinkHandler, BrokerMessage } from "../../servers/driver.js";
 import { connectClient, type RedisAccess, type RedisClient } from "./redis-client.js";
-import { isRefusedCommand } from "./redis-errors.js";
+import { isNotPermitted, isRefusedCommand } from "./redis-errors.js";
 import { redisPackage } from "./redis-package.js";
 import { isReplica, primaryOf, ReplicaError } from "./server-role.js";
 
@@ -80,16 +80,25 @@ export class RedisLink implements BrokerLink {
     return this.#clients.remote;
   }
 
+  /** Reports a refusal to the handler. */
   async subscribe(names: readonly string[]): Promise<void> {
+    await this.subscribeOrReject(names).catch((error: unknown) => {
+      if (this.#isClosed) throw error;
+      this.#onError(error, `subscribe ${names[0]}`);
+    });
+  }
+
+  /** Rejects with the error reply if this node may not have the names, or when the link is lost. */
+  async subscribeOrReject(names: readonly string[]): Promise<void> {
     // The client library would never answer.
     if (this.#isClosed) throw new Error("the link is closed");
 
     try {
       await this.#clients.subscriber.subscribe([...names], this.#onMessage, true);
     } catch (error) {
-      // A missing subscription is a lost link, unless this node may not have it.
-      if (!reasonOf(error).startsWith("NOPERM")) this.lose(reasonOf(error));
-      else this.#onError(error, `subscribe ${names[0]}`);
+      if (isNotPermitted(error) && !this.#isClosed) throw error;
+      // Any other missing subscription is a lost link.
+      this.lose(reasonOf(error));
     }
     if (this.#isClosed) throw new Error("the link is closed");
   }

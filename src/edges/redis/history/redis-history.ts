@@ -1,14 +1,14 @@
 import type { Cancel } from "../../../contracts/clock.js";
 import { defaultLimits } from "../../../core/history/limits.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
-import { answered, reasonOf } from "../../servers/connect-error.js";
+import { answered, connectError, reasonOf } from "../../servers/connect-error.js";
 import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../servers/driver.js";
 import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
 import { StreamHistory } from "../../streams/stream-history.js";
 import { decodeEntry, type StreamLink } from "../../streams/stream-link.js";
 import { Era } from "../connection/era.js";
-import { isRefusedCommand } from "../connection/redis-errors.js";
+import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 import { keeperSuffix, StreamScript } from "./stream-script.js";
 
@@ -22,6 +22,8 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
   readonly #era: Era;
+  /** That of a topic which no channel can have. */
+  readonly #probeChannel: string;
   readonly #connection: ReconnectingLink<RedisLink>;
   readonly #streamLinks = new WeakMap<RedisLink, StreamLink>();
   readonly #cancelEraCheck: Cancel;
@@ -38,6 +40,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     const createEpoch = () => `e${Buffer.from(random.bytes(8)).toString("hex")}`;
 
     this.#request = request;
+    this.#probeChannel = nameOf("phx_probe");
     this.#era = new Era({
       key: eraKey,
       clock,
@@ -90,7 +93,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
 
   #streamLinkOf(link: RedisLink): StreamLink {
     return {
-      follow: (stream) => link.subscribe([stream + keeperSuffix, stream]),
+      follow: (stream) => link.subscribeOrReject([stream + keeperSuffix, stream]),
       unfollow: (stream) => {
         // In this order, the script never takes this node for one of an earlier release.
         link.unsubscribe(stream);
@@ -110,7 +113,21 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   async #prepare(link: RedisLink): Promise<void> {
     this.#streamLinks.set(link, this.#streamLinkOf(link));
     await this.#script.load(link);
+    await this.#tryChannel(link);
     if (await this.#era.checkNewLink(link)) this.#logNewEra();
+  }
+
+  /** Rejects with `engine_refused` if the user may not subscribe. Since Redis 7, a new user has no channels. */
+  async #tryChannel(link: RedisLink): Promise<void> {
+    try {
+      await link.subscribeOrReject([this.#probeChannel]);
+      link.unsubscribe(this.#probeChannel);
+    } catch (error) {
+      if (!isNotPermitted(error)) throw error;
+
+      const fix = `allow this user the channels ${this.#request.settings.prefix}:*`;
+      throw connectError(error, true, `${reasonOf(error)}; ${fix}`);
+    }
   }
 
   async #checkEra(): Promise<void> {

@@ -2,12 +2,13 @@ import { randomUUID } from "node:crypto";
 import type { Cancel } from "../../../contracts/clock.js";
 import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
-import { reasonOf } from "../../servers/connect-error.js";
+import { plainReasonOf, reasonOf } from "../../servers/connect-error.js";
 import type { ServerConnection } from "../../servers/server-connection.js";
 import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { Era } from "../connection/era.js";
 import type { RedisServers } from "../connection/redis-driver.js";
+import { isNotPermitted } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 import { dataLossRiskOf } from "./durability.js";
 import { roomScripts, type Script } from "./room-scripts.js";
@@ -53,7 +54,11 @@ export class RedisRooms implements RoomStore {
       return rooms;
     } catch (cause) {
       await rooms.close();
-      throw cannotOpen("redis", cause);
+
+      const fix = isNotPermitted(cause)
+        ? `; allow this user the keys {${settings.prefix}}:*, and the commands in the manual`
+        : "";
+      throw cannotOpen("redis", cause, () => plainReasonOf(cause) + fix);
     }
   }
 
