@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
+import { isRoot } from "../support/postgres-user.js";
 import { fixture, main, startProgram } from "../support/program.js";
-import { newStoreFolder, openRooms } from "../support/room-stores.js";
+import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireMounts } from "../support/servers.js";
 
 describe.skipIf(requireMounts().missing)("the file store on a full disk", () => {
@@ -27,6 +28,45 @@ describe.skipIf(requireMounts().missing)("the file store on a full disk", () => 
       });
     },
   );
+});
+
+// Root may open any file.
+describe.skipIf(!isRoot)("the file store in a folder of another user", () => {
+  /** Runs `work` with the permissions of the user nobody. */
+  async function asNobody(work: () => Promise<unknown>): Promise<unknown> {
+    process.seteuid?.(65_534);
+    try {
+      return await work().catch((cause: unknown) => cause);
+    } finally {
+      process.seteuid?.(0);
+    }
+  }
+
+  const fix = expect.stringContaining("give the folder and its files to the user of the nodes");
+
+  it("says what to change at the start", async () => {
+    const folder = newStoreFolder();
+    await openRooms(fileStore({ folder }));
+    chmodSync(folder, 0o755);
+
+    expect(await asNobody(() => openRooms(fileStore({ folder })))).toMatchObject({
+      code: "store_unusable",
+      message: fix,
+    });
+  });
+
+  it("refuses a room whose record it may not read, and is not away", async () => {
+    const folder = newStoreFolder();
+    const rooms = await openRooms(fileStore({ folder }));
+    const write = writeAfter();
+    await rooms.write(write);
+    chmodSync(folder, 0o755);
+
+    expect(await asNobody(() => rooms.read(write.room))).toMatchObject({
+      code: "store_refused",
+      message: fix,
+    });
+  });
 });
 
 describe("SIMURGH_STORE_FOLDER", () => {

@@ -15,6 +15,7 @@ import { invalid } from "../../../runtime/options/option-checks.js";
 import { removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
 import { DueIndex } from "./due-index.js";
 import { Logs } from "./logs.js";
+import { explainPermission, withRefusals } from "./permissions.js";
 import { isObsolete, type RecordName, RoomFolder } from "./records.js";
 
 /** The version of the folder's layout. Every later release must open it. */
@@ -44,7 +45,7 @@ export function fileStore({ folder = DEFAULT_STORE_FOLDER }: FileStoreOptions = 
 
   return {
     name: "files",
-    rooms: async (host) => new FileRooms(root, await openFolder(root), host),
+    rooms: async (host) => withRefusals(new FileRooms(root, await openFolder(root), host)),
     markRestored: () => markRestored(root),
   };
 }
@@ -78,7 +79,11 @@ async function openFolder(root: string): Promise<string> {
     );
   }
 
-  const { layout, id } = JSON.parse(await readFile(path, "utf8"));
+  const text = await readFile(path, "utf8").catch((cause: unknown) => {
+    const reason = explainPermission(cause) ?? Object(cause).message;
+    throw new SimurghError("store_unusable", `files: ${reason}`, { cause });
+  });
+  const { layout, id } = JSON.parse(text);
   if (layout !== LAYOUT)
     throw invalid(`the store in ${root} has layout ${layout}: upgrade Simurgh on this node`);
 
@@ -165,7 +170,7 @@ class FileRooms implements RoomStore {
       .catch(async (cause: unknown) => {
         await this.#undo(key, name);
         // The disk is full or read-only, but not away: reads go on.
-        throw new SimurghError("store_refused", Object(cause).message, { cause });
+        throw new SimurghError("store_refused", explainPermission(cause) ?? Object(cause).message, { cause });
       });
 
     const unused = isWritten ? head : name;
