@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -55,6 +55,18 @@ function answers(port: number, question: string, answer: string): Promise<boolea
   });
 }
 
+/** Returns when all threads have stopped. The signal goes to one of them, and the others go on serving until that one has had its turn. */
+function suspend(child: ChildProcess): void {
+  const threads = `/proc/${child.pid}/task`;
+  const hasStopped = (thread: string) => /\) T /.test(readFileSync(join(threads, thread, "stat"), "utf8"));
+  const untilMs = performance.now() + 10_000;
+
+  child.kill("SIGSTOP");
+  while (!readdirSync(threads).every(hasStopped)) {
+    if (performance.now() > untilMs) throw new Error(`process ${child.pid} has not stopped`);
+  }
+}
+
 async function startBroker({ server, files, args, isReady }: BrokerCommand): Promise<Broker> {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-broker-"));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -95,7 +107,7 @@ async function startBroker({ server, files, args, isReady }: BrokerCommand): Pro
     },
     kill,
     restart: start,
-    freeze: () => void child.kill("SIGSTOP"),
+    freeze: () => suspend(child),
     thaw: () => void child.kill("SIGCONT"),
     end: async () => {
       await kill();
