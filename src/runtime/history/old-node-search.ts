@@ -31,8 +31,8 @@ export interface SearchListener {
 /**
  * Finds out, when a node starts, whether its cluster has nodes without a store. Afterwards it goes on reporting them.
  *
- * Usually a running node with a store answers at once. Only without one can this be the deploy that adds the store, and then the node
- * waits for the statuses of the others.
+ * Usually a running node with a store answers at once. If none does, this may be the deploy that adds the store, so the node waits for
+ * the statuses of the others.
  */
 export class OldNodeSearch {
   /** Resolves when this node knows whether there are old nodes. It takes long only if a connected node stays silent. */

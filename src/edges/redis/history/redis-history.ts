@@ -22,7 +22,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
   readonly #era: Era;
-  /** That of a topic which no channel can have. */
+  /** The Redis channel of a reserved topic. Subscribing to it tests the permissions. */
   readonly #probeChannel: string;
   readonly #connection: ReconnectingLink<RedisLink>;
   readonly #streamLinks = new WeakMap<RedisLink, StreamLink>();
