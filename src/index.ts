@@ -11,7 +11,7 @@ export {
   type PhoenixTokenVerifierOptions,
   phoenixTokenVerifier,
 } from "./auth/phoenix-token/verifier.js";
-export type { HistoryListener, HistoryStore } from "./contracts/history-store.js";
+export type { HandoverMark, HistoryListener, HistoryStore } from "./contracts/history-store.js";
 export type { LogFields, Logger } from "./contracts/logger.js";
 export type { PubSubAdapter, PubSubEvent, PubSubHost } from "./contracts/pubsub-adapter.js";
 export type {

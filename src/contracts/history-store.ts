@@ -13,6 +13,14 @@ export interface HistoryListener {
   missed(topic: string, position: string): void;
 }
 
+/** A mark in a store that all its nodes share. It says that no node keeps its history in the engine any more. */
+export interface HandoverMark {
+  isSet(): Promise<boolean>;
+  /** The mark MUST last for a day, unless it is cleared. Running nodes set it again before that. */
+  set(): Promise<void>;
+  clear(): Promise<void>;
+}
+
 /**
  * Keeps the newest messages of topics.
  *
@@ -32,6 +40,8 @@ export interface HistoryStore {
    * Undefined: it holds at once.
    */
   readonly isReady?: boolean;
+  /** For the history of a `Store`. Without the mark, each starting node listens for nodes without the store, usually for 1.25 s. */
+  readonly handoverMark?: HandoverMark;
   /** The topic has subscribers on this node. */
   open(topic: string): void;
   /** The last subscriber left. The messages stay for `ttlMs`. */

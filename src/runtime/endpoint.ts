@@ -181,7 +181,7 @@ export class EndpointCore {
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
     const hasEarlierNodes = () => this.statuses?.hasEarlierNodes === true;
-    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses.heardWithinMs);
+    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses);
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { HistoryStore } from "../../src/contracts/history-store.js";
 import { channel, socket } from "../../src/index.js";
 import { EndpointCore } from "../../src/runtime/endpoint.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { MemoryLogger, turn } from "../support/node.js";
+import { unusedHistory } from "../support/unused-history.js";
 
 const chat = channel<{ new_msg: object }>()
   .history("new_msg")
@@ -12,16 +12,7 @@ const chat = channel<{ new_msg: object }>()
 
 /** Begins to start an endpoint whose history is not ready. */
 async function start() {
-  const history = {
-    bytes: 0,
-    isReady: false,
-    open() {},
-    close() {},
-    async append() {},
-    async resume() {},
-    replay: () => expect.fail("no client joins"),
-    async stop() {},
-  } satisfies HistoryStore;
+  const history = { ...unusedHistory, isReady: false };
 
   const [clock, logger] = [new FakeClock(), new MemoryLogger()];
   const core = new EndpointCore({

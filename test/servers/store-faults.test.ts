@@ -1,6 +1,5 @@
 /** What the clients of every store see at a refusal, a lock, an outage and a restore. */
 
-import { mesh } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type FaultyServer, faultyPostgres, faultyServers, faultyStores } from "../support/faulty-servers.js";
 import { startFleet } from "../support/fleet.js";
@@ -188,18 +187,6 @@ for (const { name, program, start } of faultyServers) {
 
       expect(failure).toMatchObject({ code: "store_unusable" });
       expect(failure).not.toHaveProperty("isStoreAway");
-    });
-
-    it("lets the first client of a node join at once, beside a node that has the store, too", async () => {
-      const { store } = await start();
-      const [secret, meshPort] = ["a secret of enough bytes for all", await freePort()];
-      // With such a period, a node that waited for the next status would keep its clients waiting for minutes.
-      const fleet = { statusPeriodMs: 120_000 };
-
-      for (const options of [{ listen: { port: meshPort } }, { peers: [`127.0.0.1:${meshPort}`] }]) {
-        const { port } = await startNotesNode(store, { fleet, pubsub: mesh({ secret, ...options }) });
-        await (await startUser(port)).say("first");
-      }
     });
   });
 }

@@ -13,6 +13,8 @@ export class FakeCluster {
   readonly #away = new Set<string>();
   /** Returns whether the message with this number is lost. */
   loses: (message: number) => boolean = () => false;
+  /** Whether the engines report a node that starts. */
+  reportsStarts = true;
   /** Number and size of the published messages. */
   published = 0;
   publishedBytes = 0;
@@ -63,7 +65,7 @@ export class FakeCluster {
       engine: "fake-cluster",
       start: async (host) => {
         own = host;
-        for (const other of this.#hosts) {
+        for (const other of this.reportsStarts ? this.#hosts : []) {
           other.changed({ type: "node_up", node: host.nodeName });
           host.changed({ type: "node_up", node: other.nodeName });
         }

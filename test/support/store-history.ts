@@ -5,6 +5,7 @@ import { type CreateHistoryStores, historyStoreCases } from "simurgh/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { defaultLimits, type HistoryLimits } from "../../src/core/history/limits.js";
 import { freePort } from "./http.js";
+import { MemoryLogger } from "./node.js";
 import { systemParts } from "./pubsub-engines.js";
 import { loadRelease, type Release } from "./releases.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "./resuming-client.js";
@@ -50,11 +51,18 @@ function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): C
   };
 }
 
+interface NodeOptions {
+  readonly code?: Code;
+  readonly isSplit?: boolean;
+  readonly logger?: simurgh.Logger;
+}
+
 /** Starts nodes of one cluster, by default a mesh. In a mesh, a node that gets `isSplit` knows no other. */
 function clusterOfNodes(createEngine?: CreateEngine) {
   const peers: string[] = [];
 
-  return async (name: string, store?: simurgh.Store, { code = currentCode, isSplit = false } = {}) => {
+  return async (name: string, store?: simurgh.Store, options: NodeOptions = {}) => {
+    const { code = currentCode, isSplit = false, logger = false } = options;
     const room = code
       .channel<{ new_msg: object }>()
       .history("new_msg")
@@ -64,7 +72,7 @@ function clusterOfNodes(createEngine?: CreateEngine) {
     const port = await freePort();
     const endpoint = code.createEndpoint({
       name,
-      logger: false,
+      logger,
       sockets: { "/socket": code.socket().channel("room:*", room) },
       pubsub:
         createEngine?.(code) ??
@@ -203,6 +211,36 @@ export function testStoreHistory(server: HistoryServer): void {
     const late = await join("late", (await clusterOfNodes()("d", store)).port, start);
     await until(() => late.received.length >= 90, "the messages are replayed");
     expect(late.received).toEqual(first.received);
+  });
+
+  it("has a handover mark that the nodes of one prefix share", async () => {
+    const markOf = ({ handoverMark }: simurgh.HistoryStore) => handoverMark ?? expect.fail("no mark");
+    const { writer, reader } = await openPair();
+    const [one, other, ofOtherPrefix] = [markOf(writer), markOf(reader), markOf((await openPair()).reader)];
+    await one.clear();
+    expect(await other.isSet()).toBe(false);
+
+    await Promise.all([one.set(), other.set()]);
+    expect([await other.isSet(), await ofOtherPrefix.isSet()]).toEqual([true, false]);
+
+    await one.clear();
+    expect(await other.isSet()).toBe(false);
+  });
+
+  it("lets only the first start with a store listen for old nodes", async () => {
+    const store = newStore();
+    const { handoverMark } = (await openPair({}, store)).reader;
+    const listens = async () => {
+      const logger = new MemoryLogger();
+      const { endpoint, port } = await clusterOfNodes()("a", store, { logger });
+      (await join("client", port)).end();
+
+      await until(() => handoverMark?.isSet(), "the mark is set");
+      await endpoint.stop();
+      return logger.at("info").some((line) => line.includes("listening for nodes without a store"));
+    };
+
+    expect([await listens(), await listens()]).toEqual([true, false]);
   });
 
   it("can be added to a cluster of release 0.2.0 in a rolling deploy", async () => {

@@ -1,3 +1,4 @@
+import type { HandoverMark } from "../../contracts/history-store.js";
 import type { Position } from "../../core/history/position.js";
 import type { StreamEntry, StreamPage } from "./stream-link.js";
 
@@ -18,6 +19,7 @@ export interface Appended {
 export interface HistoryLog {
   /** Streams that one call of `lastPositions` may name. */
   readonly positionsMax: number;
+  readonly handoverMark: HandoverMark;
   /**
    * Appends a message, unless the stream has its id. MUST keep the order of the calls for a stream: if one fails, so do those that wait
    * behind it. Only a message that is too large leaves the others alone.

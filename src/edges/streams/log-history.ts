@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Cancel } from "../../contracts/clock.js";
+import type { HandoverMark } from "../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../contracts/store.js";
 import type { Position } from "../../core/history/position.js";
 import { isStoreRefusal } from "../../runtime/errors.js";
@@ -52,6 +53,10 @@ export class LogHistory extends StreamHistory {
     this.#host = host;
     this.#state = { kind: "up", link: this.#createLink() };
     this.#cancelPoll = host.clock.after(POLL_MS, () => void this.#poll());
+  }
+
+  get handoverMark(): HandoverMark {
+    return this.#log.handoverMark;
   }
 
   protected get link(): StreamLink | undefined {

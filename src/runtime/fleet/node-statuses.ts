@@ -3,10 +3,14 @@ import type { Logger } from "../../contracts/logger.js";
 import type { Broadcast } from "../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../delivery/pubsub.js";
 import type { ClusterClock } from "./cluster-clock.js";
-import { STATUS_AFTER_CONNECT_MS } from "./nodes-without-store.js";
 import { type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
 
 const EVENT = "status";
+
+/** Nodes publish their status this soon after another one has connected. */
+const STATUS_AFTER_CONNECT_MS = 100;
+/** With a long period, a busy node has answered a connect within this time. */
+const ANSWER_MS_MAX = 5_000;
 
 /** Number of nodes for which a message helps to measure the latency. */
 const echoesMax = 64;
@@ -93,7 +97,7 @@ export class NodeStatuses implements Subscriber {
 
   /** A running node is heard within this time after the start of this one. */
   get heardWithinMs(): number {
-    return 1.25 * this.#context.periodMs;
+    return Math.min(1.25 * this.#context.periodMs, ANSWER_MS_MAX);
   }
 
   /** Returns the known nodes, sorted by name. Unreachable nodes stay in the list for some periods. */

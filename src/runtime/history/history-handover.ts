@@ -1,6 +1,5 @@
 import type { Cancel } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
-import type { Logger } from "../../contracts/logger.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import { parseSince, type Resumed } from "../../core/history/replay.js";
 import { OldNodeSearch, type SearchContext } from "./old-node-search.js";
@@ -11,7 +10,6 @@ const LINGER_MS = 120_000;
 const EVERYTHING = `-${Number.MAX_SAFE_INTEGER}`;
 
 export interface HandoverContext extends SearchContext {
-  readonly logger: Logger;
   /** Creates the history of the engine, which the old nodes use. */
   readonly createEngineHistory: (
     listener: Pick<HistoryListener, "deliver" | "missed">,
@@ -37,7 +35,7 @@ export class HistoryHandover implements HistoryStore {
   constructor(store: HistoryStore, context: HandoverContext) {
     this.#store = store;
     this.#context = context;
-    this.#search = new OldNodeSearch(context, {
+    this.#search = new OldNodeSearch(store.handoverMark, context, {
       onOldNode: () => this.#onOldNode(),
       hasOldNodes: () => this.#cancelEnd !== undefined,
     });
@@ -45,18 +43,17 @@ export class HistoryHandover implements HistoryStore {
 
   /** Call it when the engine has started. */
   async start(): Promise<void> {
-    const searching = this.#search.start();
+    this.#search.start();
 
     // It stays idle without old nodes. Were it created later, they would take this node for one without history.
     this.#engine = await this.#context.createEngineHistory({
       deliver: (topic, message) => queueMicrotask(() => this.#passToStore(topic, message)),
       missed: () => {},
     });
-    await searching;
   }
 
   get isReady(): boolean {
-    return this.#search.hasWaitedForAnswers;
+    return this.#search.isDone;
   }
 
   get bytes(): number {
@@ -142,6 +139,7 @@ export class HistoryHandover implements HistoryStore {
     if (this.#cancelEnd === undefined) {
       logger.info("history handover began, because some nodes have no store");
       for (const topic of this.#topics.keys()) this.#engine?.open(topic);
+      this.#search.updateMark();
     }
 
     this.#cancelEnd?.();
@@ -149,6 +147,7 @@ export class HistoryHandover implements HistoryStore {
       logger.info("history handover ended");
       for (const topic of this.#topics.keys()) this.#engine?.close(topic);
       this.#cancelEnd = undefined;
+      this.#search.updateMark();
     });
   }
 

@@ -1,26 +1,25 @@
 import type { Cancel, Clock } from "../../contracts/clock.js";
-import type { StoreHistoryHost } from "../../contracts/store.js";
+import type { HandoverMark } from "../../contracts/history-store.js";
+import type { Logger } from "../../contracts/logger.js";
 
-/** A starting node asks here whether there are old nodes. A node that knows of none answers. Each message is one byte. */
-const CHANNEL = "old-nodes";
-const QUESTION = 1;
-const THERE_ARE_NONE = 2;
+/** A mark lasts a day. */
+const RENEW_MS = 6 * 3_600_000;
+const RETRY_MS = 60_000;
 
 /** Finds the nodes whose history is not in a store. */
 export interface OldNodes {
-  /** Calls `onHeard` for each status of another node. */
-  watch(onHeard: (node: string, hasStore: boolean) => void): Cancel;
-  connectedNodes(): readonly string[];
-  /** Running nodes answer the start of this one within this time, unless they are busy. */
-  readonly answerMs: number;
-  /** A node that has not answered is heard within this time. */
+  /** Calls `onHeard` for each status of such a node. */
+  watch(onHeard: () => void): Cancel;
+  /** Makes quiet nodes send their status. */
+  ask(): Promise<void>;
+  /** A running node is heard within this time. */
   readonly heardWithinMs: number;
 }
 
 export interface SearchContext {
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly oldNodes: OldNodes;
-  readonly notices: Pick<StoreHistoryHost, "publish" | "subscribe">;
 }
 
 export interface SearchListener {
@@ -31,21 +30,25 @@ export interface SearchListener {
 /**
  * Finds out, when a node starts, whether its cluster has nodes without a store. Afterwards it goes on reporting them.
  *
- * Usually a running node with a store answers at once. If none does, this may be the deploy that adds the store, so the node waits for
+ * Usually the mark in the store says that there are none. Without it, this may be the deploy that adds the store, so the node waits for
  * the statuses of the others.
  */
 export class OldNodeSearch {
-  /** Resolves when this node knows whether there are old nodes. It takes long only if a connected node stays silent. */
+  /** Resolves when this node knows whether there are old nodes. */
   readonly done: Promise<void>;
 
+  readonly #mark: HandoverMark | undefined;
   readonly #context: SearchContext;
   readonly #listener: SearchListener;
-  #stage: "waiting for answers" | "waiting for silent nodes" | "done" = "waiting for answers";
-  readonly #nodesWithStore = new Set<string>();
+  #stage: "searching" | "done" | "stopped" = "searching";
   #resolve = (): void => {};
   readonly #cancels: Cancel[] = [];
+  /** The last write of the mark. Each one waits for the one before. */
+  #writing = Promise.resolve();
+  #cancelWrite: Cancel = () => {};
 
-  constructor(context: SearchContext, listener: SearchListener) {
+  constructor(mark: HandoverMark | undefined, context: SearchContext, listener: SearchListener) {
+    this.#mark = mark;
     this.#context = context;
     this.#listener = listener;
     this.done = new Promise((resolve) => {
@@ -53,69 +56,76 @@ export class OldNodeSearch {
     });
   }
 
-  get hasWaitedForAnswers(): boolean {
-    return this.#stage !== "waiting for answers";
+  get isDone(): boolean {
+    return this.#stage !== "searching";
   }
 
   /** Call it as soon as the engine has started, so that it hears how the other nodes answer. */
-  async start(): Promise<void> {
-    this.#watchStatuses();
-
-    const { notices } = this.#context;
-    const subscription = notices.subscribe(CHANNEL, ([message]) => this.#onMessage(message));
-    this.#cancels.push(subscription.end);
-
-    await subscription.ready;
-    if (this.#stage !== "done") notices.publish(CHANNEL, Uint8Array.of(QUESTION));
-  }
-
-  stop(): void {
-    for (const cancel of this.#cancels.splice(0)) cancel();
-    this.#end();
-  }
-
-  #onMessage(message: number | undefined): void {
-    if (message === THERE_ARE_NONE) this.#end();
-
-    const knowsOfNone = this.#stage === "done" && !this.#listener.hasOldNodes();
-    if (message === QUESTION && knowsOfNone)
-      this.#context.notices.publish(CHANNEL, Uint8Array.of(THERE_ARE_NONE));
-  }
-
-  #watchStatuses(): void {
+  start(): void {
     const { clock, oldNodes } = this.#context;
-
-    const onHeard = (node: string, hasStore: boolean): void => {
-      if (!hasStore) {
-        this.#listener.onOldNode();
-        this.#end();
-      } else if (this.#stage !== "done") {
-        this.#nodesWithStore.add(node);
-        this.#endIfAllHeard();
-      }
-    };
-    const onAnswerTime = (): void => {
-      if (this.#stage === "done") return;
-
-      this.#stage = "waiting for silent nodes";
-      this.#endIfAllHeard();
+    const onHeard = (): void => {
+      this.#listener.onOldNode();
+      this.#end();
     };
 
     this.#cancels.push(
       oldNodes.watch(onHeard),
-      clock.after(oldNodes.answerMs, onAnswerTime),
       clock.after(oldNodes.heardWithinMs, () => this.#end()),
     );
+    this.#search().catch((cause: unknown) => this.#warn("other nodes not asked for their status", cause));
   }
 
-  #endIfAllHeard(): void {
-    if (this.#stage !== "waiting for silent nodes") return;
+  /** Call it when the result of `hasOldNodes` has changed. */
+  updateMark(): void {
+    if (this.#stage === "done") this.#writing = this.#writing.then(() => this.#writeMark());
+  }
 
-    if (this.#context.oldNodes.connectedNodes().every((node) => this.#nodesWithStore.has(node))) this.#end();
+  stop(): void {
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#cancelWrite();
+    this.#stage = "stopped";
+    this.#resolve();
+  }
+
+  async #search(): Promise<void> {
+    const isMarked = await this.#mark
+      ?.isSet()
+      .catch((cause: unknown) => this.#warn("handover mark not read", cause));
+    if (isMarked) this.#end();
+    if (this.isDone) return;
+
+    const { logger, oldNodes } = this.#context;
+    logger.info("listening for nodes without a store", { seconds: oldNodes.heardWithinMs / 1_000 });
+    await oldNodes.ask();
   }
 
   #end(): void {
+    if (this.isDone) return;
+
     this.#stage = "done";
     this.#resolve();
+    this.updateMark();
+  }
+
+  /** Never rejects. */
+  async #writeMark(): Promise<void> {
+    if (this.#mark === undefined || this.#stage !== "done") return;
+    this.#cancelWrite();
+
+    let nextInMs = RENEW_MS;
+    try {
+      await (this.#listener.hasOldNodes() ? this.#mark.clear() : this.#mark.set());
+    } catch (cause) {
+      this.#warn("handover mark not written", cause);
+      nextInMs = RETRY_MS;
+    }
+
+    if (this.#stage === "done")
+      this.#cancelWrite = this.#context.clock.after(nextInMs, () => this.updateMark());
+  }
+
+  /** A stop closes the store, so its requests are expected to fail then. */
+  #warn(message: string, cause: unknown): void {
+    if (this.#stage !== "stopped") this.#context.logger.warn(message, { error: String(cause) });
   }
 }

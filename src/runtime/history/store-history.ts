@@ -47,7 +47,6 @@ export async function openStoreHistory(
     clock,
     logger,
     oldNodes,
-    notices,
     createEngineHistory: (own) => pubsub.createHistory({ ...listener, ...own }, limits),
   });
 

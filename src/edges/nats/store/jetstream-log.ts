@@ -1,3 +1,4 @@
+import type { HandoverMark } from "../../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
 import type { Position } from "../../../core/history/position.js";
 import { SimurghError } from "../../../runtime/errors.js";
@@ -9,6 +10,7 @@ import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { type BatchHead, type NewMessage, sizeOf } from "./batch.js";
 import { Forwarding } from "./forwarding.js";
 import { connectJetStream, type NatsSettings, type OpenStream, type StreamOpener } from "./jetstream.js";
+import type { Stream } from "./stream.js";
 import { type Placement, TopicSubjects, type WriteRequest } from "./topic-subjects.js";
 
 /** What a batch needs beside the id and the data of a single message. */
@@ -17,7 +19,10 @@ const OVERHEAD_BYTES = 1_024;
 /** After this many attempts in vain to have another node write its messages, a node writes them itself. */
 const FORWARDS_MAX = 3;
 
-type Link = { readonly subjects: TopicSubjects; destroy(): void };
+/** No topic has this subject. */
+const MARK_SUBJECT = "handed-over";
+
+type Link = { readonly stream: Stream<BatchHead>; readonly subjects: TopicSubjects; destroy(): void };
 
 /** Its messages outlive `ttlMs`, because the last one of a topic has the position. */
 export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<OpenStream<BatchHead>> {
@@ -27,6 +32,11 @@ export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<Op
 /** The history in JetStream. A node has one batch of each topic under way, with all messages that have waited for it. */
 export class JetStreamLog implements HistoryLog {
   readonly positionsMax = 100;
+  readonly handoverMark: HandoverMark = {
+    isSet: () => this.#connection.use(({ stream }) => stream.has(MARK_SUBJECT)),
+    set: () => this.#connection.use(({ stream }) => stream.touch(MARK_SUBJECT)),
+    clear: () => this.#connection.use(({ stream }) => stream.removeAll(MARK_SUBJECT)),
+  };
 
   readonly #connection: ServerConnection<Link>;
   readonly #forwarding: Forwarding;
@@ -64,7 +74,7 @@ export class JetStreamLog implements HistoryLog {
         batchBytesMax: this.#messageBytesMax,
         writer: this.#forwarding.node,
       };
-      return { subjects: new TopicSubjects(stream, settings, host) };
+      return { stream, subjects: new TopicSubjects(stream, settings, host) };
     });
   }
 

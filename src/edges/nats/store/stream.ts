@@ -71,7 +71,7 @@ export class Stream<Head> {
     return callers.map(() => info);
   });
   readonly #barriers = new Batcher(async (callers: readonly null[]) => {
-    await this.#send("barrier", Buffer.alloc(0), {});
+    await this.touch("barrier");
     return callers;
   });
 
@@ -132,6 +132,16 @@ export class Stream<Head> {
     return this.#get({ last_by_subj: `${this.#base}.${subject}` });
   }
 
+  /** Adds a message without content. */
+  async touch(subject: string): Promise<void> {
+    await this.#send(subject, Buffer.alloc(0), {});
+  }
+
+  async has(subject: string): Promise<boolean> {
+    const query = { last_by_subj: `${this.#base}.${subject}` };
+    return (await unlessCode(jetStreamCodes.noMessage, this.#call("STREAM.MSG.GET", query))) !== undefined;
+  }
+
   /** Whether a subject still ends with this message. Unlike `last`, it downloads no message while nothing has changed. */
   async endsWith(subject: string, sequence: number): Promise<boolean> {
     const filter = `${this.#base}.${subject}`;
@@ -178,6 +188,10 @@ export class Stream<Head> {
 
   async removeBefore(subject: string, sequence: number): Promise<void> {
     await this.#call("STREAM.PURGE", { filter: `${this.#base}.${subject}`, seq: sequence });
+  }
+
+  async removeAll(subject: string): Promise<void> {
+    await this.#call("STREAM.PURGE", { filter: `${this.#base}.${subject}` });
   }
 
   #call<Answer>(name: string, body: object): Promise<Answer> {

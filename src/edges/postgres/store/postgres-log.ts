@@ -1,11 +1,13 @@
 import { createHash } from "node:crypto";
+import type { HandoverMark } from "../../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import type { Position } from "../../../core/history/position.js";
 import { Batcher } from "../../servers/batcher.js";
 import type { Appended, HistoryLog } from "../../streams/history-log.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../streams/stream-link.js";
-import { type Database, literal, literalArray } from "./database.js";
+import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
+import { postgresMark } from "./postgres-mark.js";
 
 /** Without a message, it only brings the row of the stream up to date. */
 interface Append {
@@ -49,6 +51,7 @@ function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry
 /** The history in the tables `topics` and `messages`. The appends of one turn are one statement. */
 export class PostgresLog implements HistoryLog {
   readonly positionsMax = 1_000;
+  readonly handoverMark: HandoverMark;
 
   readonly #database: Database;
   readonly #schema: string;
@@ -60,9 +63,10 @@ export class PostgresLog implements HistoryLog {
     ({ message }) => message?.data.length ?? 0,
   );
 
-  constructor(database: Database, schema: string, host: StoreHistoryHost) {
+  constructor(database: Database, settings: DatabaseSettings, host: StoreHistoryHost) {
+    this.handoverMark = postgresMark(database, settings);
     this.#database = database;
-    this.#schema = schema;
+    this.#schema = settings.schema;
     this.#limits = host.limits;
     this.#positionMs = Math.max(positionMs, 2 * host.limits.ttlMs);
     database.removeExpiredRows(["messages", "topics"]);

@@ -63,7 +63,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
 
       return new LogHistory(
         "PostgreSQL",
-        new PostgresLog(database, settings.schema, host),
+        new PostgresLog(database, settings, host),
         topicNames(settings.prefix, ":"),
         host,
       );

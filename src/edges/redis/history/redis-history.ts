@@ -1,12 +1,14 @@
 import type { Cancel } from "../../../contracts/clock.js";
+import type { HandoverMark } from "../../../contracts/history-store.js";
 import { defaultLimits } from "../../../core/history/limits.js";
+import { SimurghError } from "../../../runtime/errors.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
 import { answered, connectError, reasonOf } from "../../servers/connect-error.js";
 import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../servers/driver.js";
 import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
 import { StreamHistory } from "../../streams/stream-history.js";
-import { decodeEntry, type StreamLink } from "../../streams/stream-link.js";
+import { decodeEntry, positionMs, type StreamLink } from "../../streams/stream-link.js";
 import { Era } from "../connection/era.js";
 import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
@@ -19,6 +21,8 @@ export function historyEraKey(settings: BrokerSettings): string {
 
 /** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
 export class RedisHistory extends StreamHistory implements BrokerHistory {
+  readonly handoverMark: HandoverMark;
+
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
   readonly #era: Era;
@@ -39,6 +43,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     const eraKey = historyEraKey(settings);
     const createEpoch = () => `e${Buffer.from(random.bytes(8)).toString("hex")}`;
 
+    this.handoverMark = this.#markAt(`${prefix}.handed-over`);
     this.#request = request;
     this.#probeChannel = nameOf("phx_probe");
     this.#era = new Era({
@@ -89,6 +94,21 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   protected async disconnect(): Promise<void> {
     this.#cancelEraCheck();
     await this.#connection.close();
+  }
+
+  #markAt(key: string): HandoverMark {
+    const command = async (...words: string[]): Promise<unknown> => {
+      const link = this.#connection.current;
+      if (link === undefined)
+        throw new SimurghError("engine_unreachable", "the history has no connection to Redis");
+      return link.command(words);
+    };
+
+    return {
+      isSet: async () => (await command("EXISTS", key)) === 1,
+      set: async () => void (await command("SET", key, "", "PX", String(positionMs))),
+      clear: async () => void (await command("DEL", key)),
+    };
   }
 
   #streamLinkOf(link: RedisLink): StreamLink {
