@@ -9,7 +9,7 @@ const EVENT = "status";
 
 /** Nodes publish their status this soon after another one has connected. */
 const STATUS_AFTER_CONNECT_MS = 100;
-/** With a long period, a busy node has answered a connect within this time. */
+/** The longest wait for the statuses of other nodes. They answer a connect, so a long period need not delay a start. */
 const ANSWER_MS_MAX = 5_000;
 
 /** Number of nodes for which a message helps to measure the latency. */

@@ -2,8 +2,9 @@ import type { Cancel, Clock } from "../../contracts/clock.js";
 import type { HandoverMark } from "../../contracts/history-store.js";
 import type { Logger } from "../../contracts/logger.js";
 
-/** A mark lasts a day. */
+/** How often a node sets the mark again, which expires after a day. */
 const RENEW_MS = 6 * 3_600_000;
+/** The pause after a failed write of the mark. */
 const RETRY_MS = 60_000;
 
 /** Finds the nodes whose history is not in a store. */
