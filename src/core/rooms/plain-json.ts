@@ -1,37 +1,44 @@
-/** Deeper values are refused. This also ends the search in a value that contains itself. */
-const DEPTH_MAX = 100;
+import type { Json } from "../shared/json.js";
+import { NotJson } from "./state-errors.js";
 
-/**
- * Finds a part of a value that would not be the same after it was stored as JSON. Returns where it is and what it is, such as
- * `.players is a Map`, or undefined if there is none. A property that is undefined counts as missing.
- */
-export function findNonJson(value: unknown, depth = 0): string | undefined {
-  if (value === null || typeof value === "string" || typeof value === "boolean") return undefined;
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : ` is ${value}`;
-  if (typeof value !== "object") return value === undefined ? " is undefined" : ` is a ${typeof value}`;
-  if (depth > DEPTH_MAX) return ` is nested more than ${DEPTH_MAX} levels deep, or contains itself`;
+/** An object or a list. */
+export type Part = object;
 
-  if (Array.isArray(value)) {
-    for (let index = 0; index < value.length; index++) {
-      const found = findNonJson(value[index], depth + 1);
-      if (found !== undefined) return `[${index}]${found}`;
-    }
-    return undefined;
-  }
-
-  if (!isPlainObject(value)) return ` is a ${value.constructor?.name}`;
-
-  for (const [key, part] of Object.entries(value)) {
-    const found = part === undefined ? undefined : findNonJson(part, depth + 1);
-    if (found !== undefined) return `.${key}${found}`;
-  }
-  return undefined;
+export function isPart(value: unknown): value is Part {
+  return typeof value === "object" && value !== null;
 }
 
-/** Test runners such as Jest have an `Object` of their own, so the prototype cannot be compared. */
-function isPlainObject(value: object): boolean {
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
+export function shallowCopy(part: Part): Part {
+  // `slice` is a hundred times slower for a frozen list.
+  return Array.isArray(part) ? Array.from(part) : { ...part };
+}
+
+/** Assigns a key, also if it is `__proto__`. */
+export function put(part: Part, key: string, value: unknown): void {
+  if (key !== "__proto__") Reflect.set(part, key, value);
+  else Object.defineProperty(part, key, { value, writable: true, enumerable: true, configurable: true });
+}
+
+/** A value that is neither an object nor a list, as another node would read it. Throws `NotJson`. */
+export function settleLeaf(value: unknown): Json {
+  if (value === null || typeof value === "boolean") return value;
+  // In V8, a slice of a text keeps the whole text in memory. A copy does not.
+  if (typeof value === "string") return ` ${value}`.slice(1);
+  if (typeof value !== "number")
+    throw new NotJson(value === undefined ? "is undefined" : `is a ${typeof value}`);
+  if (!Number.isFinite(value)) throw new NotJson(`is ${value}`);
+
+  // JSON has no negative zero.
+  return value === 0 ? 0 : value;
+}
+
+/** The levels of objects and lists below a value. */
+export function depthOf(value: Json): number {
+  let depth = 0;
+  if (!isPart(value)) return depth;
+
+  for (const part of Object.values(value)) if (isPart(part)) depth = Math.max(depth, 1 + depthOf(part));
+  return depth;
 }
 
 /** Freezes a parsed JSON value and all its parts. */

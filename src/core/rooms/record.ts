@@ -1,5 +1,6 @@
 import type { Json } from "../shared/json.js";
 import { textHash } from "../shared/text-hash.js";
+import { deepFreeze } from "./plain-json.js";
 
 /** The version of what stores hold. Every later release must open records and commits of this format. */
 export const ROOM_FORMAT = 1;
@@ -107,7 +108,7 @@ export function dueAtOf(record: RoomRecord): number | undefined {
 
 /** Reads a record. Throws if a later release has written it in another format. */
 export function parseRecord(text: string): RoomRecord {
-  return requireFormat(JSON.parse(text));
+  return deepFreeze(requireFormat(JSON.parse(text)));
 }
 
 /** Reads an entry of the log. Throws like `parseRecord`. */

@@ -1,6 +1,6 @@
 import { dueAtOf, type RoomRecord } from "../../core/rooms/record.js";
-import type { Writer } from "./draft.js";
 import { RENEW_BEFORE_MS } from "./jobs.js";
+import type { Writer } from "./next-commit.js";
 import type { Need } from "./peers.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state.js";

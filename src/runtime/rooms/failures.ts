@@ -11,6 +11,8 @@ export const failures = {
   crashed: new Refusal("action crashed"),
   unknownAction: new Refusal("unmatched event"),
   stateTooLarge: new Refusal("state too large"),
+  stateTooDeep: new Refusal("state too deep"),
+  keyTooLong: new Refusal("key too long"),
   outputTooLarge: new Refusal("broadcasts too large"),
   tooManyTimers: new Refusal("too many timers"),
   historyUnavailable: new Refusal("history not available"),

@@ -15,6 +15,8 @@ export const LOST_ATTEMPTS_MAX = 5;
 /** Keys are stored with every commit. */
 export const KEY_LENGTH_MAX = 200;
 
+export class KeyTooLong extends RangeError {}
+
 const FIRST_RETRY_MS = 1_000;
 const RETRY_MS_MAX = 60_000;
 const LOST_PAUSE_MS = 20_000;

@@ -1,6 +1,5 @@
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../core/protocol/room.js";
 import { diff } from "../../core/rooms/diff.js";
-import { deepFreeze } from "../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../core/rooms/record.js";
 import type { Json } from "../../core/shared/json.js";
 import { shared, toJson } from "../delivery/payload.js";
@@ -157,7 +156,7 @@ class Snapshot {
   viewOf({ assigns }: Member): Json {
     const { view } = this.#definition;
     // Frozen, so that the view of one client cannot change what the next one sees.
-    this.#state ??= deepFreeze<Json>(JSON.parse(migratedStateOf(this.#definition, this.record)));
+    this.#state ??= migratedStateOf(this.#definition, this.record);
     if (view === undefined) return this.#state;
 
     return JSON.parse(toJson(requireSync("view", view(this.#state, assigns)) ?? null));

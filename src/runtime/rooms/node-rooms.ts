@@ -16,7 +16,7 @@ import { Peers } from "./peers.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
-import { isNewerThanCode, migratedStateOf } from "./state.js";
+import { copyOf, isNewerThanCode, migratedStateOf } from "./state.js";
 import { StoreHealth } from "./store-health.js";
 import { StoreWatch, type Watched } from "./store-watch.js";
 import { Inbox, type InboxListener } from "./wire.js";
@@ -208,7 +208,7 @@ export class NodeRooms implements Watched, InboxListener {
 
     const { record, definition } = room;
     if (isNewerThanCode(record, definition)) throw unreadable(topic, failures.outdatedNode);
-    return record?.status === "open" ? JSON.parse(migratedStateOf(definition, record)) : undefined;
+    return record?.status === "open" ? copyOf(migratedStateOf(definition, record)) : undefined;
   }
 
   /** Delivers the broadcasts of a topic's room on this node, also without clients, until the returned function is called. */

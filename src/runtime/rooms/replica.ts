@@ -1,4 +1,5 @@
 import type { RoomStore } from "../../contracts/store.js";
+import { deepFreeze } from "../../core/rooms/plain-json.js";
 import {
   type Commit,
   dueAtOf,
@@ -10,7 +11,7 @@ import {
 } from "../../core/rooms/record.js";
 import { Fifo } from "../../core/shared/fifo.js";
 import { isStoreRefusal } from "../errors.js";
-import { Draft, type Proposal, type Writer } from "./draft.js";
+import { NextCommit, type Proposal, type Writer } from "./next-commit.js";
 import type { Operation } from "./operations.js";
 import { RecentReplies } from "./recent-replies.js";
 import type { RoomContext } from "./room-context.js";
@@ -222,7 +223,7 @@ export class Replica {
       const { record, commit } = notice;
       const isNext = this.#knowledge !== "unread" && commit.parent === (this.#record?.tag ?? null);
 
-      if (isNext) this.#advance({ record, commits: [commit], hasGap: false });
+      if (isNext) this.#advance({ record: deepFreeze(record), commits: [commit], hasGap: false });
       else if (record.version > (this.#record?.version ?? 0)) this.#markDoubtful();
     }
   }
@@ -331,7 +332,7 @@ export class Replica {
   #draft(base: RoomRecord | undefined, replies: RecentReplies): Proposal | undefined {
     this.#dropExpiredOperations();
 
-    const draft = new Draft(this.#writer, this.#context, base);
+    const draft = new NextCommit(this.#writer, this.#context, base);
     draft.fireDueTimers();
 
     for (const operation of this.#operations.values()) {
@@ -339,7 +340,7 @@ export class Replica {
 
       const earlier = replies.get(operation.id);
       if (earlier === undefined) draft.run(operation);
-      else draft.repeat([...earlier]);
+      else draft.addReply([...earlier]);
     }
 
     return draft.finish(this.#storeEpoch);

@@ -3,7 +3,7 @@ import type { Job } from "../../core/rooms/record.js";
 import { bytesOf, toObjectJson } from "../delivery/payload.js";
 import { SimurghError } from "../errors.js";
 import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
-import { idOf, KEY_LENGTH_MAX } from "./jobs.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 
 /** What a callback has asked for, besides the new state. */
 export interface Effects {
@@ -14,7 +14,7 @@ export interface Effects {
   endsRoom: boolean;
 }
 
-/** The `room` that one callback gets. It only takes notes: the draft decides whether they count. */
+/** The `room` that one callback gets. It only takes notes: the working copy decides whether they count. */
 export class RoomChange implements UntypedRoom {
   readonly topic: string;
   readonly now: number;
@@ -83,9 +83,9 @@ export class RoomChange implements UntypedRoom {
   }
 
   #add(call: string, job: Job): void {
-    if (typeof job.key !== "string" || job.key.length > KEY_LENGTH_MAX) {
-      throw new TypeError(`the key of room.${call} must be a string of up to ${KEY_LENGTH_MAX} characters`);
-    }
+    const rule = `the key of room.${call} must be a string of up to ${KEY_LENGTH_MAX} characters`;
+    if (typeof job.key !== "string") throw new TypeError(rule);
+    if (job.key.length > KEY_LENGTH_MAX) throw new KeyTooLong(rule);
 
     this.#open(call).jobs.set(idOf(job), job);
   }

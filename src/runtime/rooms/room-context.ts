@@ -2,6 +2,7 @@ import type { Clock } from "../../contracts/clock.js";
 import type { Logger } from "../../contracts/logger.js";
 import type { Random } from "../../contracts/random.js";
 import type { RoomOptions } from "../options/room-options.js";
+import type { Pacer } from "./pacer.js";
 
 /** What the rooms of one node have done since its start. */
 export class RoomCounters {
@@ -26,6 +27,7 @@ export interface RoomContext {
   readonly options: RoomOptions;
   readonly counters: RoomCounters;
   readonly ids: Ids;
+  readonly pacer: Pacer;
 }
 
 /** Makes ids that no other process makes. */

@@ -5,7 +5,7 @@ import type { RoomDefinition, UntypedRoom, UntypedTask } from "../session/room-d
 import { failures } from "./failures.js";
 import type { TaskEnd, TaskUpdate } from "./operations.js";
 import type { RoomContext } from "./room-context.js";
-import { isNewerThanCode, migratedStateOf } from "./state.js";
+import { copyOf, isNewerThanCode, migratedStateOf } from "./state.js";
 
 /** The room of some tasks. */
 export interface TaskHost {
@@ -103,7 +103,7 @@ class Attempt {
         topic,
         key,
         attempt: attempts,
-        state: JSON.parse(migratedStateOf(definition, record)),
+        state: copyOf(migratedStateOf(definition, record)),
         signal: this.#controller.signal,
         update: (change) => this.#update(change),
       };

@@ -1,19 +1,22 @@
 import { historyIdOf } from "../../core/rooms/history-id.js";
 import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../core/rooms/record.js";
+import { DEPTH_MAX, TooDeep } from "../../core/rooms/state-errors.js";
+import type { Json } from "../../core/shared/json.js";
 import { bytesOf, toJson } from "../delivery/payload.js";
 import { Reply, requireSync, Stop, toReply } from "../result.js";
 import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
 import { failures } from "./failures.js";
-import { idOf } from "./jobs.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
 import type { RoomContext } from "./room-context.js";
-import { initialStateOf, migratedStateOf, stateToJson } from "./state.js";
+import { edit, initialStateOf, migratedStateOf } from "./state.js";
+import { sizeAfter, sizeOf } from "./state-size.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
 
 /** The commit that a working copy becomes. */
-export interface NextCommit {
+export interface CommitHead {
   readonly topic: string;
   readonly definition: RoomDefinition;
   readonly version: number;
@@ -29,21 +32,19 @@ export class WorkingCopy {
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
   outputBytes = 0;
-  /** Characters of state that were copied for callbacks. */
-  work = 0;
   /** `absent`: the room does not exist, or an earlier commit has ended it. `ending`: this commit ends it. */
   status: "absent" | "open" | "ending";
-  /** The state as JSON text. Undefined until a change has been applied. */
-  state: string | undefined = undefined;
+  /** Undefined until a change has been applied. */
+  state: Json | undefined = undefined;
 
-  readonly #next: NextCommit;
+  readonly #next: CommitHead;
   readonly #context: RoomContext;
   readonly #base: RoomRecord | undefined;
   /** The broadcasts of earlier commits pile up while the history is unavailable. */
   readonly #isOutboxFull: boolean;
 
   constructor(
-    next: NextCommit,
+    next: CommitHead,
     context: RoomContext,
     base: RoomRecord | undefined,
     outbox: HistoryBroadcast[],
@@ -62,28 +63,42 @@ export class WorkingCopy {
    * callback throws.
    */
   change(callback: (room: UntypedRoom) => unknown): Reply {
-    const { definition, topic, nowMs } = this.#next;
-    const before = this.state ?? this.#firstState();
-    const room = new RoomChange(definition, topic, JSON.parse(before), nowMs);
-    this.work += before.length;
+    try {
+      return this.#change(callback);
+    } catch (cause) {
+      if (cause instanceof TooDeep)
+        return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
+      if (cause instanceof KeyTooLong)
+        return this.#refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
+      throw cause;
+    }
+  }
 
-    const result = requireSync("an action or timer", callback(room));
-    const effects = room.finish();
-    const { reply, bytes: replyBytes } = storableReply(result);
+  #change(callback: (room: UntypedRoom) => unknown): Reply {
+    const { definition, topic, nowMs } = this.#next;
+    const { stateBytesMax } = this.#context.options;
+    const before = this.state === undefined ? this.#firstState() : this.state;
+
+    const { result, settle } = edit(before, (draft) => {
+      const room = new RoomChange(definition, topic, draft, nowMs);
+      return { room, returned: requireSync("an action or timer", callback(room)) };
+    });
+    const effects = result.room.finish();
+    const { reply, bytes: replyBytes } = storableReply(result.returned);
 
     const outputBytes = effects.broadcasts.reduce(
       (sum, { payload }) => sum + Buffer.byteLength(payload),
       replyBytes,
     );
-    if (outputBytes > this.#context.options.stateBytesMax)
-      return this.#refuse(failures.outputTooLarge, "stateBytesMax");
+    if (outputBytes > stateBytesMax)
+      return this.#refuse(failures.outputTooLarge, "rooms.stateBytesMax", stateBytesMax);
 
     if (reply.status !== "ok") {
       this.outputBytes += replyBytes;
       return reply;
     }
 
-    const after = stateToJson(room.state);
+    const after = settle(result.room.state);
     const refusal = this.#exceededLimit(before, after, effects);
     if (refusal !== undefined) return refusal;
 
@@ -97,25 +112,28 @@ export class WorkingCopy {
     this.jobs.clear();
   }
 
-  #firstState(): string {
+  #firstState(): Json {
     const { definition, topic } = this.#next;
     if (this.#base?.status === "open") return migratedStateOf(definition, this.#base);
     return initialStateOf(definition, topic);
   }
 
-  #exceededLimit(before: string, after: string, { jobs, broadcasts }: Effects): Reply | undefined {
+  #exceededLimit(before: Json, after: Json, { jobs, broadcasts }: Effects): Reply | undefined {
     const { stateBytesMax, timersMax } = this.#context.options;
 
     // After the limit was lowered, a room that is above it can still shrink.
-    const bytes = Buffer.byteLength(after);
-    if (bytes > stateBytesMax && (this.status === "absent" || bytes > Buffer.byteLength(before))) {
-      return this.#refuse(failures.stateTooLarge, "stateBytesMax");
+    const bytes = sizeAfter(before, after);
+    if (bytes > stateBytesMax && (this.status === "absent" || bytes > sizeOf(before))) {
+      return this.#refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
     }
 
     let addedJobs = 0;
-    for (const [id, job] of jobs) addedJobs += Number(job !== undefined) - Number(this.jobs.has(id));
+    for (const [id, job] of jobs) {
+      if (job !== undefined && !this.jobs.has(id)) addedJobs++;
+      if (job === undefined && this.jobs.has(id)) addedJobs--;
+    }
     if (addedJobs > 0 && this.jobs.size + addedJobs > timersMax)
-      return this.#refuse(failures.tooManyTimers, "timersMax");
+      return this.#refuse(failures.tooManyTimers, "rooms.timersMax", timersMax);
 
     const addsToOutbox = broadcasts.some(({ event }) => this.#next.hasHistory(event));
     if (addsToOutbox && this.#isOutboxFull) return failures.historyUnavailable;
@@ -123,17 +141,12 @@ export class WorkingCopy {
     return undefined;
   }
 
-  #refuse(failure: Reply, limit: "stateBytesMax" | "timersMax"): Reply {
-    const { logger, options } = this.#context;
-    logger.warn("room refused a change", {
-      topic: this.#next.topic,
-      limit: `rooms.${limit}`,
-      max: options[limit],
-    });
+  #refuse(failure: Reply, limit: string, max: number): Reply {
+    this.#context.logger.warn("room refused a change", { topic: this.#next.topic, limit, max });
     return failure;
   }
 
-  #apply(state: string, effects: Effects): void {
+  #apply(state: Json, effects: Effects): void {
     this.status = "open";
     this.state = state;
 

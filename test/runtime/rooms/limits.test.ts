@@ -2,7 +2,7 @@ import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { applyChanges, diff } from "../../../src/core/rooms/diff.js";
-import { counter, countsUpTo } from "../../support/room-apps.js";
+import { counter } from "../../support/room-apps.js";
 import { delay, pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -35,16 +35,6 @@ describe("a busy room", () => {
     });
     await settled(Promise.all(readers));
     expect(reply.status).toBe("ok");
-  });
-
-  it("with a large state runs few actions at a time, so that the node stays responsive", async () => {
-    const node = await cluster().start(note);
-    const room = node.endpoint.room("room:1");
-    await settled(room.call("write", { text: "x".repeat(250_000) }));
-
-    const writesBefore = node.writes;
-    await settled(Promise.all(countsUpTo(40).map(() => room.call("look"))));
-    expect(node.writes - writesBefore).toBe(5);
   });
 
   it("sends a list whose items have all changed as a whole", () => {

@@ -1,3 +1,4 @@
+import { type Change, diff } from "../../core/rooms/diff.js";
 import {
   type Commit,
   inStoreEpoch,
@@ -7,6 +8,7 @@ import {
   type RoomRecord,
   type StoredReply,
 } from "../../core/rooms/record.js";
+import type { Json } from "../../core/shared/json.js";
 import { stackOf } from "../errors.js";
 import { isPromise, onRejection, type Reply } from "../result.js";
 import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
@@ -23,15 +25,13 @@ import {
   waitingJob,
 } from "./jobs.js";
 import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "./operations.js";
+import { SLICE_MS } from "./pacer.js";
 import type { RoomContext } from "./room-context.js";
 import { toStored } from "./stored-reply.js";
-import { DONE, type NextCommit, WorkingCopy } from "./working-copy.js";
+import { type CommitHead, DONE, WorkingCopy } from "./working-copy.js";
 
-/** Maximum operations and timers of one commit, so that the node is not busy for long. */
+/** Maximum operations and timers of one commit. It has fewer if they take a whole slice of time. */
 const STEPS_MAX = 200;
-
-/** Each step reads and writes the whole state. A commit has fewer steps if they have handled this many characters. */
-const WORK_MAX = 2_000_000;
 
 /** A timer that fires later than this counts as late. */
 const LATE_MS = 1_000;
@@ -39,7 +39,7 @@ const LATE_MS = 1_000;
 /** A room stays this much longer than `idleMs`, so that a node with clients in it needs to say so only now and then. */
 const IDLE_MARGIN = 1.25;
 
-/** What a draft must know about the node that writes it. */
+/** What a commit must know about the node that writes it. */
 export interface Writer {
   readonly topic: string;
   readonly definition: RoomDefinition;
@@ -53,35 +53,39 @@ export interface Writer {
   isInHistory(historyId: string): boolean;
 }
 
-/** What a draft asks the store to write. */
+/** What the store is asked to write. */
 export interface Proposal {
   readonly record: RoomRecord;
   readonly commit: Commit;
+  /** From the state of the record before. */
+  readonly changes: readonly Change[];
   readonly lateTimers: number;
 }
 
 /**
  * The next commit of a room. It runs the application's callbacks on a copy of the record, and has no other effect. If the store refuses
- * the result, the draft is thrown away, and a new one runs the same operations on the newer record.
+ * the result, it is thrown away, and a new one runs the same operations on the newer record.
  *
  * Call `fireDueTimers` first: a bid that arrives after the end of an auction must find it closed. Then call `run` for each operation,
  * and `finish`.
  */
-export class Draft {
+export class NextCommit {
   readonly #writer: Writer;
   readonly #context: RoomContext;
   readonly #base: RoomRecord | undefined;
-  readonly #next: NextCommit;
+  readonly #next: CommitHead;
   readonly #room: WorkingCopy;
   readonly #replies: StoredReply[] = [];
-  /** Operations, timers and leases that this draft has handled. */
+  /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
+  readonly #beganAtMs: number;
 
   constructor(writer: Writer, context: RoomContext, base: RoomRecord | undefined) {
     this.#writer = writer;
     this.#context = context;
     this.#base = base;
+    this.#beganAtMs = context.clock.monotonic();
 
     this.#next = {
       topic: writer.topic,
@@ -97,9 +101,10 @@ export class Draft {
 
   /** Whether further operations must wait for the next commit. */
   get isFull(): boolean {
-    const { status, outputBytes, work } = this.#room;
+    const { status, outputBytes } = this.#room;
     const isLarge = outputBytes > this.#context.options.stateBytesMax;
-    return status === "ending" || isLarge || this.#steps >= STEPS_MAX || work >= WORK_MAX;
+    const isSlow = this.#steps > 0 && this.#context.clock.monotonic() - this.#beganAtMs >= SLICE_MS;
+    return status === "ending" || isLarge || isSlow || this.#steps >= STEPS_MAX;
   }
 
   fireDueTimers(): void {
@@ -118,11 +123,11 @@ export class Draft {
   }
 
   run(operation: Operation): void {
-    this.repeat(toStored(operation.id, this.#replyTo(operation)));
+    this.addReply(toStored(operation.id, this.#replyTo(operation)));
   }
 
-  /** Gives a reply again that an earlier commit has given. */
-  repeat(reply: StoredReply): void {
+  /** Also for a reply that an earlier commit has given. */
+  addReply(reply: StoredReply): void {
     this.#steps++;
     this.#replies.push(reply);
   }
@@ -146,7 +151,13 @@ export class Draft {
       replies: this.#replies,
       endsRoom: status === "ending",
     };
-    return { record: this.#record(storeEpoch), commit, lateTimers: this.#lateTimers };
+    const { state, changes } = this.#stateAndChanges();
+    return {
+      record: this.#record(storeEpoch, state, changes.length > 0),
+      commit,
+      changes,
+      lateTimers: this.#lateTimers,
+    };
   }
 
   #fire(job: Job, callback: (room: UntypedRoom) => unknown): void {
@@ -331,15 +342,20 @@ export class Draft {
     if (!this.#writer.hasClients && this.#writer.definition.idleMs !== undefined) this.#room.end();
   }
 
-  #record(storeEpoch: string): RoomRecord {
-    const { version, tag, nowMs, definition } = this.#next;
-    const { status, state, jobs, outbox } = this.#room;
-    const continued = this.#base?.status === "open" ? this.#base : undefined;
+  #stateAndChanges(): { readonly state: Json; readonly changes: readonly Change[] } {
+    const before = this.#base?.state ?? null;
+    const kept = this.#base?.status === "open" ? before : null;
+    const state = this.#room.state === undefined ? kept : this.#room.state;
 
-    const changed =
-      state === undefined ? undefined : { state: JSON.parse(state), stateVersion: definition.stateVersion };
-    const isSameState =
-      continued !== undefined && (state === undefined || state === JSON.stringify(continued.state));
+    const changes = diff(before, state);
+    return { state: changes.length === 0 ? before : state, changes };
+  }
+
+  #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
+    const { version, tag, nowMs, definition } = this.#next;
+    const { status, jobs, outbox } = this.#room;
+    const continued = this.#base?.status === "open" ? this.#base : undefined;
+    const isMigrated = continued === undefined || this.#room.state !== undefined;
 
     return {
       format: ROOM_FORMAT,
@@ -348,9 +364,9 @@ export class Draft {
       status: status === "open" ? "open" : "ended",
       epoch: continued === undefined ? tag : inStoreEpoch(continued, storeEpoch).epoch,
       storeEpoch,
-      state: changed === undefined ? (continued?.state ?? null) : changed.state,
-      revision: isSameState ? continued.revision : version,
-      stateVersion: (changed ?? continued ?? definition).stateVersion,
+      state,
+      revision: continued === undefined || hasChanged ? version : continued.revision,
+      stateVersion: isMigrated ? definition.stateVersion : continued.stateVersion,
       jobs: [...jobs.values()],
       outbox,
       committedAtMs: nowMs,

@@ -1,0 +1,100 @@
+/** What JavaScript's built-in objects need while a callback changes a draft. */
+
+import type { Drafts } from "../../core/rooms/draft.js";
+import { isPart, put } from "../../core/rooms/plain-json.js";
+
+/**
+ * Calls `work`, during which `structuredClone` accepts drafts. The platform's function refuses a proxy, and a callback may catch that
+ * error. No other code sees the replacement, because `work` is synchronous.
+ */
+export function withCloneableDrafts<Result>(drafts: Drafts, work: () => Result): Result {
+  const original = globalThis.structuredClone;
+  const clone: typeof structuredClone = (value, options) =>
+    original(withoutDrafts(value, drafts, new Map()), options);
+
+  Reflect.set(globalThis, "structuredClone", clone);
+  try {
+    return work();
+  } finally {
+    Reflect.set(globalThis, "structuredClone", original);
+  }
+}
+
+/** `copies` keeps an object that occurs twice one object, as `structuredClone` does. */
+function withoutDrafts<Value>(value: Value, drafts: Drafts, copies: Map<object, unknown>): Value;
+function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unknown>): unknown {
+  if (!isPart(value)) return value;
+  if (copies.has(value)) return copies.get(value);
+
+  const convert = (part: unknown): unknown => withoutDrafts(part, drafts, copies);
+  const remember = <Copy>(copy: Copy): Copy => {
+    copies.set(value, copy);
+    return copy;
+  };
+
+  if (value instanceof Map) {
+    const map = remember(new Map());
+    for (const [key, part] of value) map.set(convert(key), convert(part));
+    return map;
+  }
+
+  if (value instanceof Set) {
+    const set = remember(new Set());
+    for (const part of value) set.add(convert(part));
+    return set;
+  }
+
+  // Dates, errors and bytes have their own way of being cloned.
+  const isList = Array.isArray(value);
+  if (!isList && Object.prototype.toString.call(value) !== "[object Object]") return value;
+
+  const draft = drafts.draftOf(value);
+  const copy = remember(isList ? new Array(value.length) : {});
+  for (const [key, part] of Object.entries(draft?.copy ?? value)) {
+    const isFrozenState = draft !== undefined && drafts.isUntouched(part);
+    put(copy, key, isFrozenState ? JSON.parse(JSON.stringify(part)) : convert(part));
+  }
+  return copy;
+}
+
+/** What `object[key]` gives for some key although the object lacks it: `Object.prototype`, `Object`, `toString` and so on. */
+const inherited: readonly object[] = Object.getOwnPropertyNames(Object.prototype)
+  .map((key) => Reflect.get({}, key))
+  .filter((value) => value !== null && value !== undefined);
+
+/**
+ * Calls `work`. If it adds a property to something that all objects inherit, removes that property and throws. A draft hides these
+ * things, but an object that the callback has just made is ordinary: `games[id] = {}; games[id][name].card = card`.
+ */
+export function protectingPrototypes<Result>(work: () => Result): Result {
+  const before = inherited.map((object) => Object.keys(object));
+  let result: Result;
+  let added: string | undefined;
+
+  try {
+    result = work();
+  } finally {
+    added = removeNewKeys(before);
+  }
+
+  if (added === undefined) return result;
+  throw new TypeError(
+    `the callback has set ${JSON.stringify(added.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
+      "make the new object with Object.create(null)",
+  );
+}
+
+/** Returns one of the removed keys. */
+function removeNewKeys(before: readonly (readonly string[])[]): string | undefined {
+  let removed: string | undefined;
+
+  for (const [index, object] of inherited.entries()) {
+    for (const key of Object.keys(object)) {
+      if (before[index]?.includes(key)) continue;
+
+      Reflect.deleteProperty(object, key);
+      removed = key;
+    }
+  }
+  return removed;
+}

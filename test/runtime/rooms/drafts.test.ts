@@ -1,0 +1,256 @@
+import { deepStrictEqual } from "node:assert";
+import { inspect } from "node:util";
+import { deserialize, serialize } from "node:v8";
+import fc from "fast-check";
+import { channel } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
+import { edit } from "../../../src/runtime/rooms/state.js";
+import { sizeAfter } from "../../../src/runtime/rooms/state-size.js";
+import { settled, useRoomCluster } from "../../support/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+const keys = fc.constantFrom("a", "b", "c", "1", "length");
+const { value: values } = fc.letrec<{ value: unknown }>((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 3 },
+    fc.constantFrom(null, 0, 1.5, true, "", "é", "é\ud83d", "é💡", 'é💡"'),
+    fc.array(tie("value"), { maxLength: 4 }),
+    fc.array(fc.tuple(keys, tie("value")), { maxLength: 4 }).map(Object.fromEntries),
+  ),
+}));
+
+/** Any object or list. */
+const loose = (value: unknown) => Object(value);
+type Loose = ReturnType<typeof loose>;
+type Use = (part: Loose, other: unknown, key: string, index: number) => unknown;
+
+const onAny: Use[] = [
+  (part) => JSON.stringify(part),
+  (part) => structuredClone({ part, set: [...new Set([part])] }),
+  (part) => Object.entries(part),
+  (part) => Object.isFrozen(Object.freeze(part)),
+  (part) => Object.seal(part) === part,
+  (part, other) => part === other,
+  (part, _, key) => [key in part, Object.hasOwn(part, key)],
+];
+const onObjects: Use[] = [
+  (part, other, key) => Reflect.set(part, key, other),
+  (part, other, key) => Object.assign(part, { [key]: [other, { other }] }),
+  (part, _, key) => Reflect.set(part, key, undefined),
+  (part, _, key) => Reflect.set(part, key, -0),
+  (part, _, key) => Reflect.set(part, key, structuredClone(part)),
+  (part, _, key) => Reflect.set(part, key, { ...part }),
+  (part, _, key) => delete part[key],
+  (part) => `${part}`,
+];
+const onLists: Use[] = [
+  (list, other) => list.push(other),
+  (list, other) => list.unshift(other, 1),
+  (list, other, _, index) => list.splice(index - 2, 1, other),
+  (list, _, __, index) => list.splice(index, 0, ...list.splice(0, 1)),
+  (list, other, _, index) => Reflect.set(list, index, other),
+  (list, _, __, index) => Reflect.set(list, "length", index),
+  (list, other) => list.indexOf(other),
+  (list) => list.shift(),
+  (list) => list.pop(),
+  (list) => list.reverse(),
+  (list) => list.sort((a: unknown, b: unknown) => JSON.stringify(a).length - JSON.stringify(b).length),
+];
+
+const walks = fc.array(fc.nat(3), { maxLength: 3 });
+const steps = fc.record({
+  to: walks,
+  from: walks,
+  added: fc.option(values, { nil: undefined, freq: 2 }),
+  use: fc.nat(1_000),
+  key: keys,
+  index: fc.nat(4),
+});
+type Step = typeof steps extends fc.Arbitrary<infer Generated> ? Generated : never;
+
+/** Reads no more than it needs, so that other parts stay untouched. */
+function walk(root: unknown, choices: readonly number[]): Loose {
+  let part = loose(root);
+
+  for (const choice of choices) {
+    const names = Object.getOwnPropertyNames(part);
+    const next = names.length === 0 ? undefined : part[names[choice % names.length] ?? ""];
+    if (typeof next === "object" && next !== null) part = next;
+  }
+  return part;
+}
+
+/** Returns all that the program has seen. */
+function run(root: unknown, program: readonly Step[]): string[] {
+  return program.map(({ to, from, added, use, key, index }) => {
+    const part = walk(root, to);
+    const other = added === undefined ? walk(root, from) : JSON.parse(JSON.stringify(added));
+    const uses = [...onAny, ...(Array.isArray(part) ? onLists : [...onObjects, ...onObjects])];
+
+    try {
+      return JSON.stringify(uses[use % uses.length]?.(part, other, key, index)) ?? "";
+    } catch (cause) {
+      return loose(cause).name;
+    }
+  });
+}
+
+/** Undefined for a value that contains itself, or has a list with a hole. */
+function storedText(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value, function (_key, part) {
+      if (Array.isArray(this) && part === undefined) throw new TypeError("a hole");
+      return part;
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+describe("a draft", () => {
+  it("behaves as a JSON copy of the state does, action after action", () => {
+    const actions = fc.array(fc.array(steps, { maxLength: 6 }), { minLength: 1, maxLength: 3 });
+
+    fc.assert(
+      fc.property(values, values, actions, (a, b, programs) => {
+        let state = deepFreeze(JSON.parse(JSON.stringify({ a, b: [b, a] })));
+
+        for (const program of programs) {
+          const before = JSON.stringify(state);
+          const copy = JSON.parse(before);
+          const seen = run(copy, program);
+          const expected = storedText(copy);
+
+          const { result, settle } = edit(state, (draft) => ({ draft, seen: run(draft, program) }));
+          expect(result.seen).toEqual(seen);
+          expect(JSON.stringify(state)).toBe(before);
+
+          if (expected === undefined) {
+            expect(() => settle(result.draft)).toThrow();
+            continue;
+          }
+
+          const next = settle(result.draft);
+          expect(JSON.stringify(next)).toBe(expected);
+          deepStrictEqual(next, JSON.parse(expected));
+          expect(sizeAfter(state, next)).toBe(Buffer.byteLength(expected));
+          state = next;
+        }
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+
+  it("is logged as plain data is", () => {
+    const options = [{ depth: null }, { depth: null, customInspect: false }];
+    const change = (state: Loose) => {
+      state.board[2] = { by: state.seats[1] };
+      return [state, state.board, state.seats].flatMap((part) => options.map((one) => inspect(part, one)));
+    };
+    const create = () => ({ board: [null, null, null], seats: { 0: null, 1: { name: "Ada" } }, deck: [[1]] });
+
+    expect(edit(deepFreeze(create()), change).result).toEqual(change(create()));
+  });
+
+  it("leaves the parts that have not changed the same objects, and the application's objects unfrozen", () => {
+    const state = deepFreeze({ items: [{ x: 1 }, { x: 2 }, { x: 3 }] });
+    const own = { x: 0 };
+
+    const { result, settle } = edit(state, (draft) => {
+      const { items } = loose(draft);
+      items.find(({ x }: Loose) => x === 2).x = 5;
+      items.unshift(own);
+      return draft;
+    });
+    const { items } = loose(settle(result));
+
+    expect(items).toEqual([{ x: 0 }, { x: 1 }, { x: 5 }, { x: 3 }]);
+    expect(items[1]).toBe(state.items[0]);
+    expect(items[3]).toBe(state.items[2]);
+    expect([Object.isFrozen(own), Object.isFrozen(items[0])]).toEqual([false, true]);
+  });
+});
+
+/** Runs one action with this body, and returns its response and the state afterwards. */
+async function act(state: object, body: (room: Loose, name: string) => unknown, name = "") {
+  const room = channel()
+    .state(() => state)
+    .join(() => {})
+    .timer("ring", () => {})
+    .action("look", () => {})
+    .action("act", z.object({ name: z.string() }), (room, { name }) => ({ result: body(room, name) }));
+  const handle = (await cluster().start(room)).endpoint.room("room:1");
+
+  await settled(handle.call("look"));
+  const { response } = await settled(handle.call("act", { name }));
+  return { response, text: JSON.stringify(await settled(handle.state())) };
+}
+
+describe("an action", () => {
+  const cloneAtImport = structuredClone;
+  const cloneOrNothing = (value: unknown) => {
+    try {
+      return structuredClone(value);
+    } catch {
+      return null;
+    }
+  };
+
+  it.each<[string, (state: Loose) => unknown]>([
+    ["structuredClone inside try", cloneOrNothing],
+    ["structuredClone of a Map with its parts", (state) => structuredClone(new Map([[1, state]])).get(1)],
+    ["structuredClone by another name", (state) => cloneAtImport(state)],
+    ["v8.serialize", (state) => deserialize(serialize(state))],
+    ["a method that objects inherit", (state) => state.valueOf()],
+  ])("can use %s on the state", async (_what, clone) => {
+    const state = { list: [{ x: 1 }] };
+
+    expect((await act(state, (room) => clone(room.state))).response).toEqual({ result: state });
+    expect(structuredClone).toBe(cloneAtImport);
+  });
+
+  const inheritedNames = ["__proto__", "constructor", "toString", "valueOf"];
+
+  it.each(inheritedNames)("can use %s as a key", async (name) => {
+    const deal = ({ state }: Loose, name: string) => {
+      state.players[name] ??= {};
+      state.players[name].card = 7;
+    };
+
+    expect((await act({ players: {} }, deal, name)).text).toBe(`{"players":{"${name}":{"card":7}}}`);
+    expect(loose({})[name].card).toBeUndefined();
+  });
+
+  it.each([...inheritedNames, "hasOwnProperty"])(
+    "cannot change what all objects inherit through %s of an object that it has made",
+    async (name) => {
+      const deal = ({ state }: Loose, name: string) => {
+        state.players = {};
+        state.players[name] ??= {};
+        state.players[name].card = 7;
+      };
+
+      expect(await act({}, deal, name)).toEqual({ response: { reason: "action crashed" }, text: "{}" });
+      expect(loose({})[name].card).toBeUndefined();
+    },
+  );
+
+  it("is refused with the reason if it moves a part below the deepest level", async () => {
+    const deep = JSON.parse(`${"[".repeat(100)}${"]".repeat(100)}`);
+    const { response } = await act(
+      { deep },
+      ({ state }) => void Object.assign(state, { deep: [state.deep] }),
+    );
+
+    expect(response).toEqual({ reason: "state too deep" });
+  });
+
+  it("is refused with the reason if the key of a timer is too long", async () => {
+    const { response } = await act({}, (room, name) => room.after(1, "ring", name), "x".repeat(201));
+
+    expect(response).toEqual({ reason: "key too long" });
+  });
+});
