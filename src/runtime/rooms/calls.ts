@@ -2,7 +2,7 @@ import type { Cancel } from "../../contracts/clock.js";
 import type { StoredReply } from "../../core/rooms/record.js";
 import type { Reply } from "../result.js";
 import { failures } from "./failures.js";
-import type { Operation } from "./operations.js";
+import type { ActionCall, Operation } from "./operations.js";
 import type { RoomContext } from "./room-context.js";
 import { fromStored } from "./stored-reply.js";
 
@@ -13,22 +13,34 @@ const TAKEOVER_MS_MAX = 4_000;
 /** Between them, the owner has this many times what replies have taken lately. A second writer would only slow a busy room down. */
 const PATIENCE = 4;
 
+/** Maximum bytes of the payloads and assigns in a group of several actions. A group must fit into one message between nodes. */
+const GROUP_BYTES_MAX = 100_000;
+
 /** How operations reach a writer. */
 export interface Dispatcher {
-  /** Sends an operation to the owner, and returns the name of that node. Undefined: no node has the code for it. */
-  dispatch(operation: Operation): string | undefined;
+  /** False if a writer may not understand a group of more than one operation. */
+  readonly takesGroups: boolean;
+  /** Sends a group to the owner, and returns the name of that node. Undefined: no node has the code for it. */
+  dispatch(operations: readonly Operation[]): string | undefined;
   /** The same, after the node `silent` has not answered in time. `timeouts` is 1 the first time. */
-  redispatch(operation: Operation, silent: string, timeouts: number): string;
+  redispatch(operations: readonly Operation[], silent: string, timeouts: number): string;
+}
+
+/** Operations that travel in one message, also when they are sent again. So no writer gets one of them without those before it. */
+interface Group {
+  /** In their order. */
+  readonly unanswered: Set<Call>;
+  readonly beganAtMs: number;
+  /** How often a writer has not answered in time. */
+  timeouts: number;
+  cancelTimer: Cancel;
 }
 
 interface Call {
   readonly operation: Operation;
-  readonly beganAtMs: number;
+  readonly group: Group;
   readonly reply: Promise<Reply>;
   readonly resolve: (reply: Reply) => void;
-  /** How often a writer has not answered in time. */
-  timeouts: number;
-  cancelTimer: Cancel;
 }
 
 /** The operations of this node that wait for their replies. Each one is sent again until a commit answers it, or its time is over. */
@@ -36,6 +48,8 @@ export class Calls {
   readonly #dispatcher: Dispatcher;
   readonly #context: RoomContext;
   readonly #calls = new Map<string, Call>();
+  /** `waitingMax` counts a group once, so that the groups of some clients do not get the actions of others refused. */
+  #groupCount = 0;
   /** A moving average. */
   #replyMs = 0;
 
@@ -52,26 +66,25 @@ export class Calls {
   async call(operation: Operation): Promise<Reply> {
     const repeated = this.#calls.get(operation.id);
     if (repeated !== undefined) return repeated.reply;
-    if (this.#calls.size >= this.#context.options.waitingMax) return this.#refuseAsBusy();
+    if (this.#groupCount >= this.#context.options.waitingMax) return this.#refuseAsBusy();
 
-    const writer = this.#dispatcher.dispatch(operation);
+    const writer = this.#dispatcher.dispatch([operation]);
     if (writer === undefined) return failures.outdatedNode;
 
-    let resolve: Call["resolve"] = () => {};
-    const reply = new Promise<Reply>((given) => {
-      resolve = given;
-    });
-    const call = {
-      operation,
-      beganAtMs: this.#context.clock.monotonic(),
-      reply,
-      resolve,
-      timeouts: 0,
-      cancelTimer: () => {},
-    };
-    this.#calls.set(operation.id, call);
-    this.#awaitReply(call, writer);
-    return reply;
+    return this.#add(operation, this.#beginGroup(writer));
+  }
+
+  /**
+   * Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject.
+   * The actions MUST have the same deadline: otherwise a writer could drop one, and run the next.
+   */
+  callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
+    const fitting = this.#fitting(actions);
+    const writer = fitting.length > 1 ? this.#dispatcher.dispatch(fitting) : undefined;
+    if (writer === undefined) return actions.slice(0, 1).map((first) => this.call(first));
+
+    const group = this.#beginGroup(writer);
+    return fitting.map((action) => this.#add(action, group));
   }
 
   /** A commit has this reply. It may be for a call of another node. */
@@ -80,7 +93,7 @@ export class Calls {
     const call = this.#calls.get(id);
     if (call === undefined) return;
 
-    const tookMs = this.#context.clock.monotonic() - call.beganAtMs;
+    const tookMs = this.#context.clock.monotonic() - call.group.beganAtMs;
     this.#replyMs += (tookMs - this.#replyMs) / 8;
     this.#settle(call, fromStored(stored));
   }
@@ -90,28 +103,78 @@ export class Calls {
     for (const call of this.#calls.values()) this.#settle(call, failures.timeout);
   }
 
-  #awaitReply(call: Call, writer: string): void {
-    const { clock, options } = this.#context;
-    const leftMs = call.beganAtMs + options.timeoutMs - clock.monotonic();
-    const takeoverMs = Math.min(Math.max(this.#replyMs * PATIENCE, TAKEOVER_MS_MIN), TAKEOVER_MS_MAX);
+  /** The actions at the start of the list that can form a new group. */
+  #fitting(actions: readonly ActionCall[]): ActionCall[] {
+    if (actions.length === 1 || !this.#dispatcher.takesGroups) return [];
 
-    call.cancelTimer =
-      leftMs <= takeoverMs
-        ? clock.after(Math.max(leftMs, 0), () => this.#settle(call, failures.timeout))
-        : clock.after(takeoverMs, () => this.#sendAgain(call, writer));
+    const spare = Math.floor(this.#context.options.waitingMax / 2) - this.#calls.size;
+    const fitting = new Map<string, ActionCall>();
+    let bytes = 0;
+
+    for (const action of actions) {
+      // A repeated action may still wait in the group of an earlier connection. A new group could overtake that one.
+      const isWaiting = this.#calls.has(action.id) || fitting.has(action.id);
+      bytes += Buffer.byteLength(action.payload) + Buffer.byteLength(action.assigns);
+      if (isWaiting || fitting.size >= spare || bytes > GROUP_BYTES_MAX) break;
+
+      fitting.set(action.id, action);
+    }
+    return [...fitting.values()];
   }
 
-  #sendAgain(call: Call, silent: string): void {
-    call.timeouts++;
+  #beginGroup(writer: string): Group {
+    const beganAtMs = this.#context.clock.monotonic();
+    const group: Group = { unanswered: new Set(), beganAtMs, timeouts: 0, cancelTimer: () => {} };
 
-    const writer = this.#dispatcher.redispatch(call.operation, silent, call.timeouts);
-    this.#awaitReply(call, writer);
+    this.#groupCount++;
+    this.#awaitReplies(group, writer);
+    return group;
+  }
+
+  #add(operation: Operation, group: Group): Promise<Reply> {
+    let resolve: Call["resolve"] = () => {};
+    const reply = new Promise<Reply>((given) => {
+      resolve = given;
+    });
+
+    const call = { operation, group, reply, resolve };
+    this.#calls.set(operation.id, call);
+    group.unanswered.add(call);
+    return reply;
+  }
+
+  #awaitReplies(group: Group, writer: string): void {
+    const { clock, options } = this.#context;
+    const leftMs = group.beganAtMs + options.timeoutMs - clock.monotonic();
+    const takeoverMs = Math.min(Math.max(this.#replyMs * PATIENCE, TAKEOVER_MS_MIN), TAKEOVER_MS_MAX);
+
+    group.cancelTimer =
+      leftMs <= takeoverMs
+        ? clock.after(Math.max(leftMs, 0), () => this.#giveUp(group))
+        : clock.after(takeoverMs, () => this.#sendAgain(group, writer));
+  }
+
+  #sendAgain(group: Group, silent: string): void {
+    group.timeouts++;
+
+    const operations = [...group.unanswered].map(({ operation }) => operation);
+    const writer = this.#dispatcher.redispatch(operations, silent, group.timeouts);
+    this.#awaitReplies(group, writer);
+  }
+
+  #giveUp(group: Group): void {
+    for (const call of group.unanswered) this.#settle(call, failures.timeout);
   }
 
   #settle(call: Call, reply: Reply): void {
-    this.#calls.delete(call.operation.id);
-    call.cancelTimer();
+    const { operation, group } = call;
+    this.#calls.delete(operation.id);
+    group.unanswered.delete(call);
     call.resolve(reply);
+    if (group.unanswered.size > 0) return;
+
+    group.cancelTimer();
+    this.#groupCount--;
   }
 
   #refuseAsBusy(): Reply {

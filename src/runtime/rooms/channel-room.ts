@@ -2,15 +2,28 @@ import type { Cancel } from "../../contracts/clock.js";
 import { closeCodes } from "../../core/protocol/close-codes.js";
 import type { Message } from "../../core/protocol/message.js";
 import { roomEvents } from "../../core/protocol/room.js";
-import { OK, type Reply, stop } from "../result.js";
+import { Refusal } from "../delivery/refusal.js";
+import { OK, Reply, stop } from "../result.js";
 import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import type { Call } from "../session/call.js";
 import { failures } from "./failures.js";
 import type { Member } from "./members.js";
-import type { NodeRooms } from "./node-rooms.js";
+import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
 import { OpenRoom } from "./open-room.js";
 import { twoDefinitions } from "./room-routes.js";
+
+/**
+ * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Only then may
+ * `simurgh/client` repeat those. An action that arrives just after their replies runs, and can count although the store does not answer.
+ */
+const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
+
+/** An action that a client has pushed, until its reply. */
+interface PushedAction {
+  readonly action: EncodedAction;
+  readonly resolve: (reply: Reply) => void;
+}
 
 /** Connects a channel with state to its room. */
 export class ChannelRoom extends ActionRunner implements ChannelAttachment {
@@ -21,6 +34,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #member: ChannelMember | undefined = undefined;
   /** The actions that the running handler has called, in order. */
   #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
+  /** Defined while `callInOrder` collects actions. */
+  #collected: PushedAction[] | undefined = undefined;
 
   constructor(rooms: NodeRooms) {
     super();
@@ -59,22 +74,61 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     return true;
   }
 
-  async callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
-    const id = this.#idOf(channel, name);
-    const { assigns } = channel.context;
-    // While `join` runs, the room may not exist yet.
-    const from = this.#member === undefined ? "server" : "channel";
+  callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
+    const collected = this.#collected;
+    if (collected === undefined) return this.#callAlone(channel, name, payload);
 
-    const reply = await this.#rooms.call(channel.topic, { id, name, payload, assigns, from });
+    const action = this.#rooms.encode(this.#requestOf(channel, name, payload));
+    if (action instanceof Reply) return Promise.resolve(action);
+    return new Promise((resolve) => collected.push({ action, resolve }));
+  }
 
-    // Phoenix clients expect a response in each reply.
-    const lacksResponse = reply.status === "ok" && reply.response === undefined;
-    return lacksResponse && channel.session.clientName === undefined ? OK : reply;
+  callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined> {
+    const collected: PushedAction[] = [];
+
+    this.#collected = collected;
+    callActions();
+    this.#collected = undefined;
+
+    return this.#sendInGroups(channel, collected);
   }
 
   onEnd(): void {
     if (this.#member !== undefined) this.#room?.members.remove(this.#member);
     this.#unfollow?.();
+  }
+
+  async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
+    const reply = await this.#rooms.call(channel.topic, this.#requestOf(channel, name, payload));
+    return withResponse(channel, reply);
+  }
+
+  /** Only one group is under way at a time, because a message between nodes can be lost while the next one arrives. */
+  async #sendInGroups(channel: AttachedChannel, unanswered: PushedAction[]): Promise<Reply | undefined> {
+    // Set from the first `store unavailable` on.
+    let laterReply: Reply | undefined;
+
+    while (unanswered.length > 0 && laterReply === undefined) {
+      const actions = unanswered.map(({ action }) => action);
+
+      for (const replied of this.#rooms.callGroup(channel.topic, actions)) {
+        const reply = await replied;
+        const isUnavailable = reply === failures.timeout;
+
+        unanswered.shift()?.resolve(isUnavailable ? (laterReply ?? reply) : withResponse(channel, reply));
+        if (isUnavailable)
+          laterReply = channel.session.clientName === undefined ? reply : UNAVAILABLE_IN_ORDER;
+      }
+    }
+
+    if (laterReply !== undefined) for (const { resolve } of unanswered) resolve(laterReply);
+    return laterReply;
+  }
+
+  #requestOf(channel: AttachedChannel, name: string, payload: unknown): ActionRequest {
+    // While `join` runs, the room may not exist yet.
+    const from = this.#member === undefined ? "server" : "channel";
+    return { id: this.#idOf(channel, name), name, payload, assigns: channel.context.assigns, from };
   }
 
   /** A handler that runs again for a repeated push gives its calls the same ids. */
@@ -129,6 +183,12 @@ class ChannelMember implements Member {
       return undefined;
     });
   }
+}
+
+/** Phoenix clients expect a response in each reply. */
+function withResponse({ session }: AttachedChannel, reply: Reply): Reply {
+  const lacksResponse = reply.status === "ok" && reply.response === undefined;
+  return lacksResponse && session.clientName === undefined ? OK : reply;
 }
 
 /** As in a drain: the client connects again, and the load balancer chooses its node. */

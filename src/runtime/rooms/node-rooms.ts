@@ -5,7 +5,7 @@ import type { PubSub } from "../delivery/pubsub.js";
 import { Refusal } from "../delivery/refusal.js";
 import { SimurghError } from "../errors.js";
 import type { NodeHistory } from "../history/node-history.js";
-import type { Reply } from "../result.js";
+import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import { LOOK_AHEAD_MS, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
@@ -35,6 +35,9 @@ export interface ActionRequest extends Pick<ActionCall, "name" | "from"> {
   readonly payload: unknown;
   readonly assigns: object;
 }
+
+/** An action that is ready to be sent. Its time begins when it is sent. */
+export type EncodedAction = Omit<ActionCall, "deadlineMs">;
 
 export interface RoomStats extends Readonly<RoomCounters> {
   /** Rooms that this node has in memory. */
@@ -181,23 +184,43 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   /** Resolves with the reply of an action. Rejects if the payload or the assigns are not JSON. */
-  async call(topic: string, { id, name, payload, assigns, from }: ActionRequest): Promise<Reply> {
+  async call(topic: string, request: ActionRequest): Promise<Reply> {
     const room = this.open(topic);
     if (!(room instanceof OpenRoom)) return room;
-    if (!room.definition.actions.has(name)) return failures.unknownAction;
+    if (!room.definition.actions.has(request.name)) return failures.unknownAction;
+
+    const action = this.encode(request);
+    return action instanceof Reply ? action : room.call({ ...action, deadlineMs: this.#nextDeadlineMs() });
+  }
+
+  /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
+  callGroup(topic: string, actions: readonly EncodedAction[]): Promise<Reply>[] {
+    // The node may have stopped while these actions were waiting for earlier ones.
+    const room = this.#host === undefined ? failures.timeout : this.open(topic);
+    if (!(room instanceof OpenRoom)) return [Promise.resolve(room)];
+
+    const deadlineMs = this.#nextDeadlineMs();
+    return room.callGroup(actions.map((action) => ({ ...action, deadlineMs })));
+  }
+
+  /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
+  encode({ id, name, payload, assigns, from }: ActionRequest): EncodedAction | Reply {
     if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
 
-    const { ids, clock, options } = this.#context;
-    return room.call({
+    return {
       kind: "action",
-      id: id ?? ids.next(),
-      deadlineMs: clock.now() + options.timeoutMs,
+      id: id ?? this.#context.ids.next(),
       name,
       // As from a client that sends no payload.
       payload: toJson(payload ?? {}),
       assigns: toJson(assigns),
       from,
-    });
+    };
+  }
+
+  #nextDeadlineMs(): number {
+    const { clock, options } = this.#context;
+    return clock.now() + options.timeoutMs;
   }
 
   /** The newest state of a room; undefined if the room does not exist. Rejects with `room_unavailable`. */

@@ -10,7 +10,7 @@ import { failures } from "./failures.js";
 import { HistorySender } from "./history-sender.js";
 import { Members } from "./members.js";
 import type { Writer } from "./next-commit.js";
-import type { Operation } from "./operations.js";
+import type { ActionCall, Operation } from "./operations.js";
 import type { Need } from "./peers.js";
 import { type Advance, type Notice, Replica, type ReplicaListener } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
@@ -112,9 +112,9 @@ export class OpenRoom implements Writer, ReplicaListener, RoutedRoom, AnnouncedR
   }
 
   /** What a node must have to write this room. */
-  need(action?: string): Need {
+  need(actions?: readonly string[]): Need {
     const stateVersion = this.record?.status === "open" ? this.record.stateVersion : 0;
-    return { topic: this.topic, pattern: this.#pattern, stateVersion, action };
+    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions };
   }
 
   /** Keeps the room open until the returned function is called. */
@@ -157,6 +157,12 @@ export class OpenRoom implements Writer, ReplicaListener, RoutedRoom, AnnouncedR
   call(operation: Operation): Promise<Reply> {
     this.#markUsed();
     return this.#calls.call(operation);
+  }
+
+  /** See {@link Calls.callGroup}. */
+  callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
+    this.#markUsed();
+    return this.#calls.callGroup(actions);
   }
 
   /** Commits an operation on this node. */

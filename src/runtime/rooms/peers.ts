@@ -26,6 +26,8 @@ interface Announcement {
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
+  /** The node understands several actions in one message. Nodes of 0.3.0 do not send this field. */
+  readonly takesGroups?: true;
 }
 
 interface Peer {
@@ -41,7 +43,8 @@ export interface Need {
   readonly pattern: string;
   /** The version of the stored state, or 0. */
   readonly stateVersion: number;
-  readonly action?: string | undefined;
+  /** The names of the actions that it must know. */
+  readonly actions?: readonly string[] | undefined;
 }
 
 /** The other nodes that serve rooms: their stores, and the code that they have. */
@@ -63,7 +66,14 @@ export class Peers {
       { stateVersion: definition.stateVersion, names: [...definition.actions.keys()] },
     ]);
     const process = context.ids.process;
-    this.#own = { node: pubsub.nodeName, process, store, stage: "ready", code: Object.fromEntries(code) };
+    this.#own = {
+      node: pubsub.nodeName,
+      process,
+      store,
+      stage: "ready",
+      code: Object.fromEntries(code),
+      takesGroups: true,
+    };
   }
 
   /** Resolves when the linked nodes have answered, so that this node serves no room from a store that they do not share. */
@@ -103,8 +113,16 @@ export class Peers {
     return true;
   }
 
+  /** Whether a linked node runs 0.3.0. */
+  get hasOldNodes(): boolean {
+    for (const { announcement } of this.#peers.values()) {
+      if (announcement.takesGroups !== true) return true;
+    }
+    return false;
+  }
+
   /** The nodes that can write a room, its owner first. This node is among them if it has the code. */
-  rank({ topic, pattern, stateVersion, action }: Need): string[] {
+  rank({ topic, pattern, stateVersion, actions = [] }: Need): string[] {
     const candidates: Candidate[] = [];
 
     for (const { announcement, isSuspect } of [
@@ -113,7 +131,7 @@ export class Peers {
     ]) {
       const code = announcement.code[pattern];
       if (code === undefined || code.stateVersion < stateVersion) continue;
-      if (action !== undefined && !code.names.includes(action)) continue;
+      if (!actions.every((action) => code.names.includes(action))) continue;
 
       const isAvailable = announcement.stage === "ready" && !isSuspect;
       candidates.push({ node: announcement.node, stateVersion: code.stateVersion, isAvailable });

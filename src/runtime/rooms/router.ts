@@ -8,12 +8,12 @@ export interface RoutedRoom {
   readonly topic: string;
   /** Resolves when this node has read the room once, and the other nodes know that it listens. */
   readonly hearsCommits: Promise<unknown>;
-  need(action?: string): Need;
+  need(actions?: readonly string[]): Need;
   /** Commits an operation on this node. */
   submit(operation: Operation): void;
 }
 
-/** Chooses the node that commits an operation, and sends the operation there. */
+/** Chooses the node that commits a group of operations, and sends the group there. */
 export class Router implements Dispatcher {
   readonly #room: RoutedRoom;
   readonly #host: RoomHost;
@@ -23,42 +23,51 @@ export class Router implements Dispatcher {
     this.#host = host;
   }
 
-  dispatch(operation: Operation): string | undefined {
-    const [owner] = this.#writersOf(operation);
-    if (owner !== undefined) this.#sendTo(owner, operation);
+  get takesGroups(): boolean {
+    return !this.#host.peers.hasOldNodes;
+  }
+
+  dispatch(operations: readonly Operation[]): string | undefined {
+    const [owner] = this.#writersOf(operations);
+    if (owner !== undefined) this.#sendTo(owner, operations);
     return owner;
   }
 
-  redispatch(operation: Operation, silent: string, timeouts: number): string {
+  redispatch(operations: readonly Operation[], silent: string, timeouts: number): string {
     const { peers, pubsub } = this.#host;
     peers.suspect(silent);
 
     // The next node in line comes first: it is the standby of a busy room, and all callers choose the same one.
-    const writers = this.#writersOf(operation);
+    const writers = this.#writersOf(operations);
     const next = writers.find((node) => node !== silent) ?? silent;
 
-    // If that one is silent too, as in a split, this node commits the operation itself, unless its code is too old.
+    // If that one is silent too, as in a split, this node commits the operations itself, unless its code is too old.
     // While it is still reading the replies for that, another node gets a further chance.
     const commitsItself = timeouts > 1 && silent !== pubsub.nodeName && writers.includes(pubsub.nodeName);
     const writer = commitsItself ? pubsub.nodeName : next;
 
-    this.#sendTo(writer, operation);
+    this.#sendTo(writer, operations);
     return writer;
   }
 
-  #writersOf(operation: Operation): string[] {
+  #writersOf(operations: readonly Operation[]): string[] {
     const { peers, pubsub } = this.#host;
-    if (!isForwardable(operation)) return [pubsub.nodeName];
+    if (!operations.every(isForwardable)) return [pubsub.nodeName];
 
-    return peers.rank(this.#room.need(operation.kind === "action" ? operation.name : undefined));
+    const actions = operations.filter((operation) => operation.kind === "action");
+    return peers.rank(this.#room.need(actions.map(({ name }) => name)));
   }
 
-  #sendTo(node: string, operation: Operation): void {
+  #sendTo(node: string, operations: readonly Operation[]): void {
     const { inbox, pubsub } = this.#host;
     const room = this.#room;
 
-    if (node === pubsub.nodeName || !isForwardable(operation)) room.submit(operation);
+    if (node === pubsub.nodeName || !operations.every(isForwardable)) {
+      for (const operation of operations) room.submit(operation);
+      return;
+    }
+
     // The reply comes with a commit, which this node must not miss.
-    else void room.hearsCommits.then(() => inbox.send(node, room.topic, operation));
+    void room.hearsCommits.then(() => inbox.send(node, room.topic, operations));
   }
 }

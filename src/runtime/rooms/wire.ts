@@ -57,7 +57,15 @@ export interface InboxListener {
   onStandby(room: string): void;
 }
 
-/** What nodes ask of one other node: to commit an operation, or to stand by. */
+interface InboxPayload {
+  readonly room: string;
+  /** Only in the events `action` and `use`. */
+  readonly operation: Forwardable;
+  /** Only in the event `group`. */
+  readonly operations: readonly Forwardable[];
+}
+
+/** What nodes ask of one other node: to commit operations, or to stand by. */
 export class Inbox implements Subscriber {
   readonly #pubsub: PubSub;
   readonly #logger: Logger;
@@ -73,10 +81,15 @@ export class Inbox implements Subscriber {
     await this.#pubsub.subscribe(inboxTopic(this.#pubsub.nodeName), this);
   }
 
-  /** If the operation does not arrive, its node sends it elsewhere after a while. */
-  send(node: string, room: string, operation: Forwardable): void {
+  /** The operations arrive in order, and all or none. If they do not arrive, their node sends them elsewhere after a while. */
+  send(node: string, room: string, operations: readonly Forwardable[]): void {
+    const [operation] = operations;
+    const isAlone = operation !== undefined && operations.length === 1;
+
     try {
-      this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation });
+      // Nodes of 0.3.0 understand only the first form.
+      if (isAlone) this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation });
+      else this.#pubsub.broadcast(inboxTopic(node), "group", { room, operations });
     } catch (cause) {
       this.#logger.warn("action not sent to the owner of its room", { topic: room, error: stackOf(cause) });
     }
@@ -88,11 +101,17 @@ export class Inbox implements Subscriber {
 
   receive({ event, payload }: Broadcast): void {
     // Only nodes can publish on this topic. A later kind of request gets another event.
-    const { room, operation } = payload as unknown as { room: string; operation: Forwardable };
+    const { room, operation, operations } = payload as unknown as InboxPayload;
 
-    if (event === "action" || event === "use")
-      this.#pubsub.afterDispatch(() => this.#listener.onOperation(room, operation));
+    if (event === "action" || event === "use") this.#passOn(room, [operation]);
+    else if (event === "group") this.#passOn(room, operations);
     else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onStandby(room));
+  }
+
+  #passOn(room: string, operations: readonly Forwardable[]): void {
+    this.#pubsub.afterDispatch(() => {
+      for (const operation of operations) this.#listener.onOperation(room, operation);
+    });
   }
 
   close(): void {

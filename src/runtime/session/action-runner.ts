@@ -3,6 +3,16 @@ import type { AttachedChannel } from "./attachment.js";
 
 /** The attachment behind `ch.call`. It is a class, so that a channel can find it without knowing rooms. */
 export abstract class ActionRunner {
+  /** Rejects if the payload or the assigns are not JSON. Within `callInOrder` it throws instead, and never rejects. */
   abstract callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply>;
+
+  /**
+   * Runs `callActions`, which MUST NOT throw. The actions that it calls count in their order, and share commits.
+   *
+   * Resolves when all have their replies, and never rejects. If the store was unavailable, the result is the reply for the actions that
+   * wait behind them. Those MUST NOT run: they could count ahead of an action that the client repeats.
+   */
+  abstract callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined>;
+
   abstract onEnd(): void;
 }

@@ -18,6 +18,7 @@ import {
   toReply,
 } from "../result.js";
 import { settlesWithin } from "../settles-within.js";
+import { ActionRunner } from "./action-runner.js";
 import {
   type AttachedChannel,
   type AttachedSession,
@@ -59,10 +60,19 @@ import { checkBroadcast } from "./reserved-events.js";
 /** Maximum milliseconds that `phx_error` waits for `terminate`. The client joins again after `phx_error`. */
 const TERMINATE_MS = 5_000;
 
+/** Maximum pushes of actions that run together. A commit has no room for more. */
+const ACTIONS_MAX = 200;
+
 const CONNECTION_CLOSED: TerminateReason = { kind: "closed" };
 
 /** A message of the client, or another call of the application. */
 type Task = Message | (() => MaybePromise<HandlerResult>);
+
+/** A call that has thrown. */
+interface Crash {
+  readonly call: Call;
+  readonly cause: unknown;
+}
 
 /** What a channel needs of its session. */
 export interface ChannelSession extends AttachedSession {
@@ -259,6 +269,10 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
       return undefined;
     }
 
+    const runner = this.#isAction(task) ? this.attachment(ActionRunner) : undefined;
+    if (isMessage && runner !== undefined)
+      return countWaiting(this.session.mount, this.#runActions(runner, task));
+
     const call = new Call(isMessage ? task : undefined);
     this.#call = call;
     try {
@@ -287,15 +301,19 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
   /** Sends the reply of a callback that has returned. Throws if the reply cannot be encoded. */
   #complete(call: Call, result: HandlerResult): void {
+    this.#answer(call, result);
+
+    this.#call = undefined;
+    if (result instanceof Stop) this.#endBetweenCallbacks({ kind: "stopped", reason: result.reason });
+  }
+
+  #answer(call: Call, result: HandlerResult): void {
     const isStop = result instanceof Stop;
     const reply = toReply(isStop ? result.answer : result) ?? this.#defaultReply(call);
     if (reply !== undefined && call.message !== undefined && this.#state === "joined") {
       // A stop has waited for the conditions already.
       this.#reply(call.message.ref, reply, isStop ? undefined : call.conditions);
     }
-
-    this.#call = undefined;
-    if (isStop) this.#endBetweenCallbacks({ kind: "stopped", reason: result.reason });
   }
 
   /** A client repeats a push with an id until there is a reply, so it gets one even if the handler returns nothing. */
@@ -317,6 +335,71 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     this.#call = undefined;
     this.#endBetweenCallbacks({ kind: "crashed", error: cause });
+  }
+
+  // Pushes of actions. No code of the application runs between consecutive ones, so they need not wait for each other's commits.
+
+  #isAction(task: Task): task is Message {
+    return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
+  }
+
+  /** Runs an action together with those that wait right behind it. For the mailbox and for `terminate`, they are one callback. */
+  async #runActions(runner: ActionRunner, first: Message): Promise<void> {
+    const together = new Call(undefined);
+    this.#call = together;
+
+    // The other messages of the same packet reach the mailbox meanwhile.
+    await undefined;
+    const pushes = [first, ...this.#mailbox.takeWhile((task) => this.#isAction(task), ACTIONS_MAX - 1)];
+
+    const results = new Map<Call, MaybePromise<HandlerResult>>();
+    let crash: Crash | undefined;
+    const answered = runner.callInOrder(this, () => {
+      crash = this.#startActions(pushes, results);
+    });
+    this.#call = together;
+
+    crash = (await this.#answerInOrder(results)) ?? crash;
+    const laterReply = await answered;
+    if (laterReply !== undefined) this.#refuseWaitingActions(laterReply);
+
+    if (crash === undefined) this.#call = undefined;
+    else this.#crash(crash.call, crash.cause);
+  }
+
+  /** Adds the result of each push to `results`. Stops at the first push that throws. */
+  #startActions(
+    pushes: readonly Message[],
+    results: Map<Call, MaybePromise<HandlerResult>>,
+  ): Crash | undefined {
+    for (const push of pushes) {
+      const call = new Call(push);
+      this.#call = call;
+      try {
+        results.set(call, callHandler(this, push));
+      } catch (cause) {
+        return { call, cause };
+      }
+    }
+    return undefined;
+  }
+
+  async #answerInOrder(results: Map<Call, MaybePromise<HandlerResult>>): Promise<Crash | undefined> {
+    for (const [call, result] of results) {
+      try {
+        this.#answer(call, await result);
+      } catch (cause) {
+        return { call, cause };
+      }
+    }
+    return undefined;
+  }
+
+  /** Each one gets the reply when it is its turn. */
+  #refuseWaitingActions(reply: Reply): void {
+    this.#mailbox.replaceWaiting((task) =>
+      this.#isAction(task) ? () => this.#answer(new Call(task), reply) : task,
+    );
   }
 
   // Replies, pushes and broadcasts.

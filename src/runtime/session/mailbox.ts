@@ -52,6 +52,27 @@ export class Mailbox<Task extends object> {
     this.#runWaiting();
   }
 
+  /** Removes the next tasks for as long as they match, up to `countMax`. The running task does their work. */
+  takeWhile<Taken extends Task>(matches: (task: Task) => task is Taken, countMax: number): Taken[] {
+    const taken: Taken[] = [];
+
+    while (taken.length < countMax) {
+      const next = this.#waiting?.peek();
+      if (next === undefined || !matches(next)) break;
+
+      taken.push(next);
+      this.#waiting?.shift();
+    }
+    return taken;
+  }
+
+  /** Replaces each task that waits, in its place. */
+  replaceWaiting(replace: (task: Task) => Task): void {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = new Fifo();
+    for (const task of waiting) this.#waiting.push(replace(task));
+  }
+
   /** Drops the tasks that wait. The running one completes. */
   clear(): void {
     this.#waiting = undefined;
