@@ -43,6 +43,8 @@ export interface Push {
   /** When the current wait began: for the connection, and from the first transmission on for the reply. */
   sinceMs: number;
   transmissions: number;
+  /** The number of its last transmission, among those of all pushes. */
+  sequence: number;
   /** Whether it may have been handled before, or has waited through an outage. The server then broadcasts only kept events. */
   isStale: boolean;
   /** What the caller gets when the time is over. */
@@ -52,7 +54,7 @@ export interface Push {
   reject(error: unknown): void;
 }
 
-/** The pushes without a reply. Each is either queued or sent, and is settled once. */
+/** The pushes without a reply. Each is queued, sent or held, and is settled once. */
 export class Pushes {
   readonly rate = new MessageRate();
   readonly #sender: PushSender;
@@ -60,8 +62,11 @@ export class Pushes {
   readonly #pending = new Map<string, Push>();
   /** The pending pushes that are not sent on this connection, in the same order. */
   #queued = new Set<Push>();
-  /** For each topic, the id of the push that was sent last. */
-  readonly #lastSent = new WeakMap<PushTopic, string>();
+  /** The pushes that got `store unavailable`. The replies to later pushes of their topic decide whether they are repeated. */
+  readonly #held = new Set<Push>();
+  /** For each topic, the `sequence` of the last push that may have counted ahead of those before it. */
+  readonly #overtaking = new WeakMap<PushTopic, number>();
+  #sequence = 0;
   #cancelFlush: Cancel | undefined;
 
   constructor(sender: PushSender) {
@@ -84,6 +89,7 @@ export class Pushes {
         deadlineMs: timeoutMs === undefined ? undefined : nowMs + timeoutMs,
         sinceMs: nowMs,
         transmissions: 0,
+        sequence: 0,
         isStale: false,
         timeoutReply: { status: "timeout" },
         cancelTimer: after(timeoutMs ?? replyMs, () => this.#checkTimeout(push)),
@@ -125,9 +131,10 @@ export class Pushes {
     if (reply.code === "rate_limited" && retryAfterMs !== undefined) {
       this.rate.refused(retryAfterMs, Date.now());
       this.#requeue([push]);
+      this.#reviewHeld(push.topic);
       this.flush();
-    } else if (reply.code === "store_unavailable") {
-      this.#askAgain(push, reply);
+    } else if (reply.code === "store_unavailable" && mayRepeat(push)) {
+      this.#hold(push, reply);
     } else {
       this.#settle(push, reply);
     }
@@ -135,24 +142,50 @@ export class Pushes {
   }
 
   /** The action may have counted, and only a repetition can tell. It needs no pause: the server has waited before it gave up. */
-  #askAgain(push: Push, reply: ServerReply): void {
-    // After a later push, the repetition could count out of order.
-    const isLast = this.#lastSent.get(push.topic) === push.id;
-    if (!isLast || !mayRepeat(push)) {
-      this.#settle(push, reply);
-      return;
-    }
-
+  #hold(push: Push, reply: ServerReply): void {
     push.isStale = true;
     push.timeoutReply = reply;
-    this.#requeue([push]);
+    this.#held.add(push);
+
+    // With `in_order`, the server promises that this push has not counted ahead of the earlier ones.
+    if (Object(reply.response).in_order !== true) this.#markOvertaking(push);
+    this.#reviewHeld(push.topic);
+  }
+
+  #markOvertaking({ topic, sequence }: Push): void {
+    this.#overtaking.set(topic, Math.max(sequence, this.#overtaking.get(topic) ?? 0));
+  }
+
+  /** Fails the held pushes whose repetition could count out of order. Repeats the others, once no later push awaits its reply. */
+  #reviewHeld(topic: PushTopic): void {
+    if (this.#held.size === 0) return;
+
+    const overtaking = this.#overtaking.get(topic) ?? 0;
+    const held: Push[] = [];
+    for (const push of this.all(topic)) {
+      if (held.length > 0 && this.#isSent(push)) return;
+      if (!this.#held.has(push)) continue;
+
+      if (push.sequence < overtaking) this.#settle(push, push.timeoutReply);
+      else held.push(push);
+    }
+
+    for (const push of held) this.#held.delete(push);
+    this.#requeue(held);
     this.flush();
+  }
+
+  /** Whether a push awaits its reply. */
+  #isSent(push: Push): boolean {
+    return this.#pending.has(push.id) && !this.#queued.has(push) && !this.#held.has(push);
   }
 
   /** Replies will not come: the connection was lost, or the channel of one topic. */
   repliesLost(topic?: PushTopic): void {
-    const sent = this.all(topic).filter((push) => !this.#queued.has(push));
+    // A later push may have counted.
+    for (const push of this.all(topic)) if (this.#held.has(push)) this.#settle(push, push.timeoutReply);
 
+    const sent = this.all(topic).filter((push) => this.#isSent(push));
     for (const push of sent) {
       if (mayRepeat(push)) push.isStale = true;
       else this.#settle(push, { status: "timeout", response: { reason: "connection lost" } });
@@ -200,7 +233,7 @@ export class Pushes {
 
       if (push.transmissions === 0) push.sinceMs = nowMs;
       push.transmissions++;
-      this.#lastSent.set(push.topic, push.id);
+      push.sequence = ++this.#sequence;
       this.#queued.delete(push);
       this.#sender.connection.send(frame);
     }
@@ -251,8 +284,7 @@ export class Pushes {
   }
 
   #checkTimeout(push: Push): void {
-    const isUnanswered = !this.#queued.has(push);
-    if (isUnanswered) this.#sender.connection.check();
+    if (this.#isSent(push)) this.#sender.connection.check();
 
     const nowMs = Date.now();
     const waitsOnlyForRate = push.topic.canPush && push.transmissions === 0;
@@ -270,10 +302,17 @@ export class Pushes {
   }
 
   #remove(push: Push): void {
+    const wasSent = this.#isSent(push);
+
     push.cancelTimer();
     this.#pending.delete(push.id);
     this.#queued.delete(push);
+    this.#held.delete(push);
     if (this.#queued.size === 0) this.#cancelFlush?.();
+    if (!wasSent) return;
+
+    this.#markOvertaking(push);
+    this.#reviewHeld(push.topic);
   }
 }
 

@@ -205,18 +205,17 @@ describe("a client in a room", () => {
     await joined;
   });
 
-  it("repeats its last push until the store is back, and no earlier one, which could count out of order", async () => {
-    const { handle, wire, store, join, count } = await open(1_000);
+  it("repeats its pushes in order until the store is back", async () => {
+    const { handle, wire, store, join, count } = await open(500);
     await join();
     store.isAway = true;
 
-    const [first, last] = [handle.push("add", { item: "a" }), handle.push("add", { item: "b" })];
-    await expect(first).rejects.toMatchObject({ code: "store_unavailable" });
-    await until(() => count(wire.sent, "add") > 2, "the last push is repeated", 10_000);
+    const pushes = ["a", "b", "c"].map((item) => handle.push("add", { item }));
+    await until(() => count(wire.sent, "add") >= 9, "the pushes are repeated twice", 10_000);
     store.isAway = false;
 
-    await last;
-    expect(handle.state?.items).toEqual(["b"]);
+    expect(await Promise.all(pushes)).toEqual([{ count: 1 }, { count: 2 }, { count: 3 }]);
+    expect(handle.state?.items).toEqual(["a", "b", "c"]);
   });
 
   it("takes no broadcast for a change of the state", async () => {

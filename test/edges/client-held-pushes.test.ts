@@ -1,0 +1,95 @@
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Pushes } from "../../src/client/pushes.js";
+
+const OK = { status: "ok", response: {} };
+const UNAVAILABLE = { status: "error", code: "store_unavailable", response: { reason: "store unavailable" } };
+const IN_ORDER = { ...UNAVAILABLE, response: { ...UNAVAILABLE.response, in_order: true } };
+
+/** The pushes 1, 2 and 3 of one topic, which have been sent. */
+function sendThree() {
+  const sent: string[] = [];
+  const failed: string[] = [];
+  let lastId = 0;
+
+  const pushes = new Pushes({
+    createPushId: () => String(++lastId),
+    features: { knowsStalePushes: true },
+    connection: { isOpen: true, send: (frame) => void sent.push(JSON.parse(String(frame))[1]), check() {} },
+  });
+  onTestFinished(() => pushes.reject(pushes.all()));
+
+  const topic = { name: "list:1", joinRef: "1", canPush: true, canRepeat: true };
+  const last = new AbortController();
+  for (const id of [1, 2, 3]) {
+    const reply = pushes.add(topic, "add", {}, id === 3 ? { signal: last.signal } : {});
+    reply.catch(({ code }) => failed.push(`${id} ${code}`));
+  }
+  sent.length = 0;
+
+  const reply = (id: number, given: Parameters<Pushes["receiveReply"]>[1]) =>
+    pushes.receiveReply(`once:${id}`, given);
+  const outcome = async () => {
+    await Promise.resolve();
+    return { sent, failed };
+  };
+  return { pushes, topic, reply, outcome, abortLast: () => last.abort() };
+}
+
+describe("a push that gets store unavailable", () => {
+  it("waits for the replies to later pushes, and is repeated with them", async () => {
+    const { reply, outcome } = sendThree();
+
+    reply(1, UNAVAILABLE);
+    reply(2, IN_ORDER);
+    expect(await outcome()).toEqual({ sent: [], failed: [] });
+
+    reply(3, IN_ORDER);
+    expect(await outcome()).toEqual({ sent: ["late:1", "late:2", "late:3"], failed: [] });
+  });
+
+  it("does not wait for a push of another topic", async () => {
+    const { pushes, topic, reply, outcome } = sendThree();
+    void pushes.add({ ...topic, name: "list:2" }, "add");
+
+    reply(1, OK);
+    reply(2, UNAVAILABLE);
+    reply(3, IN_ORDER);
+    expect(await outcome()).toEqual({ sent: ["once:4", "late:2", "late:3"], failed: [] });
+  });
+
+  it("fails if a later push gets another reply, also if that reply comes first", async () => {
+    const { reply, outcome } = sendThree();
+
+    reply(1, UNAVAILABLE);
+    reply(3, OK);
+    reply(2, IN_ORDER);
+    expect(await outcome()).toEqual({ sent: [], failed: ["1 store_unavailable", "2 store_unavailable"] });
+  });
+
+  it("fails if a later push may have counted ahead of it, and that push is repeated", async () => {
+    const { reply, outcome } = sendThree();
+
+    reply(1, UNAVAILABLE);
+    reply(2, UNAVAILABLE);
+    reply(3, IN_ORDER);
+    expect(await outcome()).toEqual({ sent: ["late:2", "late:3"], failed: ["1 store_unavailable"] });
+  });
+
+  it("fails if a later push is aborted", async () => {
+    const { reply, outcome, abortLast } = sendThree();
+
+    reply(1, OK);
+    reply(2, UNAVAILABLE);
+    abortLast();
+    expect(await outcome()).toMatchObject({ sent: [], failed: ["2 store_unavailable", expect.any(String)] });
+  });
+
+  it("fails if the replies to later pushes are lost", async () => {
+    const { pushes, reply, outcome } = sendThree();
+
+    reply(1, UNAVAILABLE);
+    pushes.repliesLost();
+    pushes.resume();
+    expect(await outcome()).toEqual({ sent: ["late:2", "late:3"], failed: ["1 store_unavailable"] });
+  });
+});
