@@ -134,7 +134,10 @@ export class Replica {
   }
 
   submit(operation: Operation): void {
-    this.#operations.set(operation.id, operation);
+    // A client may have repeated the operation on another node, with later ones. It must not be dropped before those.
+    const knownDeadlineMs = this.#operations.get(operation.id)?.deadlineMs ?? 0;
+    if (operation.deadlineMs >= knownDeadlineMs) this.#operations.set(operation.id, operation);
+
     this.#start();
   }
 

@@ -269,6 +269,23 @@ describe("after store unavailable", () => {
 
     expect(countsOf(await settled(add(ada, range(1, 252))))).toEqual(range(1, 252));
   });
+
+  it("on a client's earlier node, the actions that it has repeated on another node keep their order", async () => {
+    const [first] = await cluster().startThree(list, { rooms: { timeoutMs: 2_000 } });
+    const [owner, second, third] = await cluster().ownerAndOthers(() => first.join("room:1", "Bob"));
+    const [ada, again] = [await second.join("room:1"), await third.join("room:1")];
+
+    for (const node of [owner, second, third]) node.storeAccess = "fails";
+    void add(ada, [1]);
+    await pass(700);
+    ada.session.onClose();
+
+    const repeated = add(again, [1, 2]);
+    await pass(1_310);
+    for (const node of [owner, second, third]) node.storeAccess = "ok";
+
+    expect(countsOf(await settled(repeated))).toEqual([1, 2]);
+  });
 });
 
 describe("what follows actions", () => {
