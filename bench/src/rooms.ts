@@ -1,13 +1,17 @@
-import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import type { RoomStats } from "simurgh";
 import { show } from "./figures.js";
 import type { Usage } from "./process.js";
+import { STORE_NAMES, type StoreName } from "./rooms/actions/stores.js";
+import { WORKLOADS } from "./rooms/actions/workloads.js";
+import { benchActions, benchGuarded } from "./rooms/actions.js";
 import { byHandTable, SCHEMA } from "./rooms/auctions.js";
 import { type Bidder, joinAll } from "./rooms/bidder.js";
+import { cpuBetween, postgresCpu } from "./rooms/cpu.js";
 import { Nodes, until } from "./rooms/nodes.js";
-import { figure, median, table } from "./stats.js";
+import { benchSizes } from "./rooms/sizes.js";
+import { figure, median, sum, table } from "./stats.js";
 
 const NODES = 3;
 const ROUNDS = 3;
@@ -30,25 +34,53 @@ interface Round {
   readonly databaseUs: number;
 }
 
-const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+const AUCTION_PARTS = ["bids", "kill", "unused"];
+const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes"];
 
-/** Compares a room with the same auction by hand. Arguments: `bids`, `kill` or `unused` for only these parts, and a number of unused rooms. */
+/**
+ * Arguments: names of parts, or of rows of `actions`, to run only these; a store for `actions` and `sizes`; a number of unused rooms.
+ * `guarded` runs the two rows of `actions` that need no server.
+ */
 export async function benchRooms(words: readonly string[]): Promise<void> {
+  const store = STORE_NAMES.find((name) => words.includes(name)) ?? "postgres";
+  const rows = WORKLOADS.filter(({ name }) => words.includes(name));
+  const unusedRooms = words.map(Number).find((count) => count > 0) ?? UNUSED_ROOMS;
+  const parts = partsOf(words, store);
+
+  if (parts.some((part) => AUCTION_PARTS.includes(part))) await benchAuctions(parts, unusedRooms);
+  if (parts.includes("actions")) await benchActions(rows.length > 0 ? rows : WORKLOADS, store);
+  if (parts.includes("sizes")) await benchSizes(store);
+  if (parts.includes("guarded")) await benchGuarded();
+}
+
+function partsOf(words: readonly string[], store: StoreName): readonly string[] {
+  const partNames = [...ALL_PARTS, "guarded"];
+  const rowNames = WORKLOADS.map(({ name }) => name);
+  const known = [...partNames, ...rowNames, ...STORE_NAMES];
+  const unknown = words.find((word) => !known.includes(word) && !(Number(word) > 0));
+  if (unknown !== undefined) throw new Error(`unknown argument ${unknown}; available: ${known.join(", ")}`);
+
+  const parts = words.filter((word) => partNames.includes(word));
+  if (words.some((word) => rowNames.includes(word))) parts.push("actions");
+  if (parts.length > 0) return parts;
+
+  return store === "postgres" ? ALL_PARTS : ["actions"];
+}
+
+/** Compares a room with the same auction by hand. */
+async function benchAuctions(parts: readonly string[], unusedRooms: number): Promise<void> {
   const url = process.env.DATABASE_URL;
   if (url === undefined) throw new Error("set DATABASE_URL to an empty database");
-
-  const parts = words.filter((word) => ["bids", "kill", "unused"].includes(word));
-  const isWanted = (part: string) => parts.length === 0 || parts.includes(part);
-  const unusedRooms = words.map(Number).find((count) => count > 0) ?? UNUSED_ROOMS;
 
   const admin = new pg.Client(url);
   await admin.connect();
   await admin.query(`drop schema if exists ${SCHEMA} cascade; create schema ${SCHEMA}; ${byHandTable}`);
 
   try {
-    if (isWanted("bids")) await withNodes("bids", NODES, (nodes) => compareBids(nodes, admin));
-    if (isWanted("kill")) await withNodes("kill", NODES, measureKills);
-    if (isWanted("unused")) await withNodes("unused", 1, (nodes) => measureUnusedRooms(nodes, unusedRooms));
+    if (parts.includes("bids")) await withNodes("bids", NODES, (nodes) => compareBids(nodes, admin));
+    if (parts.includes("kill")) await withNodes("kill", NODES, measureKills);
+    if (parts.includes("unused"))
+      await withNodes("unused", 1, (nodes) => measureUnusedRooms(nodes, unusedRooms));
   } finally {
     await admin.query(`drop schema ${SCHEMA} cascade`);
     await admin.end();
@@ -60,7 +92,7 @@ async function withNodes(
   count: number,
   measure: (nodes: Nodes) => Promise<void>,
 ): Promise<void> {
-  const nodes = new Nodes(prefix);
+  const nodes = new Nodes("./rooms/node.js", [prefix]);
 
   try {
     while (nodes.all.length < count) await nodes.add();
@@ -127,7 +159,7 @@ function requireAccepted(bidders: readonly Bidder[], stored: unknown): void {
 
 async function measureRound(nodes: Nodes, admin: pg.Client, bidders: readonly Bidder[]): Promise<Round> {
   const nodesBeforeS = sum(await nodes.ask<number>("cpu"));
-  const databaseBefore = await databaseCpu(admin);
+  const databaseBefore = await postgresCpu(admin);
   const repliesBefore = repliesOf(bidders);
   const beganAtMs = performance.now();
 
@@ -136,24 +168,10 @@ async function measureRound(nodes: Nodes, admin: pg.Client, bidders: readonly Bi
   const durationS = (performance.now() - beganAtMs) / 1_000;
   const bids = repliesOf(bidders) - repliesBefore;
   const nodesS = sum(await nodes.ask<number>("cpu")) - nodesBeforeS;
-  const processesS = [...(await databaseCpu(admin))].map(
-    ([pid, cpuS]) => cpuS - (databaseBefore.get(pid) ?? 0),
-  );
-  const databaseS = processesS.length === 0 ? Number.NaN : sum(processesS);
+  const databaseS =
+    databaseBefore.size === 0 ? Number.NaN : cpuBetween(databaseBefore, await postgresCpu(admin));
 
   return { bidsPerS: bids / durationS, nodesUs: (nodesS / bids) * 1e6, databaseUs: (databaseS / bids) * 1e6 };
-}
-
-/** The CPU time of each process of PostgreSQL so far, in seconds. Empty unless it runs on this machine, with Linux. */
-async function databaseCpu(admin: pg.Client): Promise<Map<number, number>> {
-  const { rows } = await admin.query<{ pid: number }>("select pid from pg_stat_activity");
-  const times = new Map<number, number>();
-
-  for (const { pid } of rows) {
-    const isLocal = existsSync(`/proc/${pid}`) && readFileSync(`/proc/${pid}/comm`, "utf8") === "postgres\n";
-    if (isLocal) times.set(pid, Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e9);
-  }
-  return times;
 }
 
 async function measureKills(nodes: Nodes): Promise<void> {

@@ -1,11 +1,11 @@
 import { maskedFrame, RawClient } from "../load/raw-client.js";
-import type { AuctionNode } from "./nodes.js";
+import type { RoomNode } from "./nodes.js";
 
 let lastId = 0;
 
 /** A client that bids again as soon as it has a reply. */
 export class Bidder {
-  readonly node: AuctionNode;
+  readonly node: RoomNode;
   replies = 0;
   /** The longest time from a bid to its reply. */
   longestWaitMs = 0;
@@ -13,13 +13,13 @@ export class Bidder {
   readonly #client: RawClient;
   readonly #topic: string;
 
-  private constructor(node: AuctionNode, client: RawClient, topic: string) {
+  private constructor(node: RoomNode, client: RawClient, topic: string) {
     this.node = node;
     this.#client = client;
     this.#topic = topic;
   }
 
-  static async join(node: AuctionNode, topic: string): Promise<Bidder> {
+  static async join(node: RoomNode, topic: string): Promise<Bidder> {
     const client = await RawClient.open(node.port, `/socket/websocket?vsn=2.0.0&name=bidder${++lastId}`);
     const bidder = new Bidder(node, client, topic);
 
@@ -51,7 +51,7 @@ export class Bidder {
 
 /** The clients of each topic are spread evenly over the nodes. */
 export async function joinAll(
-  nodes: readonly AuctionNode[],
+  nodes: readonly RoomNode[],
   topics: readonly string[],
   perTopic: number,
 ): Promise<Bidder[]> {

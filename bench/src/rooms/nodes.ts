@@ -3,7 +3,7 @@ import { BenchProcess } from "../process.js";
 
 const WAIT_MS = 60_000;
 
-export interface AuctionNode {
+export interface RoomNode {
   readonly process: BenchProcess;
   readonly port: number;
   /** Its address in the mesh. */
@@ -21,19 +21,21 @@ export async function until(condition: () => Promise<boolean>, what: string): Pr
 
 /** Nodes with the same rooms. */
 export class Nodes {
-  readonly all: AuctionNode[] = [];
-  readonly #prefix: string;
+  readonly all: RoomNode[] = [];
+  readonly #script: string;
+  readonly #args: readonly string[];
 
-  /** `prefix` separates their rooms from those of earlier measurements. */
-  constructor(prefix: string) {
-    this.#prefix = prefix;
+  /** Each node runs `script` with `args`, followed by the addresses of the other nodes. */
+  constructor(script: string, args: readonly string[]) {
+    this.#script = script;
+    this.#args = args;
   }
 
   /** Starts a node, and waits until it is linked with the others. */
-  async add(): Promise<AuctionNode> {
+  async add(): Promise<RoomNode> {
     const peers = this.all.map(({ mesh }) => mesh);
-    const process = new BenchProcess("./rooms/node.js", undefined, [this.#prefix, ...peers]);
-    const node = { process, ...(await process.ask<Omit<AuctionNode, "process">>({ ask: "addresses" })) };
+    const process = new BenchProcess(this.#script, undefined, [...this.#args, ...peers]);
+    const node = { process, ...(await process.ask<Omit<RoomNode, "process">>({ ask: "addresses" })) };
     this.all.push(node);
 
     await until(async () => (await process.ask({ ask: "peers" })) === peers.length, "the nodes are linked");
@@ -45,12 +47,12 @@ export class Nodes {
     return Promise.all(this.all.map(({ process }) => process.ask<Answer>({ ask })));
   }
 
-  async kill(node: AuctionNode): Promise<void> {
+  async kill(node: RoomNode): Promise<void> {
     this.all.splice(this.all.indexOf(node), 1);
     await node.process.kill();
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.all.map(({ process }) => process.stop()));
+    await Promise.all(this.all.splice(0).map(({ process }) => process.stop()));
   }
 }

@@ -1,0 +1,64 @@
+/** Accepted actions per CPU second: this version beside a release, and beside Durable Objects. */
+
+import { show } from "../figures.js";
+import { figure, median, table } from "../stats.js";
+import { RELEASE, releaseEntry } from "./actions/release.js";
+import { type Server, withServers } from "./actions/server.js";
+import { simurghServer } from "./actions/simurgh-server.js";
+import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
+import { medianRatio, takeTurns } from "./actions/turns.js";
+import { findWorkerd, workerdServer } from "./actions/workerd-server.js";
+import { BOARD, UNDER_WAY, type Workload } from "./actions/workloads.js";
+
+/** Prints a row for each workload. */
+export async function benchActions(workloads: readonly Workload[], storeName: StoreName): Promise<void> {
+  const workerd = findWorkerd();
+  if (workerd === undefined) console.log("Without workerd: set WORKERD to the folder of its npm package.\n");
+
+  const otherNames = workerd === undefined ? [RELEASE] : [RELEASE, "workerd"];
+  const rows: string[][] = [];
+
+  await withStore(storeName, async (store) => {
+    for (const workload of workloads) {
+      const servers = bothVersions(store);
+      if (workerd !== undefined) servers.push(workerdServer(workerd));
+
+      const [own = [], ...others] = await measureRates(workload, servers);
+      const cells = others.flatMap((other) => [figure(median(other)), `x${figure(medianRatio(own, other))}`]);
+      rows.push([workload.title, figure(median(own)), ...cells]);
+    }
+  });
+
+  const otherTitles = otherNames.flatMap((name) => [name, `ratio to ${name}`]);
+  show(table([`actions per CPU second, store: ${storeName}`, "this version", ...otherTitles], rows));
+}
+
+/** The two workloads that are most sensitive to the cost of an action, with the file store. A ratio above 1 is better than the release. */
+export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[]> {
+  return withStore("files", async (store) => {
+    const results = [];
+
+    for (const workload of [BOARD, UNDER_WAY]) {
+      const [own = [], released = []] = await measureRates(workload, bothVersions(store));
+      results.push({ workload, ratio: medianRatio(own, released) });
+    }
+    return results;
+  });
+}
+
+export async function benchGuarded(): Promise<void> {
+  const rows = (await measureGuarded()).map(({ workload, ratio }) => [workload.title, `x${figure(ratio)}`]);
+  show(table(["actions per CPU second, store: files", `ratio to ${RELEASE}`], rows));
+}
+
+function bothVersions(store: BenchStore): Server[] {
+  return [simurghServer("simurgh", store, 1), simurghServer(releaseEntry(), store, 1)];
+}
+
+/** For each server, the actions per CPU second of each round. */
+function measureRates(workload: Workload, servers: readonly Server[]): Promise<number[][]> {
+  return withServers(servers, async () => {
+    const costsS = await takeTurns(servers.map((server) => ({ server, workload })));
+    return costsS.map((rounds) => rounds.map((costS) => 1 / costS));
+  });
+}

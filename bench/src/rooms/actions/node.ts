@@ -1,0 +1,69 @@
+/** A node with the rooms of the workloads. Arguments: the version's module, the store's name, its URL, a place in it, and the other nodes. */
+
+import type { Store } from "simurgh";
+import { cpuSeconds, serve } from "../../process.js";
+import { sum } from "../../stats.js";
+import { importVersion } from "../../versions.js";
+import { createApp } from "./app.js";
+import { numberAt } from "./model.js";
+
+const [entry = "", storeName, url = "", place = "", ...peers] = process.argv.slice(2);
+const simurgh = await importVersion();
+
+/** The bundle of a release has all entries in one module. */
+const entryOf = (name: string) => (entry === "simurgh" ? `simurgh/${name}` : entry);
+
+async function createStore(): Promise<Store> {
+  switch (storeName) {
+    case "postgres": {
+      const { postgresStore }: typeof import("simurgh/postgres") = await import(entryOf("postgres"));
+      return postgresStore({ url, schema: place, createTables: true });
+    }
+    case "redis": {
+      const { redisStore }: typeof import("simurgh/redis") = await import(entryOf("redis"));
+      return redisStore({ url, prefix: place });
+    }
+    case "nats": {
+      const { natsStore }: typeof import("simurgh/nats") = await import(entryOf("nats"));
+      return natsStore({ servers: url, prefix: place });
+    }
+    case "files":
+      return simurgh.fileStore({ folder: place });
+    default:
+      return simurgh.memoryStore();
+  }
+}
+
+// One client sends as fast as the node answers, which can exceed the default rates.
+const limits = { messagesPerS: Number.POSITIVE_INFINITY, bytesPerS: Number.POSITIVE_INFINITY };
+const pubsub = simurgh.mesh({ secret: "the secret of a bench", peers });
+
+const endpoint = simurgh.createEndpoint({
+  sockets: { "/socket": { socket: createApp(simurgh), limits } },
+  pubsub,
+  store: await createStore(),
+  logger: { debug: () => {}, info: () => {}, warn: () => {}, error: console.error },
+});
+const listening = endpoint.listen({ port: 0, host: "127.0.0.1" });
+
+async function sumOfCounts(topics: readonly string[]): Promise<number> {
+  const states = await Promise.all(topics.map((topic) => endpoint.room(topic).state()));
+  return sum(states.map((state) => numberAt(state, "count")));
+}
+
+serve(async (request) => {
+  const { port } = await listening;
+
+  switch (request.ask) {
+    case "addresses":
+      return { port, mesh: `${pubsub.address?.host}:${pubsub.address?.port}` };
+    case "peers":
+      return pubsub.nodes().length;
+    case "cpu":
+      return cpuSeconds();
+    case "count":
+      return sumOfCounts(String(request.topics).split(","));
+    default:
+      throw new Error(`unknown request ${JSON.stringify(request)}`);
+  }
+});

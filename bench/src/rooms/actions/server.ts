@@ -1,0 +1,28 @@
+import type { CpuTimes } from "../cpu.js";
+
+/** Nodes of Simurgh with their store, or workerd. Both speak the protocol of `simurgh/client`. */
+export interface Server {
+  start(): Promise<void>;
+  /** The port of each node. */
+  ports(): readonly number[];
+  /** The CPU time of the nodes, and of the store's server. */
+  cpu(): Promise<CpuTimes>;
+  /** Kills the nodes and starts a new one, which knows only what is stored. Does nothing with the memory store. */
+  restart(): Promise<void>;
+  /** The number of actions that these rooms have counted. */
+  count(topics: readonly string[]): Promise<number>;
+  /** Also removes the rooms. The server need not have started. */
+  stop(): Promise<void>;
+}
+
+export async function withServers<Result>(
+  servers: readonly Server[],
+  use: () => Promise<Result>,
+): Promise<Result> {
+  try {
+    for (const server of servers) await server.start();
+    return await use();
+  } finally {
+    await Promise.all(servers.map((server) => server.stop()));
+  }
+}

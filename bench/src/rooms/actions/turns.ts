@@ -1,0 +1,55 @@
+/** Measures in turns, so that a ratio compares the same conditions of the machine. */
+
+import { median } from "../../stats.js";
+import { cpuBetween } from "../cpu.js";
+import { Crowd } from "./crowd.js";
+import type { Server } from "./server.js";
+import type { Workload } from "./workloads.js";
+
+const WARM_UP_MS = 4_000;
+const ROUNDS = 5;
+const TURN_MS = 1_000;
+
+interface Entrant {
+  readonly server: Server;
+  readonly workload: Workload;
+}
+
+/** For each entrant, the CPU time of an action in each round, in seconds. Throws if a store lacks an accepted action, or has one more. */
+export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][]> {
+  const crowds = entrants.map(({ server, workload }) => new Crowd(server, workload));
+  const costsS = new Map<Crowd, number[]>(crowds.map((crowd) => [crowd, []]));
+
+  try {
+    for (const crowd of crowds) {
+      await crowd.join();
+      await crowd.act(WARM_UP_MS);
+    }
+
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const [crowd, costs] of costsS) costs.push(await measureTurn(crowd));
+    }
+  } finally {
+    for (const crowd of crowds) crowd.close();
+  }
+
+  const servers = new Set(entrants.map(({ server }) => server));
+  await Promise.all([...servers].map((server) => server.restart()));
+  for (const crowd of crowds) await crowd.requireCounted();
+
+  return [...costsS.values()];
+}
+
+/** The median of the ratios of the rounds. */
+export function medianRatio(values: readonly number[], bases: readonly number[]): number {
+  return median(values.map((value, round) => value / (bases[round] ?? Number.NaN)));
+}
+
+async function measureTurn(crowd: Crowd): Promise<number> {
+  const cpuBefore = await crowd.server.cpu();
+  const acceptedBefore = crowd.accepted;
+
+  await crowd.act(TURN_MS);
+
+  return cpuBetween(cpuBefore, await crowd.server.cpu()) / (crowd.accepted - acceptedBefore);
+}

@@ -1,0 +1,70 @@
+/** What the clients do in one row of a table. */
+export interface Workload {
+  /** The argument that selects the row. */
+  readonly name: string;
+  readonly title: string;
+  /** Each room counts its actions. `list` and `object` also hold cards, and `text` the words that a task appends. */
+  readonly kind: "counter" | "list" | "object" | "text";
+  /** The number of cards. */
+  readonly items: number;
+  readonly rooms: number;
+  readonly clientsPerRoom: number;
+  /** Actions that each client has sent, and that have no reply yet. */
+  readonly underWay: number;
+}
+
+const ONE_CLIENT: Workload = {
+  name: "one-client",
+  title: "one client",
+  kind: "counter",
+  items: 0,
+  rooms: 1,
+  clientsPerRoom: 1,
+  underWay: 1,
+};
+
+const ONE_ROOM: Workload = {
+  ...ONE_CLIENT,
+  name: "one-room",
+  title: "one room, 50 clients",
+  clientsPerRoom: 50,
+};
+
+export const MANY_ROOMS: Workload = {
+  ...ONE_CLIENT,
+  name: "many-rooms",
+  title: "200 rooms, 3 clients each",
+  rooms: 200,
+  clientsPerRoom: 3,
+};
+
+export const BOARD: Workload = {
+  ...ONE_CLIENT,
+  name: "board",
+  title: "a board of 2,000 items, 10 clients",
+  kind: "list",
+  items: 2_000,
+  clientsPerRoom: 10,
+};
+
+export const UNDER_WAY: Workload = {
+  ...ONE_CLIENT,
+  name: "under-way",
+  title: "one client with 20 actions under way",
+  underWay: 20,
+};
+
+const STREAMS: Workload = {
+  ...ONE_CLIENT,
+  name: "streams",
+  title: "50 rooms, a task appends 100 words a second",
+  kind: "text",
+  rooms: 50,
+};
+
+export const WORKLOADS = [ONE_CLIENT, ONE_ROOM, MANY_ROOMS, BOARD, UNDER_WAY, STREAMS];
+
+/** A topic tells the server what its room holds. */
+export function topicsOf({ kind, items, rooms }: Workload): string[] {
+  return Array.from({ length: rooms }, (_, index) => `${kind}:${items}:${index}`);
+}

@@ -1,0 +1,73 @@
+/** How the CPU time of an action grows with the size of the state, and with the number of nodes. */
+
+import { show } from "../figures.js";
+import { figure, median, table } from "../stats.js";
+import { withServers } from "./actions/server.js";
+import { simurghServer } from "./actions/simurgh-server.js";
+import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
+import { medianRatio, takeTurns } from "./actions/turns.js";
+import { BOARD, MANY_ROOMS, type Workload } from "./actions/workloads.js";
+
+/** The others are compared with the first. */
+const BOARDS: readonly Workload[] = [
+  { ...BOARD, title: "a list of 20", items: 20 },
+  { ...BOARD, title: "a list of 2,000" },
+  { ...BOARD, title: "an object of 2,000 by id", kind: "object" },
+];
+
+/** The CPU time of an action in each round, in seconds. */
+interface Costs {
+  readonly title: string;
+  readonly onOne: readonly number[];
+  readonly onThree: readonly number[];
+}
+
+export async function benchSizes(storeName: StoreName): Promise<void> {
+  if (storeName === "memory")
+    throw new Error("three nodes cannot share the memory store: choose another one");
+
+  const rows = await withStore(storeName, async (store) => {
+    const boards = await measureCosts(BOARDS, store);
+    const manyRooms = await measureCosts([MANY_ROOMS], store);
+
+    return [...boards.map((costs) => rowOf(costs, boards[0])), ...manyRooms.map((costs) => rowOf(costs))];
+  });
+
+  const titles = [
+    "one node",
+    "ratio to a list of 20",
+    "three nodes",
+    "ratio to a list of 20",
+    "three nodes to one",
+  ];
+  show(table([`CPU µs an action, store: ${storeName}`, ...titles], rows));
+}
+
+function measureCosts(workloads: readonly Workload[], store: BenchStore): Promise<Costs[]> {
+  const servers = [simurghServer("simurgh", store, 1), simurghServer("simurgh", store, 3)];
+  const entrants = workloads.flatMap((workload) => servers.map((server) => ({ server, workload })));
+
+  return withServers(servers, async () => {
+    const costsS = await takeTurns(entrants);
+
+    return workloads.map(({ title }, index) => {
+      const [onOne = [], onThree = []] = costsS.slice(index * servers.length);
+      return { title, onOne, onThree };
+    });
+  });
+}
+
+function rowOf({ title, onOne, onThree }: Costs, smallest?: Costs): string[] {
+  const microseconds = (costsS: readonly number[]) => figure(median(costsS) * 1e6);
+  const ratio = (costsS: readonly number[], baseS: readonly number[] | undefined) =>
+    baseS === undefined ? "" : `x${figure(medianRatio(costsS, baseS))}`;
+
+  return [
+    title,
+    microseconds(onOne),
+    ratio(onOne, smallest?.onOne),
+    microseconds(onThree),
+    ratio(onThree, smallest?.onThree),
+    ratio(onThree, onOne),
+  ];
+}
