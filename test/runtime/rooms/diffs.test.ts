@@ -123,9 +123,17 @@ describe("the diffs that a client gets", () => {
     await fc.assert(
       fc.asyncProperty(states, states, async (before, after) => {
         await set(before);
-        expect((await set(after)).state).toEqual(after);
+        expect(JSON.stringify((await set(after)).state)).toBe(JSON.stringify(after));
       }),
     );
+  });
+
+  it("bring sorted keys in their new order", async () => {
+    const set = await startFollower();
+    await set({ ada: 2, bob: 1 });
+
+    const { state } = await set({ bob: 3, ada: 2 });
+    expect(Object.keys(Object(state))).toEqual(["bob", "ada"]);
   });
 
   const text = "x".repeat(1_000);
@@ -139,6 +147,8 @@ describe("the diffs that a client gets", () => {
     ["an item is removed", items, items.toSpliced(100, 1)],
     ["an item changes", items, items.with(100, { id: -1 })],
     ["a list drops its first item for a new last one", items, [...items.slice(1), { id: -1 }]],
+    ["a list drops its last item for a new first one", items, [{ id: -1 }, ...items.slice(0, -1)]],
+    ["an item moves", items, items.toSpliced(20, 1).toSpliced(180, 0, { id: 20 })],
   ])("have only the change if %s", async (_what, before, after) => {
     const set = await startFollower();
     await set(before);

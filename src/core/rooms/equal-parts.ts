@@ -1,0 +1,64 @@
+import type { Json, JsonObject } from "../shared/json.js";
+import { isContainer, isList, isObject, ownValue } from "./changes.js";
+import { matchItems } from "./match-items.js";
+
+/** In nested lists, each level writes the same values as text again. After this many characters, items are paired by their order. */
+const TEXT_LENGTH_MAX = 4_000_000;
+
+/**
+ * Returns a value with the JSON text of `newState`, in which the parts that `oldState` has too are the objects of `oldState`. A page can
+ * then skip rendering them. Items of a list are also found at another index. Changes neither argument.
+ */
+export function keepEqualParts(oldState: Json | undefined, newState: Json): Json {
+  let textLength = 0;
+
+  function textOf(item: Json): string | undefined {
+    if (textLength > TEXT_LENGTH_MAX) return undefined;
+
+    const text = JSON.stringify(item);
+    textLength += text.length;
+    return text;
+  }
+
+  function keep(before: Json | undefined, after: Json): Json {
+    if (before === after) return after;
+    if (isObject(before) && isObject(after)) return keepValues(before, after);
+    if (!isList(before) || !isList(after)) return after;
+
+    // A frozen list is much slower to read than to copy.
+    const oldItems = [...before];
+    const items = keepItems(oldItems, [...after]);
+    return areSame(items, oldItems) ? before : items;
+  }
+
+  function keepItems(before: readonly Json[], after: readonly Json[]): Json[] {
+    // Most diffs change one item, which needs no search.
+    const changed = after.filter((item, index) => item !== before[index]);
+    const isOnePair = changed.length === 1 && before.length === after.length;
+    if (isOnePair || !changed.some(isContainer)) return after.map((item, index) => keep(before[index], item));
+
+    const { sources, unused } = matchItems(before, after, textOf);
+    let unmatched = 0;
+
+    // An item without a match is probably a changed one, so the leftovers of both lists are paired in order.
+    return after.map((item, index) => {
+      const source = sources[index] ?? -1;
+      return source >= 0 ? (before[source] ?? null) : keep(before[unused[unmatched++] ?? -1], item);
+    });
+  }
+
+  function keepValues(before: JsonObject, after: JsonObject): Json {
+    const keys = Object.keys(after);
+    const entries = keys.map((key) => [key, keep(ownValue(before, key), after[key] ?? null)] as const);
+
+    const isSame =
+      entries.every(([key, value]) => before[key] === value) && areSame(keys, Object.keys(before));
+    return isSame ? before : Object.fromEntries(entries);
+  }
+
+  return keep(oldState, newState);
+}
+
+function areSame(a: readonly Json[], b: readonly Json[]): boolean {
+  return a.length === b.length && a.every((item, index) => item === b[index]);
+}
