@@ -1,5 +1,6 @@
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../core/protocol/room.js";
-import { applyChanges } from "../core/rooms/diff.js";
+import { applyChanges } from "../core/rooms/changes.js";
+import { keepEqualParts } from "../core/rooms/equal-parts.js";
 import { deepFreeze } from "../core/rooms/plain-json.js";
 import type { Json } from "../core/shared/json.js";
 import type { ServerFeatures } from "./server-features.js";
@@ -68,8 +69,11 @@ export class TopicRoom {
   }
 
   #show(snapshot: Snapshot): void {
+    // A whole state, a `set` and a moved item all arrive as new objects, also where nothing has changed.
+    const state = keepEqualParts(this.state, snapshot.state);
+
     // The next diff applies to this state. If a page sorted one of its lists in place, that diff would change the wrong items.
-    this.#snapshot = deepFreeze(snapshot);
+    this.#snapshot = deepFreeze({ ...snapshot, state });
     for (const subscriber of [...this.#topic.subscribers]) subscriber.stateChanged();
   }
 }

@@ -188,6 +188,68 @@ describe("the state of a handle", () => {
   });
 });
 
+describe("equal parts of a state stay the same objects", () => {
+  const [ada, bob, eve] = ["Ada", "Bob", "Eve"].map((name) => ({ name, cards: [1] }));
+  const state = { draft: { text: "Hello" }, players: [ada, bob, eve] };
+
+  async function joinWithState() {
+    const room = await joinRoom();
+    room.sendState(state);
+    return { ...room, before: Object(room.handle.state) };
+  }
+
+  it("after a reconnect without a change", async () => {
+    const { handle, before, sendState, reconnect } = await joinWithState();
+
+    await reconnect();
+    sendState(state);
+    expect(handle.state).toBe(before);
+  });
+
+  it("after a reconnect with changed and moved items", async () => {
+    const { handle, before, sendState, reconnect } = await joinWithState();
+    const next = { ...state, players: [eve, ada, { ...bob, name: "Rob" }] };
+
+    await reconnect();
+    sendState(next, { version: 9 });
+    const after = Object(handle.state);
+
+    expect(after).toEqual(next);
+    expect(after.draft).toBe(before.draft);
+    expect(after.players[0]).toBe(before.players[2]);
+    expect(after.players[1]).toBe(before.players[0]);
+    expect(after.players[2].cards).toBe(before.players[1].cards);
+    expect([after, after.players, after.players[2]].every(Object.isFrozen)).toBe(true);
+  });
+
+  it("after a reconnect with another order of keys, which is kept", async () => {
+    const { handle, before, sendState, reconnect } = await joinWithState();
+
+    await reconnect();
+    sendState({ players: state.players, draft: state.draft }, { version: 9 });
+
+    expect(Object.keys(Object(handle.state))).toEqual(["players", "draft"]);
+    expect(Object(handle.state).players).toBe(before.players);
+  });
+
+  it.each([
+    ["a set of their list", [["set", ["players"], [eve, ada, bob]]]],
+    [
+      "a move",
+      [
+        ["splice", ["players"], 0, 0, [eve]],
+        ["splice", ["players"], 3, 1, []],
+      ],
+    ],
+  ])("after %s", async (_what, changes) => {
+    const { handle, before, sendDiff } = await joinWithState();
+
+    sendDiff(changes);
+    const { players } = Object(handle.state);
+    expect(players.map((player: unknown) => before.players.indexOf(player))).toEqual([2, 0, 1]);
+  });
+});
+
 describe("a client", () => {
   it("asks for diffs once after each join", async () => {
     const { sent, sendState, reconnect } = await joinRoom();
