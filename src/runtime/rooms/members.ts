@@ -1,11 +1,12 @@
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../core/protocol/room.js";
-import { diff } from "../../core/rooms/diff.js";
+import { type CommonParts, diff } from "../../core/rooms/diff.js";
 import type { RoomRecord } from "../../core/rooms/record.js";
 import type { Json } from "../../core/shared/json.js";
-import { shared, toJson } from "../delivery/payload.js";
-import { requireSync } from "../result.js";
+import { shared } from "../delivery/payload.js";
 import type { RoomDefinition } from "../session/room-definition.js";
 import { migratedStateOf } from "./state.js";
+import { isConstant } from "./view-json.js";
+import { Views } from "./views.js";
 
 /** A client in a room. None of these functions may throw. */
 export interface Member {
@@ -138,14 +139,16 @@ export class Members {
   }
 }
 
-/** One state, and the payloads that are made of it. Without `view`, all clients share them, so each is encoded once. */
+/** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
 class Snapshot {
   readonly record: RoomRecord;
   readonly #definition: RoomDefinition;
-  #state: Json | undefined = undefined;
-  #whole: object | undefined = undefined;
-  /** By the state that the clients had before. */
-  readonly #changes = new Map<Json, object | undefined>();
+  #views: Views | undefined = undefined;
+  /** By the state that the clients see. */
+  readonly #wholes = new Map<Json, object>();
+  /** By the state that the clients see, then by the one that they had before. */
+  readonly #changes = new Map<Json, Map<Json, object | undefined>>();
+  readonly #commonParts: CommonParts = { has: isConstant, compared: new Map() };
 
   constructor(definition: RoomDefinition, record: RoomRecord) {
     this.#definition = definition;
@@ -154,40 +157,36 @@ class Snapshot {
 
   /** Throws what `migrate` or `view` throws. */
   viewOf({ assigns }: Member): Json {
-    const { view } = this.#definition;
-    // Frozen, so that the view of one client cannot change what the next one sees.
-    this.#state ??= migratedStateOf(this.#definition, this.record);
-    if (view === undefined) return this.#state;
-
-    return JSON.parse(toJson(requireSync("view", view(this.#state, assigns)) ?? null));
+    this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
+    return this.#views.of(assigns);
   }
 
   whole(state: Json, recovered: boolean): object {
     const { revision: version, epoch } = this.record;
     const payload: RoomStatePayload = { state, version, epoch, recovered };
-    if (!this.#isShared || !recovered) return payload;
+    if (!this.#views?.isShared(state) || !recovered) return payload;
 
-    this.#whole ??= shared(payload);
-    return this.#whole;
+    const whole = this.#wholes.get(state) ?? shared(payload);
+    this.#wholes.set(state, whole);
+    return whole;
   }
 
   /** Undefined if the states are equal. */
   changes(before: Json, after: Json): object | undefined {
-    if (!this.#isShared) return this.#diff(before, after);
+    if (!this.#views?.isShared(after)) return this.#diff(before, after, this.#commonParts);
 
-    if (!this.#changes.has(before)) {
+    const byOldState = this.#changes.get(after) ?? new Map<Json, object | undefined>();
+    this.#changes.set(after, byOldState);
+
+    if (!byOldState.has(before)) {
       const payload = this.#diff(before, after);
-      this.#changes.set(before, payload && shared(payload));
+      byOldState.set(before, payload && shared(payload));
     }
-    return this.#changes.get(before);
+    return byOldState.get(before);
   }
 
-  get #isShared(): boolean {
-    return this.#definition.view === undefined;
-  }
-
-  #diff(before: Json, after: Json): RoomDiffPayload | undefined {
-    const changes = diff(before, after);
+  #diff(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
+    const changes = diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };
   }
 }

@@ -1,5 +1,8 @@
 import { channel, error } from "simurgh";
 import { describe, expect, it } from "vitest";
+import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
+import { toJson } from "../../../src/runtime/delivery/payload.js";
+import { viewToJson } from "../../../src/runtime/rooms/view-json.js";
 import { pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -78,5 +81,138 @@ describe("a view", () => {
 
     const [before = 0, after] = ada.payloads("room_state").map(({ version }) => Number(version));
     expect(after).toBe(before + 2);
+  });
+});
+
+describe("the views of a room", () => {
+  type Assigns = { readonly name: string };
+  const names = ["Ada", "Bob", "Eve"];
+
+  const counter = channel<object, Assigns>()
+    .state(() => ({ count: 0 }))
+    .join(() => {})
+    .action("add", (room) => void room.state.count++);
+
+  async function joinAll(room: Parameters<ReturnType<typeof cluster>["start"]>[0]) {
+    const node = await cluster().start(room);
+    const clients = [];
+    for (const name of names) clients.push(await node.join("room:1", name));
+    return clients;
+  }
+
+  it("run once for each state if they do not read their assigns", async () => {
+    const counts: number[] = [];
+    const clients = await joinAll(
+      counter.view(({ count }) => {
+        counts.push(count);
+        return { count };
+      }),
+    );
+
+    await clients[0]?.ask("add");
+    await pass(10);
+
+    expect(clients.map(({ state }) => state)).toEqual(names.map(() => ({ count: 1 })));
+    expect(counts).toEqual([0, 1]);
+  });
+
+  const nobody = { name: "" };
+
+  it.each<[string, (state: { count: number }, assigns: Assigns) => object]>([
+    ["a default parameter", (_state, { name } = nobody) => ({ name })],
+    ["a rest parameter", (...all) => ({ name: all[1].name })],
+    ["a clone", (_state, assigns = nobody) => structuredClone(assigns)],
+    ["their result", (_state, assigns = nobody) => assigns],
+    ["some states only", ({ count }, assigns = nobody) => (count === 0 ? {} : { ...assigns })],
+  ])("stay personal if they read their assigns in %s", async (_what, view) => {
+    const clients = await joinAll(counter.view(view));
+
+    await clients[0]?.ask("add");
+    await pass(10);
+    expect(clients.map(({ state }) => Object(state).name)).toEqual(names);
+  });
+
+  it("read a frozen part no more often for three clients than for one", async () => {
+    let reads = 0;
+    const spy: ProxyHandler<object> = {
+      ownKeys(target) {
+        reads++;
+        return Reflect.ownKeys(target);
+      },
+    };
+    const boards = [0, 1, 2].map(
+      (count) => new Proxy(deepFreeze({ ...Array.from({ length: 100 }, () => 0), count }), spy),
+    );
+    const node = await cluster().start(
+      counter.view(({ count }, { name }) => ({ name, board: boards[count] })),
+    );
+
+    const ada = await node.join("room:1", "Ada");
+    await ada.ask("phx_room_diffs");
+
+    async function readsOfAction(): Promise<number> {
+      reads = 0;
+      await ada.ask("add");
+      await pass(10);
+      return reads;
+    }
+
+    const readsForOne = await readsOfAction();
+    for (const name of ["Bob", "Eve"]) await (await node.join("room:1", name)).ask("phx_room_diffs");
+
+    expect(await readsOfAction()).toBe(readsForOne);
+    expect(ada.payloads("room_diff").at(-1)?.changes).toEqual([["set", ["board", "count"], 2]]);
+  });
+});
+
+describe("the result of a view", () => {
+  it("keeps the parts of the frozen state", () => {
+    const state = deepFreeze({ cards: [{ id: 1 }, { id: 2 }] });
+    const result = Object(viewToJson({ all: state.cards, mine: state.cards.slice(1) }));
+
+    expect(result.all).toBe(state.cards);
+    expect(result.mine[0]).toBe(state.cards[1]);
+  });
+
+  it.each<[string, unknown]>([
+    ["missing values", { a: undefined, b: () => {}, list: [undefined, Symbol(), Number.NaN], c: 1 / 0 }],
+    ["toJSON", { at: new Date(0), named: { toJSON: (key: string) => key }, none: { toJSON() {} } }],
+    ["instances", { map: new Map([[1, 2]]), boxed: Object(1), deep: { error: new Error("no") } }],
+    ["an error", { error: new Error("no") }],
+    ["the key __proto__", JSON.parse('{"__proto__":{"a":1},"b":2}')],
+    [
+      "frozen values that are no JSON",
+      deepFreeze({ a: { b: undefined }, c: [Number.NaN], d: [new Date(0)] }),
+    ],
+  ])("is what JSON makes of %s", (_what, result) => {
+    expect(viewToJson(result)).toEqual(JSON.parse(toJson(result)));
+    expect(JSON.stringify(viewToJson(result))).toBe(toJson(result));
+  });
+
+  it("follows a frozen object whose parts can change", () => {
+    const inner = { count: 0 };
+    const shallow = Object.freeze({ inner });
+    const computed = Object.freeze({
+      get count() {
+        return inner.count;
+      },
+    });
+
+    const first = viewToJson({ shallow, computed });
+    inner.count++;
+
+    expect(first).toEqual({ shallow: { inner: { count: 0 } }, computed: { count: 0 } });
+    expect(viewToJson({ shallow, computed })).toEqual({
+      shallow: { inner: { count: 1 } },
+      computed: { count: 1 },
+    });
+  });
+
+  it("is refused if JSON cannot write it", () => {
+    const circle: unknown[] = [];
+    circle.push(circle);
+
+    for (const result of [{ circle }, { big: 1n }, { later: Promise.resolve() }])
+      expect(() => viewToJson(result)).toThrow(expect.objectContaining({ code: "payload_not_json" }));
   });
 });

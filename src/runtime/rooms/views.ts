@@ -1,0 +1,64 @@
+import type { Json } from "../../core/shared/json.js";
+import { requireSync } from "../result.js";
+import type { RoomDefinition } from "../session/room-definition.js";
+import { isConstant, viewToJson } from "./view-json.js";
+
+type View = NonNullable<RoomDefinition["view"]>;
+
+type Sight =
+  | { readonly kind: "untried"; readonly view: View }
+  | { readonly kind: "personal"; readonly view: View }
+  | { readonly kind: "common"; readonly result: Json };
+
+/** What the clients see of one frozen state. A view that does not read its assigns runs once for all of them. */
+export class Views {
+  readonly #state: Json;
+  #sight: Sight;
+
+  constructor(view: View | undefined, state: Json) {
+    this.#state = state;
+
+    if (view === undefined) this.#sight = { kind: "common", result: state };
+    else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
+  }
+
+  /** Throws what the view throws. */
+  of(assigns: object): Json {
+    if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns);
+
+    return this.#sight.kind === "common" ? this.#sight.result : this.#run(this.#sight.view, assigns);
+  }
+
+  /** Whether other clients may get the same result from `of`. */
+  isShared(result: Json): boolean {
+    return this.#sight.kind === "common" || isConstant(result);
+  }
+
+  /**
+   * `length` counts neither default nor rest parameters, so the view gets a proxy that notices every use. A view that uses the proxy, or
+   * throws, runs again with the real assigns: a proxy cannot be cloned, for example.
+   */
+  #tryOut(view: View, assigns: object): Sight {
+    let wasRead = false;
+    // Each operation on a proxy looks up its trap. It finds none here, and goes on to the assigns.
+    const traps = new Proxy(
+      {},
+      {
+        get() {
+          wasRead = true;
+        },
+      },
+    );
+
+    try {
+      const result = this.#run(view, new Proxy(assigns, traps));
+      return wasRead ? { kind: "personal", view } : { kind: "common", result };
+    } catch {
+      return { kind: "personal", view };
+    }
+  }
+
+  #run(view: View, assigns: object): Json {
+    return viewToJson(requireSync("view", view(this.#state, assigns)) ?? null);
+  }
+}
