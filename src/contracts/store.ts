@@ -52,7 +52,8 @@ export interface RoomStoreHost {
 }
 
 /**
- * Holds one record for each room, and a log of its recent commits. Records and entries are text that the store does not read.
+ * Holds one record for each room, and a log of its recent commits. Records and entries are text that the store does not read. The nodes
+ * keep their own data, such as snapshots, as rooms whose names begin with `phx_`.
  *
  * The store alone decides which commit counts: `write` replaces a record only if it is still the one that the writer has read. Nodes
  * can therefore pause, die or lose each other at any moment. For the same reason a store MUST NOT hold a lock between two requests.
@@ -67,6 +68,13 @@ export interface RoomStore {
   readonly identity: string;
   /** Set if the store can forget a write that it has answered when it restarts: the reason, and the setting that prevents it. */
   readonly dataLossRisk?: string | undefined;
+  /**
+   * True if no node of Simurgh 0.3.0 has used the store, so that it can begin with format 2. It needs to be true only for the node that
+   * creates the store.
+   */
+  readonly isNew?: boolean | undefined;
+  /** Set if the store refuses a record or an entry of more bytes. Actions that would need more are then refused at once. */
+  readonly recordBytesMax?: number | undefined;
 
   read(room: string): Promise<StoredRoom>;
 

@@ -192,8 +192,10 @@ export class EndpointCore {
     // Deadlines that nodes share, such as the expiry of a token, use the time of the cluster.
     const clusterClock = new ClusterClock(clock);
 
-    const roomOptions = readOptions(optionTables.rooms, options.rooms, { logger });
-    const roomContext = { clock: clusterClock, random, logger, options: roomOptions };
+    const roomLimits = readOptions(optionTables.rooms, options.rooms, { logger });
+    const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
+    const hasOwnStateLimit = options.rooms?.stateBytesMax !== undefined;
+    const roomContext = { clock: clusterClock, random, logger, options: roomOptions, hasOwnStateLimit };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));

@@ -215,6 +215,8 @@ export class RoomNode {
 
     return {
       identity: store.identity,
+      isNew: store.isNew,
+      recordBytesMax: store.recordBytesMax,
       read: (room) => request(() => store.read(room)),
       tags: (rooms) => request(() => store.tags(rooms)),
       log: (room, after) => request(() => log(room, after)),

@@ -4,7 +4,7 @@ import { variables } from "../fleet/messages.js";
 import { prefixOption, withVariable } from "../options.js";
 import { createStore, type StoreChoice, storeChoices } from "../store.js";
 
-interface RestoredOptions {
+export interface StoreOptions {
   readonly store: StoreChoice;
   readonly prefix: string;
   readonly schema: string;
@@ -16,21 +16,25 @@ It reads the address of the store from the same variable as "simurgh node".
 Example:
   DATABASE_URL=postgresql://… simurgh restored --store postgres`;
 
-export function addRestored(program: Command): void {
+/** The options of a command that opens the store of the nodes. */
+export function withStoreOptions(command: Command): Command {
   const lasting = storeChoices.filter((choice) => choice !== "memory");
   const store = new Option("--store <store>", "the kind of store").choices(lasting).makeOptionMandatory();
 
-  program
-    .command("restored")
+  return command
+    .addOption(withVariable(store, variables.store))
+    .addOption(prefixOption())
+    .option("--schema <name>", "the schema of the tables in PostgreSQL", defaultSchema);
+}
+
+export function addRestored(program: Command): void {
+  withStoreOptions(program.command("restored"))
     .summary("record that a store was restored from a backup")
     .description(
       "Records that a store was restored from a backup. The nodes then tell their clients that rooms and history may have gone back in time.",
     )
-    .addOption(withVariable(store, variables.store))
-    .addOption(prefixOption())
-    .option("--schema <name>", "the schema of the tables in PostgreSQL", defaultSchema)
     .addHelpText("after", help)
-    .action(async ({ store: choice, prefix, schema }: RestoredOptions) => {
+    .action(async ({ store: choice, prefix, schema }: StoreOptions) => {
       await createStore(choice, { prefix, schema, createTables: false }).markRestored?.();
       process.stdout.write(`restore recorded in the store ${choice}: the nodes will tell their clients\n`);
     });

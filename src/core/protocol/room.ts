@@ -1,4 +1,4 @@
-import type { Change } from "../rooms/diff.js";
+import type { Change } from "../rooms/changes.js";
 import type { Json } from "../shared/json.js";
 
 /** The events of the state of a room. */

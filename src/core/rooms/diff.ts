@@ -11,8 +11,6 @@ import {
 } from "./changes.js";
 import { DiffWork } from "./diff-work.js";
 
-export { applyChanges, type Change, type Path } from "./changes.js";
-
 /** Appending to a shorter string saves nothing. */
 const APPEND_LENGTH_MIN = 16;
 

@@ -68,8 +68,10 @@ export class Drafts {
     const { base, copy } = draft;
     if (!draft.isReshaped) return this.#settleTouched(draft, depth);
 
+    // V8 is slow to read a frozen list.
+    const before = Array.isArray(base) ? shallowCopy(base) : base;
     const settlePart = (key: string | number, value: unknown): Json => {
-      const isKept = value !== undefined && Object.is(value, Reflect.get(base, key));
+      const isKept = value !== undefined && Object.is(value, Reflect.get(before, key));
       // The state has only JSON.
       return isKept || this.isUntouched(value) ? (value as Json) : this.#settleAt(key, value, depth);
     };

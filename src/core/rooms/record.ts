@@ -1,9 +1,13 @@
 import type { Json } from "../shared/json.js";
 import { textHash } from "../shared/text-hash.js";
+import type { Change } from "./changes.js";
 import { deepFreeze } from "./plain-json.js";
 
 /** The version of what stores hold. Every later release must open records and commits of this format. */
 export const ROOM_FORMAT = 1;
+
+/** The format of records that have changes in place of the state. See `snapshots.ts`. */
+export const CHANGES_FORMAT = 2;
 
 /** A push that is repeated within this time counts once. */
 export const REPEAT_WINDOW_MS = 120_000;
@@ -20,8 +24,19 @@ export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord
   return { ...record, storeEpoch, epoch: textHash(`${record.epoch} ${storeEpoch}`).toString(36) };
 }
 
-/** All that a room is after one commit. */
-export interface RoomRecord {
+/** All that a room is after one commit. It is immutable. Without `derivation`, this is what the store holds in format 1. */
+export interface RoomRecord extends RoomHead {
+  readonly state: Json;
+  /** Set if the store holds the record in format 2. */
+  readonly derivation?: Derivation;
+}
+
+export function headOf({ state: _state, derivation: _derivation, ...head }: RoomRecord): RoomHead {
+  return head;
+}
+
+/** A record without its state. */
+export interface RoomHead {
   readonly format: typeof ROOM_FORMAT;
   /** Counts the commits. */
   readonly version: number;
@@ -33,7 +48,6 @@ export interface RoomRecord {
   readonly epoch: string;
   /** The epoch of the store at the last change of `epoch`. */
   readonly storeEpoch: string;
-  readonly state: Json;
   /** The version of the last commit that changed the state. */
   readonly revision: number;
   /** The version that the application has given to the shape of its state. */
@@ -45,6 +59,33 @@ export interface RoomRecord {
   readonly committedAtMs: number;
   /** When an open room ends for being idle, or an ended room is removed. Null: never. */
   readonly expiresAtMs: number | null;
+}
+
+/** Each room has two keys for snapshots. */
+export type Slot = 0 | 1;
+
+export interface SnapshotName {
+  readonly slot: Slot;
+  /** The tag that the store has for the slot. */
+  readonly tag: string;
+  /** The version of the record whose state it has. */
+  readonly version: number;
+}
+
+/** What the store holds for a room in format 2. */
+export interface ChangesRecord extends Omit<RoomHead, "format"> {
+  readonly format: typeof CHANGES_FORMAT;
+  readonly snapshot: SnapshotName;
+  readonly changes: readonly Change[];
+}
+
+/** How the state of a record in format 2 comes about. */
+export interface Derivation {
+  readonly snapshot: SnapshotName;
+  readonly snapshotState: Json;
+  readonly changes: readonly Change[];
+  /** Of the changes as JSON. */
+  readonly length: number;
 }
 
 /** A timer or a task. Its name and key identify it. */
@@ -81,6 +122,17 @@ export interface Commit {
   readonly endsRoom: boolean;
 }
 
+/** The entry for a write that is no commit of a room. No lineage leads to it. */
+export const EMPTY_ENTRY = JSON.stringify({
+  format: ROOM_FORMAT,
+  version: 0,
+  tag: "",
+  parent: null,
+  broadcasts: [],
+  replies: [],
+  endsRoom: false,
+} satisfies Commit);
+
 export interface RoomBroadcast {
   readonly event: string;
   readonly payload: Json;
@@ -107,24 +159,24 @@ export function dueAtOf(record: RoomRecord): number | undefined {
 }
 
 /** Reads a record. Throws if a later release has written it in another format. */
-export function parseRecord(text: string): RoomRecord {
-  return deepFreeze(requireFormat(JSON.parse(text)));
+export function parseRecord(text: string): RoomRecord | ChangesRecord {
+  return deepFreeze(requireFormat(JSON.parse(text), CHANGES_FORMAT));
 }
 
 /** Reads an entry of the log. Throws like `parseRecord`. */
 export function parseCommit(text: string): Commit {
-  return requireFormat(JSON.parse(text));
+  return requireFormat(JSON.parse(text), ROOM_FORMAT);
 }
 
-function requireFormat<Stored extends { readonly format: number }>(stored: Stored): Stored {
-  if (stored.format === ROOM_FORMAT) return stored;
+function requireFormat<Stored extends { readonly format: number }>(stored: Stored, newest: number): Stored {
+  if (stored.format <= newest) return stored;
   throw new Error(`the store has a room in format ${stored.format}: upgrade Simurgh on this node`);
 }
 
 /** The commits that lead to a record. */
-export interface Lineage {
+export interface Lineage<Entry> {
   /** The oldest first. */
-  readonly commits: readonly Commit[];
+  readonly commits: readonly Entry[];
   /** Whether they begin right after the commit that was asked for. */
   readonly isComplete: boolean;
 }
@@ -133,9 +185,13 @@ export interface Lineage {
  * Follows the parents from the commit `newest` back to the commit `after`, or to the first one if `after` is undefined. This leaves out
  * what else a log may contain: failed writes, and commits that the store has lost since.
  */
-export function lineageOf(log: readonly Commit[], newest: string, after: string | undefined): Lineage {
+export function lineageOf<Entry extends Pick<Commit, "tag" | "parent">>(
+  log: readonly Entry[],
+  newest: string,
+  after: string | undefined,
+): Lineage<Entry> {
   const byTag = new Map(log.map((commit) => [commit.tag, commit]));
-  const commits: Commit[] = [];
+  const commits: Entry[] = [];
 
   let tag: string | undefined = newest;
   while (tag !== after && tag !== undefined) {

@@ -42,6 +42,7 @@ class MemoryData {
 }
 
 class MemoryRooms implements RoomStore {
+  readonly isNew = true;
   readonly #data: MemoryData;
   readonly #host: RoomStoreHost;
 

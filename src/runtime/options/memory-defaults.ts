@@ -7,6 +7,7 @@ const GIB = 2 ** 30;
 export const fullDefaultsNeed = {
   node: { bufferedBytesMax: 4 * GIB, handshakeQueueMax: GIB, halfOpenMax: GIB },
   history: { nodeBytes: GIB },
+  rooms: { memoryBytesMax: 6 * GIB },
   engine: { queueBytesMax: GIB / 2 },
 };
 

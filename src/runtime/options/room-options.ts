@@ -4,21 +4,33 @@ export interface RoomOptions {
   readonly timeoutMs: number;
   /**
    * Maximum bytes of a state as JSON. An action that makes the state larger is refused. The broadcasts and the reply of one action have
-   * the same limit. Default: 256,000.
+   * the same limit. Default: 256,000, and for the state 1,000,000 if the store has format 2.
    */
   readonly stateBytesMax: number;
   /** Maximum actions that wait for one room on one node. Further actions are refused. Default: 1,000. */
   readonly waitingMax: number;
   /** Maximum timers and tasks of one room. An action that adds more is refused. Default: 1,000. */
   readonly timersMax: number;
+  /** Maximum tasks that run on one node. Further ones wait, or start on another node. Default: 5,000. */
+  readonly tasksMax?: number;
+  /** Maximum rooms that one client can begin in a minute by joining them. Further joins are refused. Default: 300. */
+  readonly newRoomsPerMinute?: number;
+  /**
+   * Maximum bytes of memory for all rooms of a node. Then joins and actions are refused. Default: 1 GiB, or a sixth of the memory of the
+   * process if that is less.
+   */
+  readonly memoryBytesMax?: number;
   /** Accepts a store that can forget answered writes when it restarts, such as Redis with its default settings. Default: false. */
   readonly acceptDataLoss: boolean;
 }
 
-export const roomDefaults: RoomOptions = {
+export const roomDefaults: Required<RoomOptions> = {
   timeoutMs: 8_000,
   stateBytesMax: 256_000,
   waitingMax: 1_000,
   timersMax: 1_000,
+  tasksMax: 5_000,
+  newRoomsPerMinute: 300,
+  memoryBytesMax: 2 ** 30,
   acceptDataLoss: false,
 };

@@ -7,10 +7,11 @@ import { OK, Reply, stop } from "../result.js";
 import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import type { Call } from "../session/call.js";
+import type { Member } from "./clients/members.js";
+import { isNewerThanCode } from "./commit/state.js";
 import { failures } from "./failures.js";
-import type { Member } from "./members.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
-import { OpenRoom } from "./open-room.js";
+import type { OpenRoom } from "./open-room.js";
 import { twoDefinitions } from "./room-routes.js";
 
 /**
@@ -34,6 +35,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #member: ChannelMember | undefined = undefined;
   /** The actions that the running handler has called, in order. */
   #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
+  #admitting: Promise<Reply | undefined> | undefined = undefined;
   /** Defined while `callInOrder` collects actions. */
   #collected: PushedAction[] | undefined = undefined;
 
@@ -42,17 +44,36 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     this.#rooms = rooms;
   }
 
+  /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
   async prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
-    const room = this.#rooms.open(channel.topic);
-    if (!(room instanceof OpenRoom)) return room;
+    const upkeep = this.#rooms.open(channel.topic);
+    if (upkeep instanceof Reply) return upkeep;
+
+    const { room } = upkeep;
     if (room.definition !== channel.callbacks.room) throw twoDefinitions(channel.topic);
-
     this.#room = room;
-    this.#unfollow = room.follow();
+    this.#unfollow = upkeep.follow();
 
-    const refusal = await room.prepareJoin();
-    if (refusal === failures.outdatedNode && this.#rooms.hasNewerPeer(room)) moveToAnotherNode(channel);
-    return refusal;
+    await this.#rooms.openHistory(channel.topic);
+    const refusal = await this.#admit(channel, room);
+    if (refusal !== undefined) return refusal;
+
+    if (isNewerThanCode(room.record, room.definition)) {
+      if (this.#rooms.hasNewerPeer(room)) moveToAnotherNode(channel);
+      return failures.outdatedNode;
+    }
+    if (room.record?.status === "open") return undefined;
+
+    const reply = await upkeep.use();
+    return reply.status === "ok" ? undefined : reply;
+  }
+
+  /** Reads the room. If it does not exist, this client is about to begin it. Resolves with the refusal, if there is one. */
+  async #admit({ session }: AttachedChannel, room: OpenRoom): Promise<Reply | undefined> {
+    const failure = await room.refresh();
+    if (failure !== undefined || room.record?.status === "open") return failure;
+
+    return this.#rooms.clientLimits.admitNewRoom(session);
   }
 
   onJoined(channel: AttachedChannel): void {
@@ -78,7 +99,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const collected = this.#collected;
     if (collected === undefined) return this.#callAlone(channel, name, payload);
 
-    const action = this.#rooms.encode(this.#requestOf(channel, name, payload));
+    const refusal = this.#rooms.clientLimits.admitAction(channel.session);
+    const action = refusal ?? this.#rooms.encode(this.#requestOf(channel, name, payload));
     if (action instanceof Reply) return Promise.resolve(action);
     return new Promise((resolve) => collected.push({ action, resolve }));
   }
@@ -99,7 +121,30 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
-    const reply = await this.#rooms.call(channel.topic, this.#requestOf(channel, name, payload));
+    const request = this.#requestOf(channel, name, payload);
+    const refusal =
+      this.#rooms.clientLimits.admitAction(channel.session) ??
+      (this.#member === undefined ? await this.#admitFromJoin(channel) : undefined);
+
+    return refusal ?? this.#forClient(channel, await this.#rooms.call(channel.topic, request));
+  }
+
+  /** A call in `join` can begin the room. Several calls share one check, and keep their order. */
+  #admitFromJoin(channel: AttachedChannel): Promise<Reply | undefined> {
+    const upkeep = this.#rooms.open(channel.topic);
+    if (upkeep instanceof Reply) return Promise.resolve(upkeep);
+
+    this.#admitting ??= this.#admit(channel, upkeep.room).finally(() => {
+      this.#admitting = undefined;
+    });
+    return this.#admitting;
+  }
+
+  /** Counts a reply for the client's limit, and brings the client up to date first. */
+  #forClient(channel: AttachedChannel, reply: Reply): Reply {
+    this.#rooms.clientLimits.countReply(channel.session, reply);
+    if (this.#member !== undefined) this.#room?.members.catchUpWith(this.#member);
+
     return withResponse(channel, reply);
   }
 
@@ -115,7 +160,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
         const reply = await replied;
         const isUnavailable = reply === failures.timeout;
 
-        unanswered.shift()?.resolve(isUnavailable ? (laterReply ?? reply) : withResponse(channel, reply));
+        unanswered.shift()?.resolve(isUnavailable ? (laterReply ?? reply) : this.#forClient(channel, reply));
         if (isUnavailable)
           laterReply = channel.session.clientName === undefined ? reply : UNAVAILABLE_IN_ORDER;
       }

@@ -2,8 +2,10 @@ import type { Store } from "../../contracts/store.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { SessionHost } from "../session/host.js";
+import { RoomMemory } from "./limits/memory.js";
+import { Pacer } from "./limits/pacer.js";
+import { TaskBudget } from "./limits/task-budget.js";
 import { NodeRooms } from "./node-rooms.js";
-import { Pacer } from "./pacer.js";
 import { Ids, type RoomContext, RoomCounters } from "./room-context.js";
 import { RoomRoutes } from "./room-routes.js";
 
@@ -12,12 +14,18 @@ export function createRooms(
   sockets: readonly SessionHost["socket"][],
   store: Store,
   pubsub: PubSub<NodeHistory>,
-  context: Omit<RoomContext, "counters" | "ids" | "pacer">,
+  context: Pick<RoomContext, "clock" | "random" | "logger" | "options" | "hasOwnStateLimit">,
 ): NodeRooms | undefined {
   const routes = new RoomRoutes(sockets);
   if (routes.all.length === 0) return undefined;
 
-  const ids = new Ids(context.random);
-  const pacer = new Pacer(context.clock);
-  return new NodeRooms(routes, store, pubsub, { ...context, counters: new RoomCounters(), ids, pacer });
+  const { clock, random, logger, options } = context;
+  return new NodeRooms(routes, store, pubsub, {
+    ...context,
+    counters: new RoomCounters(),
+    ids: new Ids(random),
+    pacer: new Pacer(clock),
+    memory: new RoomMemory(options.memoryBytesMax, clock, logger),
+    taskBudget: new TaskBudget(),
+  });
 }

@@ -1,9 +1,10 @@
 import { dueAtOf, type RoomRecord } from "../../core/rooms/record.js";
-import { RENEW_BEFORE_MS } from "./jobs.js";
-import type { Writer } from "./next-commit.js";
-import type { Need } from "./peers.js";
+import type { RoomDefinition } from "../session/room-definition.js";
+import type { Need } from "./cluster/peers.js";
+import { renewalAtMs } from "./commit/jobs.js";
+import type { Writer } from "./commit/next-commit.js";
+import { isNewerThanCode } from "./commit/state.js";
 import type { RoomHost } from "./room-host.js";
-import { isNewerThanCode } from "./state.js";
 
 /** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
 export const TICK_MS = 500;
@@ -31,11 +32,13 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
   if (record === undefined || isNewerThanCode(record, writer.definition)) return { ownAtMs, sharedAtMs };
 
   const { timers, tasks } = writer.definition;
-  for (const { name, lease, dueAtMs } of record.jobs) {
+  for (const job of record.jobs) {
+    const { name, lease } = job;
+
     if (lease !== undefined && writer.holdsLease(lease.id))
-      ownAtMs = Math.min(ownAtMs, dueAtMs - RENEW_BEFORE_MS);
-    else if (timers.has(name) || (tasks.has(name) && writer.takesTasks))
-      sharedAtMs = Math.min(sharedAtMs, dueAtMs);
+      ownAtMs = Math.min(ownAtMs, renewalAtMs(job, writer.leaseMs));
+    else if (timers.has(name) || (tasks.has(name) && writer.freeTasks > 0))
+      sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
   const hasOtherWork = record.outbox.length > 0 || record.jobs.length === 0;
@@ -59,10 +62,9 @@ export function turnAtMs({ peers, pubsub, storeHealth }: RoomHost, need: Need, d
 /** The name of an overdue timer or task for which this node has no code. */
 export function findUnknownJob(
   record: RoomRecord,
-  { definition }: Writer,
+  { timers, tasks }: RoomDefinition,
   beforeMs: number,
 ): string | undefined {
-  const { timers, tasks } = definition;
   return record.jobs.find(({ name, dueAtMs }) => dueAtMs < beforeMs && !timers.has(name) && !tasks.has(name))
     ?.name;
 }

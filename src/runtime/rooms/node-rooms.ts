@@ -7,19 +7,23 @@ import { SimurghError } from "../errors.js";
 import type { NodeHistory } from "../history/node-history.js";
 import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
+import { ClientLimits } from "./client-limits.js";
+import { type Need, Peers } from "./cluster/peers.js";
+import { Inbox, type InboxListener } from "./cluster/wire.js";
+import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
 import { LOOK_AHEAD_MS, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
-import { OpenRoom } from "./open-room.js";
-import { openStore } from "./open-store.js";
+import type { OpenRoom } from "./open-room.js";
 import type { ActionCall, Forwardable } from "./operations.js";
-import { Peers } from "./peers.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
-import { copyOf, isNewerThanCode, migratedStateOf } from "./state.js";
-import { StoreHealth } from "./store-health.js";
+import { openStore } from "./store/open-store.js";
+import { ProcessLeases } from "./store/process-leases.js";
+import { StoreFormat } from "./store/store-format.js";
+import { StoreHealth } from "./store/store-health.js";
 import { StoreWatch, type Watched } from "./store-watch.js";
-import { Inbox, type InboxListener } from "./wire.js";
+import { Upkeep } from "./upkeep.js";
 
 /** No more due rooms are opened while this many are waiting for the store, as after an outage of all nodes. */
 const BUSY_ROOMS_MAX = 2_000;
@@ -27,6 +31,12 @@ const BUSY_ROOMS_MAX = 2_000;
 /** The longest time that a stopping node waits for its last commits. */
 const STOP_MS = 2_000;
 const STOP_LOOK_MS = 10;
+
+/** More steps of promises than the last commits take with a store in memory. */
+const STEPS_WITHOUT_TIME = 500;
+
+/** So many nodes, in the order of the owners, look for the tasks of a lost process in a room. The first one may be that process. */
+const SEARCHING_NODES = 3;
 
 /** An action, as a channel or the server calls it. */
 export interface ActionRequest extends Pick<ActionCall, "name" | "from"> {
@@ -48,10 +58,11 @@ export interface RoomStats extends Readonly<RoomCounters> {
 /** The rooms of one node. It opens a room when something needs it, and closes it afterwards. */
 export class NodeRooms implements Watched, InboxListener {
   readonly routes: RoomRoutes;
+  readonly clientLimits: ClientLimits;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
   readonly #context: RoomContext;
-  readonly #rooms = new Map<string, OpenRoom>();
+  readonly #rooms = new Map<string, Upkeep>();
   /** Subscriptions that began before the start, by a function that begins them for real. */
   readonly #earlyFollowers = new Set<() => void>();
 
@@ -66,6 +77,7 @@ export class NodeRooms implements Watched, InboxListener {
 
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
+    this.clientLimits = new ClientLimits(context);
     this.#store = store;
     this.#pubsub = pubsub;
     this.#context = context;
@@ -103,7 +115,10 @@ export class NodeRooms implements Watched, InboxListener {
     const inbox = new Inbox(pubsub, context.logger, this);
 
     const storeHealth = new StoreHealth(this.#store.name, context);
-    const host = { context, store, storeHealth, pubsub, peers, inbox, isStopping: () => this.#isStopping };
+    const format = new StoreFormat(store, context, () => peers.oldNode);
+    const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
+    const isStopping = (): boolean => this.#isStopping;
+    const host = { context, store, storeHealth, format, leases, pubsub, peers, inbox, isStopping };
     this.#host = host;
 
     await inbox.open();
@@ -113,7 +128,7 @@ export class NodeRooms implements Watched, InboxListener {
 
     const watch = new StoreWatch(host, this);
     this.#cancels.push(
-      context.clock.every(TICK_MS, () => this.#tick(watch)),
+      context.clock.every(TICK_MS, () => this.#tick(host, watch)),
       pubsub.watch(() => watch.wake()),
     );
   }
@@ -133,8 +148,8 @@ export class NodeRooms implements Watched, InboxListener {
     this.#isStopping = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
     host.peers.stop();
-    for (const room of this.#rooms.values()) room.releaseTasks();
-    await this.#lastCommits();
+    for (const { room } of this.#rooms.values()) room.tasks.stop();
+    await this.#lastCommits(host);
 
     this.#host = undefined;
     host.inbox.close();
@@ -144,13 +159,29 @@ export class NodeRooms implements Watched, InboxListener {
     await this.closeStore();
   }
 
-  async #lastCommits(): Promise<void> {
-    const { clock } = this.#context;
+  async #lastCommits({ leases, storeHealth }: RoomHost): Promise<void> {
+    const { clock, taskBudget } = this.#context;
     const untilMs = clock.monotonic() + STOP_MS;
-    const isBusy = (): boolean => [...this.#rooms.values()].some((room) => room.isBusy);
+    await this.#waitWhile(() => [...this.#rooms.values()].some(({ room }) => room.isBusy), untilMs);
+
+    // If a task could not be released, the lease must run out, so that another node finds the task.
+    if (taskBudget.count > 0) return;
+
+    let isReleasing = true;
+    void leases
+      .release()
+      .catch((cause: unknown) => storeHealth.failed(cause))
+      .then(() => {
+        isReleasing = false;
+      });
+    await this.#waitWhile(() => isReleasing, untilMs);
+  }
+
+  async #waitWhile(isBusy: () => boolean, untilMs: number): Promise<void> {
+    const { clock } = this.#context;
 
     // A store in memory needs no time, and a test with fake timers would never let any pass.
-    for (let turn = 0; turn < 100 && isBusy(); turn++) await undefined;
+    for (let step = 0; step < STEPS_WITHOUT_TIME && isBusy(); step++) await undefined;
 
     while (isBusy() && clock.monotonic() < untilMs) {
       await new Promise<void>((resolve) => clock.after(STOP_LOOK_MS, resolve));
@@ -159,25 +190,32 @@ export class NodeRooms implements Watched, InboxListener {
 
   stats(): RoomStats {
     let tasks = 0;
-    for (const room of this.#rooms.values()) tasks += room.runningTasks;
+    for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
 
     return { ...this.#context.counters, open: this.#rooms.size, tasks_running: tasks };
   }
 
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
-  open(topic: string): OpenRoom | Reply {
+  open(topic: string): Upkeep | Reply {
     const host = this.#host;
     if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
 
     const route = this.routes.require(topic);
-    return host.peers.haveCommonStore ? this.#openAt(topic, route, host) : failures.noCommonStore;
+    if (!host.peers.haveCommonStore) return failures.noCommonStore;
+
+    const { memory } = this.#context;
+    if (this.#rooms.has(topic) || memory.takesStates) return this.#openAt(topic, route, host);
+
+    memory.reportRefusal();
+    return failures.busy;
   }
 
-  #openAt(topic: string, route: RoomRoute, host: RoomHost): OpenRoom {
+  #openAt(topic: string, route: RoomRoute, host: RoomHost): Upkeep {
     const known = this.#rooms.get(topic);
+    known?.markUsed();
     if (known !== undefined) return known;
 
-    const room = new OpenRoom(topic, route, host);
+    const room = new Upkeep(topic, route, host);
     this.#rooms.set(topic, room);
     this.#busyRooms++;
     return room;
@@ -185,8 +223,10 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** Resolves with the reply of an action. Rejects if the payload or the assigns are not JSON. */
   async call(topic: string, request: ActionRequest): Promise<Reply> {
-    const room = this.open(topic);
-    if (!(room instanceof OpenRoom)) return room;
+    const opened = this.open(topic);
+    if (opened instanceof Reply) return opened;
+
+    const { room } = opened;
     if (!room.definition.actions.has(request.name)) return failures.unknownAction;
 
     const action = this.encode(request);
@@ -196,11 +236,11 @@ export class NodeRooms implements Watched, InboxListener {
   /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
   callGroup(topic: string, actions: readonly EncodedAction[]): Promise<Reply>[] {
     // The node may have stopped while these actions were waiting for earlier ones.
-    const room = this.#host === undefined ? failures.timeout : this.open(topic);
-    if (!(room instanceof OpenRoom)) return [Promise.resolve(room)];
+    const opened = this.#host === undefined ? failures.timeout : this.open(topic);
+    if (opened instanceof Reply) return [Promise.resolve(opened)];
 
     const deadlineMs = this.#nextDeadlineMs();
-    return room.callGroup(actions.map((action) => ({ ...action, deadlineMs })));
+    return opened.room.callGroup(actions.map((action) => ({ ...action, deadlineMs })));
   }
 
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
@@ -225,11 +265,13 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** The newest state of a room; undefined if the room does not exist. Rejects with `room_unavailable`. */
   async state(topic: string): Promise<unknown> {
-    const room = this.open(topic);
-    if (!(room instanceof OpenRoom)) throw unreadable(topic, room);
-    if (!(await room.refresh())) throw unreadable(topic, failures.timeout);
+    const opened = this.open(topic);
+    if (opened instanceof Reply) throw unreadable(topic, opened);
 
-    const { record, definition } = room;
+    const failure = await opened.room.refresh();
+    if (failure !== undefined) throw unreadable(topic, failure);
+
+    const { record, definition } = opened.room;
     if (isNewerThanCode(record, definition)) throw unreadable(topic, failures.outdatedNode);
     return record?.status === "open" ? copyOf(migratedStateOf(definition, record)) : undefined;
   }
@@ -252,36 +294,53 @@ export class NodeRooms implements Watched, InboxListener {
     };
   }
 
+  /** Makes sure that the history of a topic delivers the broadcasts of all commits from now on. */
+  async openHistory(topic: string): Promise<void> {
+    const { history } = this.#pubsub;
+    if (history?.has(topic)) await history.open(topic).finally(() => history.close(topic));
+  }
+
   /** Whether a linked node has code for a room that this node is too old for. */
   hasNewerPeer(room: OpenRoom): boolean {
     return (this.#host?.peers.rank(room.need()).length ?? 0) > 0;
   }
 
-  #tick(watch: StoreWatch): void {
+  #tick({ leases, storeHealth }: RoomHost, watch: StoreWatch): void {
     this.#busyRooms = 0;
 
-    for (const [topic, room] of this.#rooms) {
-      if (room.isUnused) {
-        room.close();
+    for (const [topic, upkeep] of this.#rooms) {
+      if (upkeep.isUnused) {
+        upkeep.close();
         this.#rooms.delete(topic);
         continue;
       }
 
-      room.tick();
-      if (room.isBusy) this.#busyRooms++;
+      upkeep.tick();
+      if (upkeep.room.isBusy) this.#busyRooms++;
     }
 
+    const { memory, taskBudget } = this.#context;
+    memory.forgetExpired();
+    this.clientLimits.forgetRested();
+    leases.keep(taskBudget.count > 0).catch((cause: unknown) => storeHealth.failed(cause));
     void watch.round();
   }
 
   // For the inbox.
 
-  onOperation(topic: string, operation: Forwardable): void {
-    this.#openForPeer(topic)?.submit(operation);
+  onOperations(topic: string, operations: readonly Forwardable[]): boolean {
+    if (!this.#rooms.has(topic) && !this.#context.memory.takesStates) return false;
+
+    // A node that serves no rooms stays silent, so that the caller tries the next one.
+    return this.#openForPeer(topic)?.submit(operations) ?? true;
+  }
+
+  onRefused(topic: string, ids: readonly string[]): void {
+    this.#rooms.get(topic)?.room.refused(ids);
   }
 
   onStandby(topic: string): void {
-    this.#openForPeer(topic)?.standBy();
+    this.#openForPeer(topic)?.prepareToWrite();
   }
 
   #openForPeer(topic: string): OpenRoom | undefined {
@@ -289,23 +348,33 @@ export class NodeRooms implements Watched, InboxListener {
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return undefined;
 
-    return this.#openAt(topic, route, host);
+    return this.#openAt(topic, route, host).room;
   }
 
   // For the watch of the store.
 
-  openRooms(): Iterable<OpenRoom> {
+  openRooms(): Iterable<Upkeep> {
     return this.#rooms.values();
   }
 
   onDue(topic: string, dueAtMs: number): boolean {
-    const { clock } = this.#context;
+    const horizonMs = this.#context.clock.now() + LOOK_AHEAD_MS;
+    return this.#check(topic, dueAtMs, (host, need) => turnAtMs(host, need, dueAtMs) <= horizonMs);
+  }
+
+  onSuspected(topic: string, dueAtMs: number): boolean {
+    return this.#check(topic, dueAtMs, ({ peers, pubsub }, need) =>
+      peers.rank(need).slice(0, SEARCHING_NODES).includes(pubsub.nodeName),
+    );
+  }
+
+  /** Opens a room that the store lists, if it is this node's turn. Returns false if the node is too busy for that. */
+  #check(topic: string, dueAtMs: number, isOwnTurn: (host: RoomHost, need: Need) => boolean): boolean {
     const route = this.routes.find(topic);
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
 
-    const need = { topic, pattern: route.pattern, stateVersion: 0 };
-    if (turnAtMs(host, need, dueAtMs) > clock.now() + LOOK_AHEAD_MS) return true;
+    if (!isOwnTurn(host, { topic, pattern: route.pattern, stateVersion: 0 })) return true;
     if (this.#busyRooms >= BUSY_ROOMS_MAX) return false;
 
     this.#openAt(topic, route, host).compareDueTime(dueAtMs);

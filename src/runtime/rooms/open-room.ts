@@ -1,324 +1,533 @@
-import type { Cancel } from "../../contracts/clock.js";
-import { dueAtOf, type RoomRecord } from "../../core/rooms/record.js";
+import { applyChanges } from "../../core/rooms/changes.js";
+import type { RoomRecord } from "../../core/rooms/record.js";
+import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
+import { Fifo } from "../../core/shared/fifo.js";
+import { isStoreRefusal } from "../errors.js";
 import type { Reply } from "../result.js";
 import type { RoomDefinition, RoomRoute } from "../session/room-definition.js";
-import { Alarm } from "./alarm.js";
-import { type AnnouncedRoom, Announcer } from "./announcer.js";
-import { Calls } from "./calls.js";
-import { dueWorkOf, findUnknownJob, LOOK_AHEAD_MS, turnAtMs } from "./due-work.js";
+import { type Advance, Announcer } from "./clients/announcer.js";
+import { HistorySender } from "./clients/history-sender.js";
+import { Members } from "./clients/members.js";
+import { Calls, type Silence } from "./cluster/calls.js";
+import type { Need } from "./cluster/peers.js";
+import { CommitLink, type Notice } from "./cluster/wire.js";
+import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
+import { OperationQueue } from "./commit/operation-queue.js";
+import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
+import { isNewerThanCode } from "./commit/state.js";
+import { heapBytes, jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
-import { HistorySender } from "./history-sender.js";
-import { Members } from "./members.js";
-import type { Writer } from "./next-commit.js";
-import type { ActionCall, Operation } from "./operations.js";
-import type { Need } from "./peers.js";
-import { type Advance, type Notice, Replica, type ReplicaListener } from "./replica.js";
+import { type ActionCall, isForwardable, type Operation } from "./operations.js";
 import type { RoomHost } from "./room-host.js";
-import { type RoutedRoom, Router } from "./router.js";
-import { isNewerThanCode } from "./state.js";
-import { type TaskHost, Tasks } from "./tasks.js";
-import { CommitLink } from "./wire.js";
+import { Readers } from "./store/readers.js";
+import { FORMAT_AGE_MS_MAX } from "./store/store-format.js";
+import { StoredRoom } from "./store/stored-room.js";
+import { WriteTurns } from "./store/write-turns.js";
+import { Tasks } from "./tasks.js";
 
-/** A room that nothing has used for this time is closed on this node. */
-const UNUSED_MS = 10_000;
+/** The pause after the store has failed. */
+const RETRY_MS = 200;
 
-/** A room with this many recent replies has a standby, because another node could not read them quickly. */
-const STANDBY_FROM_REPLIES = 10_000;
-
-/** A timer or task that no node has run for this time is reported. */
-const OVERDUE_MS = 10_000;
+/** A node that is further behind reads the store instead. */
+const NOTICES_MAX = 1_000;
 
 /**
- * A room that this node uses: it has clients in it, owns it, or runs one of its tasks. This class connects the parts.
+ * A room that this node uses. This file is the way from a push to its reply:
  *
- * 1. `Calls` holds an action until its reply, and the `Router` sends it to the owner of the room.
- * 2. The owner's `Replica` runs it in a `Draft`, and writes that to the store.
- * 3. Every `Replica` hears of the commit through its `CommitLink`.
- * 4. The `Announcer` sends the broadcasts, the state through `Members`, and the reply through `Calls`.
+ * 1. `call` remembers the caller, and `#send` passes the operation to the owner of the room, which may be this node.
+ * 2. There, `submit` queues it. `#write` runs the waiting operations, which yields a new immutable record and its changes.
+ * 3. `#commit` gives the changes to the store, and then to the other nodes, where `#follow` applies them.
+ * 4. On each node, `#advance` gives them to the clients, and the reply to its caller.
+ *
+ * One loop does one thing at a time, and only this loop changes `record`. So a notice never overtakes a read, and after any doubt (a
+ * gap, a refused write, a write without an answer) the next step is the same: read the store.
  */
-export class OpenRoom implements Writer, ReplicaListener, RoutedRoom, AnnouncedRoom, TaskHost {
+export class OpenRoom {
   readonly topic: string;
   readonly definition: RoomDefinition;
   readonly members: Members;
-  readonly hearsCommits: Promise<unknown>;
-  /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
-  checkedAtMs: number;
+  readonly tasks: Tasks;
 
   readonly #pattern: string;
   readonly #host: RoomHost;
-  readonly #replica: Replica;
-  readonly #link: CommitLink;
+  readonly #onAdvance: (advance: Advance) => void;
   readonly #calls: Calls;
+  readonly #queue: OperationQueue;
+  readonly #replies: RecentReplies;
+  readonly #readers: Readers;
+  readonly #stored: StoredRoom;
+  readonly #link: CommitLink;
   readonly #announcer: Announcer;
-  readonly #tasks: Tasks;
   readonly #historySender: HistorySender;
-  /** For the next work that no client asks for. */
-  readonly #alarm: Alarm;
-  #onFirstRead: () => void = () => {};
+  readonly #notices = new Fifo<Notice>();
+  readonly #turns = new WriteTurns();
 
-  /** Channels and subscriptions that need the commits of the room. */
-  #followers = 0;
-  #usedAtMs: number;
-  /** The operation `use` that is under way. It serves all clients of this node. */
-  #using: Promise<Reply> | undefined = undefined;
+  #record: RoomRecord | undefined = undefined;
+  #storeEpoch = "";
+  /** `unread`: nothing is known yet. `doubtful`: the store may have a newer record. */
+  #knowledge: "unread" | "doubtful" | "current" = "unread";
+  #loop: "idle" | "running" | "closed" = "idle";
+  #hasDueWork = false;
+  /** What the node's memory counts for the state. */
+  #heldBytes = 0;
 
-  constructor(topic: string, { pattern, definition }: RoomRoute, host: RoomHost) {
-    const { context, pubsub } = host;
+  constructor(topic: string, route: RoomRoute, host: RoomHost, onAdvance: (advance: Advance) => void) {
+    const { context, pubsub, store } = host;
     this.topic = topic;
-    this.definition = definition;
-    this.#pattern = pattern;
+    this.definition = route.definition;
+    this.#pattern = route.pattern;
     this.#host = host;
-    this.#usedAtMs = context.clock.monotonic();
-    this.checkedAtMs = this.#usedAtMs;
+    this.#onAdvance = onAdvance;
 
-    this.members = new Members(definition);
-    this.#replica = new Replica(host.store, this, context, this);
-    this.#link = new CommitLink(pubsub, topic, this.#replica);
-    this.#calls = new Calls(new Router(this, host), context);
-    this.#announcer = new Announcer(this, this.#calls, host);
-    this.#tasks = new Tasks(this, context);
-    this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
-    this.#alarm = new Alarm(context.clock, () => this.#runDueWork());
-
-    const firstRead = new Promise<void>((resolve) => {
-      this.#onFirstRead = resolve;
+    this.members = new Members(route.definition, context.pacer);
+    this.tasks = new Tasks(topic, route.definition, context, {
+      update: (update) => this.call(update),
+      end: (end) => this.submit([end]),
     });
-    this.hearsCommits = Promise.all([firstRead, this.#link.announced]);
-    this.#replica.doubt();
+    this.#calls = new Calls(context, (operations, silence) => this.#send(operations, silence));
+    this.#queue = new OperationQueue(context);
+    this.#replies = new RecentReplies(context);
+    this.#readers = new Readers(context);
+    this.#stored = new StoredRoom(store, topic, context);
+    this.#link = new CommitLink(pubsub, topic, (notice) => this.#hear(notice));
+    this.#announcer = new Announcer(topic, this.members, host);
+    this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
+
+    this.#start();
+  }
+
+  // 1. On the node of the caller.
+
+  /** Resolves with the reply, whichever node commits the operation. Never rejects. */
+  call(operation: Operation): Promise<Reply> {
+    return this.#calls.call(operation);
+  }
+
+  /** Calls as many of a client's actions as can travel together, and at least the first. */
+  callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
+    return this.#calls.callGroup(this.#host.peers.oldNode === undefined ? actions : actions.slice(0, 1));
+  }
+
+  /** Returns the name of the node that gets the operations, or their reply if none takes them. */
+  #send(operations: readonly Operation[], silence: Silence | undefined): string | Reply {
+    const { peers, inbox, pubsub } = this.#host;
+    const submitHere = () => (this.submit(operations) ? pubsub.nodeName : failures.busy);
+    if (!operations.every(isForwardable)) return submitHere();
+
+    const actions = operations.flatMap((operation) => (operation.kind === "action" ? operation.name : []));
+    const writer = peers.chooseWriter(this.need(actions), silence);
+    if (writer === undefined) return failures.outdatedNode;
+    if (writer === pubsub.nodeName) return submitHere();
+
+    // The reply comes with a commit, which this node must not miss.
+    const send = (): void => inbox.send(writer, this.topic, operations);
+    if (this.#knowledge !== "unread" && this.#link.isAnnounced) send();
+    else void Promise.all([this.#readers.first, this.#link.announced]).then(send);
+    return writer;
+  }
+
+  /** The owner has no memory for these operations. */
+  refused(ids: readonly string[]): void {
+    this.#calls.refuse(ids, failures.busy);
+  }
+
+  // 2. On the node that writes.
+
+  /** Queues operations for a commit on this node. Returns false, and takes none, if the node has no memory for them. */
+  submit(operations: readonly Operation[]): boolean {
+    const { memory } = this.#host.context;
+    if (operations.some(isForwardable) && !memory.takesActions(this.#replies.bytes)) return false;
+
+    for (const operation of operations) this.#queue.add(operation);
+    this.#start();
+    return true;
+  }
+
+  /** Commits what is due, such as timers, although no operation waits. */
+  runDueWork(): void {
+    this.#historySender.send(this.#record?.outbox ?? []);
+    this.#hasDueWork = true;
+    this.#start();
+  }
+
+  #start(): void {
+    if (this.#loop !== "idle") return;
+
+    this.#loop = "running";
+    // Not at once: the caller may be in the middle of a dispatch, and more operations may arrive with the same packet.
+    queueMicrotask(() => void this.#run());
+  }
+
+  async #run(): Promise<void> {
+    while (this.#loop === "running") {
+      if (this.#notices.length === 0 && !this.#wantsToRead && !this.#wantsToWrite) {
+        this.#loop = "idle";
+        return;
+      }
+
+      // Reads and writes take turns, so that a stream of joins cannot hold up the actions.
+      try {
+        await this.#followNotices();
+        if (this.#wantsToRead) await this.#read();
+        await this.#followNotices();
+        if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
+      } catch (cause) {
+        await this.#recoverFrom(cause);
+      }
+    }
+  }
+
+  get #wantsToRead(): boolean {
+    return !this.isCurrent || this.#readers.size > 0;
+  }
+
+  get #wantsToWrite(): boolean {
+    return (this.#queue.size > 0 || this.#hasDueWork) && this.#replies.status !== "loading";
+  }
+
+  async #write(): Promise<void> {
+    const { clock, pacer, taskBudget } = this.#host.context;
+    const base = this.#record;
+
+    if (isNewerThanCode(base, this.definition)) {
+      // Their callers send them to a node with newer code.
+      this.#queue.clear();
+      this.#hasDueWork = false;
+      return;
+    }
+
+    this.prepareToWrite();
+    if (this.#replies.status !== "complete") return;
+
+    this.#hasDueWork = false;
+    const breakMs = this.#turns.breakBefore(clock.monotonic());
+    if (breakMs > 0) await this.#pause(breakMs);
+    if (!this.#host.format.isKnown) await this.#host.format.refresh();
+
+    const proposal = await pacer.run(() => this.#propose(base));
+    if (proposal === undefined) {
+      if (base !== undefined && isRemovable(base, clock.now())) await this.#remove(base);
+      return;
+    }
+
+    try {
+      await this.#commit(base, proposal);
+    } finally {
+      taskBudget.count -= proposal.newTasks;
+    }
+  }
+
+  #propose(base: RoomRecord | undefined): Proposal | undefined {
+    const next = new NextCommit(this.writer, this.#host.context, base);
+    next.fireDueTimers();
+
+    for (const operation of this.#queue.unexpired()) {
+      if (next.isFull) break;
+
+      const earlierReply = this.#replies.get(operation.id);
+      if (earlierReply === undefined) next.run(operation);
+      else next.repeat(earlierReply);
+    }
+
+    const proposal = next.finish(this.#storeEpoch);
+    // Other rooms must not count on the same places while this commit is under way.
+    this.#host.context.taskBudget.count += proposal?.newTasks ?? 0;
+    return proposal;
+  }
+
+  // 3. To the store, and to the other nodes.
+
+  async #commit(base: RoomRecord | undefined, proposal: Proposal): Promise<void> {
+    const { context, leases, peers } = this.#host;
+    const { clock, counters, memory, pacer } = context;
+    const { commit, changes } = proposal;
+
+    if (proposal.hasLeases) await leases.hold();
+    const record = await this.#inStoreFormat(base, proposal);
+
+    const beganAtMs = clock.monotonic();
+    const entryBytes = await this.#stored.write(base, record, commit);
+    if (entryBytes === undefined) {
+      counters.conflicts_total++;
+      this.#markDoubtful();
+      return;
+    }
+
+    this.#turns.wrote(beganAtMs, clock.monotonic());
+    counters.commits_total++;
+    counters.late_timers_total += proposal.lateTimers;
+    memory.logged(entryBytes);
+
+    await pacer.run(() => {
+      if (this.#loop === "closed") return;
+
+      this.#advance({ record, commits: [commit], hasGap: false });
+      this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
+      this.#historySender.send(record.outbox);
+    });
+    if (base?.derivation !== undefined && !isLarge(record)) await this.#stored.removeSnapshots(record);
+  }
+
+  async #inStoreFormat(base: RoomRecord | undefined, { record, changes }: Proposal): Promise<RoomRecord> {
+    const { format } = this.#host;
+    if (base?.status !== "open" || !isLarge(record)) return record;
+
+    await format.refresh(FORMAT_AGE_MS_MAX);
+    return format.writesChanges ? this.#stored.asChanges(base, record, changes) : record;
+  }
+
+  /** Undefined: there is a commit that only the store can tell. */
+  #hear(notice: Notice | undefined): void {
+    if (notice !== undefined && this.#notices.length < NOTICES_MAX) this.#notices.push(notice);
+    else this.#markDoubtful();
+
+    this.#start();
+  }
+
+  async #followNotices(): Promise<void> {
+    for (let notice = this.#notices.shift(); notice !== undefined; notice = this.#notices.shift()) {
+      const heard = notice;
+      await this.#host.context.pacer.run(() => this.#follow(heard));
+    }
+  }
+
+  #follow({ head, changes, snapshot, commit }: Notice): void {
+    const base = this.#record;
+    const isNext = this.#knowledge !== "unread" && commit.parent === (base?.tag ?? null);
+
+    if (!isNext) {
+      if (head.version > (base?.version ?? 0)) this.#markDoubtful();
+      return;
+    }
+
+    const state = applyChanges(base?.state ?? null, changes);
+    const derivation = base && snapshot && derive(base, snapshot, changes);
+    this.#advance({
+      record: { ...head, state, ...(derivation && { derivation }) },
+      commits: [commit],
+      hasGap: false,
+    });
+  }
+
+  // 4. On every node.
+
+  #advance(advance: Advance): void {
+    const { record, commits, hasGap } = advance;
+    // The store has answered after the node has stopped.
+    if (this.#loop === "closed") return;
+
+    this.#holdMemory(record === undefined ? 0 : heapBytes.after(this.#record?.state ?? null, record.state));
+    this.#record = record;
+    if (record !== undefined) this.#storeEpoch = record.storeEpoch;
+    if (hasGap) this.#replies.forget();
+
+    for (const commit of commits) {
+      this.#replies.add(commit);
+      for (const [id] of commit.replies) this.#queue.delete(id);
+    }
+
+    this.#announcer.announce(advance, () => {
+      for (const { replies } of commits) for (const reply of replies) this.#calls.answer(reply);
+    });
+    this.tasks.follow(record);
+    this.#onAdvance(advance);
+  }
+
+  // Reading the store.
+
+  /** Reads the store, and sends the clients what is new. Resolves with the reason if that fails. */
+  async refresh(): Promise<Reply | undefined> {
+    if (this.#loop === "closed") return failures.timeout;
+
+    // No commit after the read may be missed.
+    await this.#link.announced;
+    const read = this.#readers.wait();
+    this.#start();
+
+    return (await read) ?? new Promise((resolve) => this.#announcer.whenSent(() => resolve(undefined)));
+  }
+
+  /** Reads the store soon. */
+  doubt(): void {
+    this.#hear(undefined);
+  }
+
+  #markDoubtful(): void {
+    if (this.#knowledge === "current") this.#knowledge = "doubtful";
+  }
+
+  async #read(): Promise<void> {
+    const answerReaders = this.#readers.beginRead();
+
+    try {
+      const isRead = this.#knowledge === "unread" ? await this.#readFirst() : await this.#readAgain();
+      answerReaders(isRead ? undefined : failures.busy);
+      if (!isRead) await this.#waitOrRest();
+    } catch (cause) {
+      this.#markDoubtful();
+      throw cause;
+    }
+  }
+
+  /** Resolves with false if the node has no memory for one more state. */
+  #readFirst(): Promise<boolean> {
+    const { memory, pacer } = this.#host.context;
+
+    return memory.loadState(async () => {
+      const { record, storeEpoch } = await this.#stored.read();
+      await pacer.run(() => {
+        this.#knowledge = "current";
+        this.#advance({ record, commits: [], hasGap: false });
+        this.#storeEpoch = storeEpoch;
+      });
+    });
+  }
+
+  async #readAgain(): Promise<true> {
+    const known = this.#record;
+    // Doubts that arise during this read need another one.
+    this.#knowledge = "current";
+
+    const { record, storeEpoch } = await this.#stored.read(known);
+    if (record?.tag !== known?.tag) {
+      const steps = await this.#stored.stepsBetween(known, record);
+      await this.#host.context.pacer.run(() => this.#advance({ record, ...steps }));
+    }
+
+    this.#storeEpoch = storeEpoch;
+    return true;
+  }
+
+  /** Loads the recent replies, beside the loop: that can take seconds, in which the clients must still get the commits of others. */
+  prepareToWrite(): void {
+    if (this.#replies.status !== "unknown" || !this.isCurrent) return;
+
+    const tag = this.#record?.tag;
+    if (tag === undefined) this.#replies.beginEmpty();
+    else void this.#replies.load(() => this.#loadLog(), tag).then(() => this.#start());
+  }
+
+  /** Resolves with undefined after a failure. */
+  async #loadLog(): Promise<LoggedReplies[] | undefined> {
+    try {
+      return await readReplies(await this.#stored.wholeLog(), this.#host.context.pacer);
+    } catch (cause) {
+      if (this.#loop === "closed") return undefined;
+
+      // The room's alarm asks again for due work.
+      this.#hasDueWork = false;
+      this.#queue.dropExpired();
+      this.#host.storeHealth.failed(cause);
+      await this.#pause(RETRY_MS);
+      return undefined;
+    }
+  }
+
+  /**
+   * A write that has failed may have succeeded in the store, so the next step is a read. A refused write needs none: if it has counted
+   * after all, the next write conflicts with it.
+   */
+  async #recoverFrom(cause: unknown): Promise<void> {
+    if (this.#loop === "closed") return;
+
+    if (!isStoreRefusal(cause)) this.#markDoubtful();
+    this.#host.storeHealth.failed(cause);
+    await this.#waitOrRest();
+  }
+
+  /** Thousands of rooms must not all ask a store that is away. The node checks those that nobody waits for in batches. */
+  async #waitOrRest(): Promise<void> {
+    this.#queue.dropExpired();
+
+    if (this.#queue.size > 0 || this.#readers.size > 0) await this.#pause(RETRY_MS);
+    else if (this.#loop === "running") this.#loop = "idle";
+  }
+
+  async #remove(record: RoomRecord): Promise<void> {
+    await this.#stored.remove(record);
+    this.#markDoubtful();
+  }
+
+  #holdMemory(bytes: number): void {
+    this.#host.context.memory.hold(bytes - this.#heldBytes);
+    this.#heldBytes = bytes;
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.#host.context.clock.after(delayMs, resolve));
   }
 
   // What the node asks.
 
+  /** The newest record that this node knows. */
   get record(): RoomRecord | undefined {
-    return this.#replica.record;
+    return this.#record;
   }
 
-  get runningTasks(): number {
-    return this.#tasks.size;
+  get isCurrent(): boolean {
+    return this.#knowledge === "current";
   }
 
   get isBusy(): boolean {
-    return this.#replica.isBusy || this.#calls.size > 0;
+    return this.#loop === "running" || this.#replies.status === "loading" || this.#calls.size > 0;
   }
 
-  /** Whether this node must learn of every commit, also of one whose notice is lost. */
-  get isFollowed(): boolean {
-    return this.#followers > 0;
+  get hasUnsentOutput(): boolean {
+    return !this.#announcer.isIdle;
   }
 
-  get isUnused(): boolean {
-    const isNeeded = this.isFollowed || this.isBusy || this.#tasks.size > 0 || !this.#announcer.isIdle;
-    return !isNeeded && this.#host.context.clock.monotonic() - this.#usedAtMs > UNUSED_MS;
+  /** How many recent replies this node holds. It forgets the expired ones first. */
+  countReplies(): number {
+    this.#replies.forgetExpired();
+    return this.#replies.size;
   }
 
   /** What a node must have to write this room. */
   need(actions?: readonly string[]): Need {
-    const stateVersion = this.record?.status === "open" ? this.record.stateVersion : 0;
+    const stateVersion = this.#record?.status === "open" ? this.#record.stateVersion : 0;
     return { topic: this.topic, pattern: this.#pattern, stateVersion, actions };
   }
 
-  /** Keeps the room open until the returned function is called. */
-  follow(): Cancel {
-    let isFollowing = true;
-    this.#followers++;
+  /** This node as the writer of the next commit. */
+  get writer(): Writer {
+    const { context, format, leases, pubsub, store, storeHealth } = this.#host;
+    const { topic, definition, tasks } = this;
 
-    return () => {
-      if (isFollowing) this.#followers--;
-      isFollowing = false;
-      this.#markUsed();
+    return {
+      topic,
+      definition,
+      hasClients: this.members.size > 0,
+      hasStoreFailedLately: storeHealth.hasFailedLately,
+      stateBytesMax: format.stateBytesMax,
+      recordBytesMax: store.recordBytesMax,
+      hasMemoryToGrow: context.memory.takesStates,
+      freeTasks: this.#host.isStopping() ? 0 : tasks.free,
+      leaseMs: leases.roomLeaseMs,
+      dueAtMsOf: (job) => leases.dueAtMsOf(job),
+      holdsLease: (id) => tasks.holds(id),
+      hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
+      isInHistory: (historyId) => this.#historySender.isStored(historyId),
     };
   }
 
-  /** Makes sure that the room exists, and that `members` has a state that is as new as any that a client can have seen. */
-  async prepareJoin(): Promise<Reply | undefined> {
-    const { history } = this.#host.pubsub;
-    // The history must deliver the broadcasts of all commits after the read below.
-    if (history?.has(this.topic)) await history.open(this.topic).finally(() => history.close(this.topic));
-    await this.#link.announced;
-
-    if (!(await this.refresh())) return failures.timeout;
-    if (isNewerThanCode(this.record, this.definition)) return failures.outdatedNode;
-    if (this.record?.status === "open") return undefined;
-
-    const reply = await this.#use();
-    return reply.status === "ok" ? undefined : reply;
-  }
-
-  /** Reads the store, and sends the clients what is new. Resolves with false if the store does not answer in time. */
-  async refresh(): Promise<boolean> {
-    this.#markUsed();
-    if (!(await this.#replica.read())) return false;
-
-    await new Promise<void>((resolve) => this.#announcer.whenSent(resolve));
-    return true;
-  }
-
-  /** Resolves with the reply, whichever node commits the operation. Never rejects. */
-  call(operation: Operation): Promise<Reply> {
-    this.#markUsed();
-    return this.#calls.call(operation);
-  }
-
-  /** See {@link Calls.callGroup}. */
-  callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
-    this.#markUsed();
-    return this.#calls.callGroup(actions);
-  }
-
-  /** Commits an operation on this node. */
-  submit(operation: Operation): void {
-    this.#markUsed();
-    this.#replica.submit(operation);
-  }
-
-  /** The owner expects this node to take over if it fails. */
-  standBy(): void {
-    this.#markUsed();
-    this.#replica.prepareToWrite();
-  }
-
-  /** The store has this tag for the room. */
-  compareTag(tag: string | undefined): void {
-    this.checkedAtMs = this.#host.context.clock.monotonic();
-    if (tag !== this.record?.tag || !this.#replica.isCurrent) this.#replica.doubt();
-  }
-
-  /** The store lists the room as due at this time. */
-  compareDueTime(dueAtMs: number): void {
-    const { topic, record } = this;
-    const { clock, logger } = this.#host.context;
-    this.#markUsed();
-
-    if (record === undefined || dueAtOf(record) !== dueAtMs) {
-      this.#replica.doubt();
-      return;
-    }
-
-    const name = findUnknownJob(record, this, clock.now() - OVERDUE_MS);
-    if (name === undefined) return;
-    logger.warn("timer or task without code", { topic, name, fix: "add it to the channel again" });
-  }
-
-  tick(): void {
-    this.members.catchUp();
-    this.#keepForClients();
-    this.#replica.forgetExpiredReplies();
-    this.#keepStandby();
-    this.#setAlarm();
-  }
-
-  releaseTasks(): void {
-    this.#tasks.stop();
-  }
-
   close(): void {
-    this.#alarm.set(undefined);
-    this.#replica.close();
+    this.#loop = "closed";
+    this.#readers.close();
     this.#link.close();
+    this.#queue.clear();
+    this.#replies.forget();
+    this.#holdMemory(0);
+
     // First the replies that the store has, then failures for the other calls.
     this.#announcer.close();
     this.#calls.abandon();
   }
+}
 
-  // What a draft asks.
+function isLarge({ status, state }: RoomRecord): boolean {
+  return status === "open" && jsonBytes.of(state) > SMALL_STATE_BYTES;
+}
 
-  get hasClients(): boolean {
-    return this.members.size > 0;
-  }
-
-  get hasStoreFailedLately(): boolean {
-    return this.#host.storeHealth.hasFailedLately;
-  }
-
-  get takesTasks(): boolean {
-    return !this.#host.isStopping();
-  }
-
-  holdsLease(id: string): boolean {
-    return this.#tasks.holds(id);
-  }
-
-  hasHistory(event: string): boolean {
-    return this.#host.pubsub.history?.keeps(this.topic, event) === true;
-  }
-
-  isInHistory(historyId: string): boolean {
-    return this.#historySender.isStored(historyId);
-  }
-
-  // What the replica reports.
-
-  advanced(advance: Advance): void {
-    this.checkedAtMs = this.#host.context.clock.monotonic();
-    this.#onFirstRead();
-
-    this.#announcer.announce(advance);
-    this.#tasks.follow(advance.record);
-    if (advance.hasGap) this.#keepForClients();
-    this.#setAlarm();
-  }
-
-  committed(notice: Notice): void {
-    this.#link.publish(notice);
-    this.#historySender.send(notice.record.outbox);
-  }
-
-  failed(cause: unknown): void {
-    this.#host.storeHealth.failed(cause);
-  }
-
-  // Work that no client asks for.
-
-  /** Postpones the idle end of a room with clients, and creates the room again if the store has lost it. */
-  #keepForClients(): void {
-    const { record, definition } = this;
-    if (!this.hasClients) return;
-
-    const leftMs = (record?.expiresAtMs ?? Number.POSITIVE_INFINITY) - this.#host.context.clock.now();
-    const endsSoon = record?.status === "open" && leftMs < (definition.idleMs ?? 0);
-    if (endsSoon || record === undefined) void this.#use();
-  }
-
-  /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */
-  #keepStandby(): void {
-    if (this.#replica.replyCount < STANDBY_FROM_REPLIES) return;
-
-    const { peers, pubsub, inbox } = this.#host;
-    const [owner, standby] = peers.rank(this.need());
-    if (owner !== pubsub.nodeName) return;
-
-    this.#markUsed();
-    if (standby !== undefined) inbox.askToStandBy(standby, this.topic);
-  }
-
-  #use(): Promise<Reply> {
-    const { ids, clock, options } = this.#host.context;
-    const deadlineMs = clock.now() + options.timeoutMs;
-
-    this.#using ??= this.call({ kind: "use", id: ids.next(), deadlineMs }).finally(() => {
-      this.#using = undefined;
-    });
-    return this.#using;
-  }
-
-  /** Only for work that is due soon. A later tick sets the alarm for the rest. */
-  #setAlarm(): void {
-    const { ownAtMs, sharedAtMs } = dueWorkOf(this.record, this);
-    const horizonMs = this.#host.context.clock.now() + LOOK_AHEAD_MS;
-
-    const ownTurnAtMs = sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, this.need(), sharedAtMs);
-    const atMs = Math.min(ownAtMs, ownTurnAtMs);
-    this.#alarm.set(atMs > horizonMs ? undefined : atMs);
-  }
-
-  #runDueWork(): void {
-    if (!this.#host.peers.haveCommonStore) return;
-
-    this.#historySender.send(this.record?.outbox ?? []);
-    this.#replica.runDueWork();
-  }
-
-  #markUsed(): void {
-    this.#usedAtMs = this.#host.context.clock.monotonic();
-  }
+function isRemovable({ status, outbox, expiresAtMs }: RoomRecord, nowMs: number): boolean {
+  return status === "ended" && outbox.length === 0 && expiresAtMs !== null && expiresAtMs <= nowMs;
 }

@@ -48,3 +48,11 @@ export interface TaskEnd extends Identified {
   /** `released`: the node stops, and another one should take the task at once. */
   readonly outcome: "done" | "failed" | "released";
 }
+
+/** The memory of an operation that waits. */
+export function heapBytesOf(operation: Operation): number {
+  const textLength = operation.kind === "action" ? operation.payload.length + operation.assigns.length : 0;
+  return OPERATION_BYTES + 2 * textLength;
+}
+
+const OPERATION_BYTES = 500;

@@ -2,7 +2,9 @@ import type { Clock } from "../../contracts/clock.js";
 import type { Logger } from "../../contracts/logger.js";
 import type { Random } from "../../contracts/random.js";
 import type { RoomOptions } from "../options/room-options.js";
-import type { Pacer } from "./pacer.js";
+import type { RoomMemory } from "./limits/memory.js";
+import type { Pacer } from "./limits/pacer.js";
+import type { TaskBudget } from "./limits/task-budget.js";
 
 /** What the rooms of one node have done since its start. */
 export class RoomCounters {
@@ -24,10 +26,14 @@ export interface RoomContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly options: RoomOptions;
+  readonly options: Required<RoomOptions>;
   readonly counters: RoomCounters;
   readonly ids: Ids;
   readonly pacer: Pacer;
+  readonly memory: RoomMemory;
+  readonly taskBudget: TaskBudget;
+  /** Whether the application has set `stateBytesMax`. Otherwise the limit follows the format of the store. */
+  readonly hasOwnStateLimit: boolean;
 }
 
 /** Makes ids that no other process makes. */

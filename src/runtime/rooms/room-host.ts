@@ -1,16 +1,20 @@
 import type { RoomStore } from "../../contracts/store.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
-import type { Peers } from "./peers.js";
+import type { Peers } from "./cluster/peers.js";
+import type { Inbox } from "./cluster/wire.js";
 import type { RoomContext } from "./room-context.js";
-import type { StoreHealth } from "./store-health.js";
-import type { Inbox } from "./wire.js";
+import type { ProcessLeases } from "./store/process-leases.js";
+import type { StoreFormat } from "./store/store-format.js";
+import type { StoreHealth } from "./store/store-health.js";
 
 /** What the open rooms of a started node share. */
 export interface RoomHost {
   readonly context: RoomContext;
   readonly store: RoomStore;
   readonly storeHealth: StoreHealth;
+  readonly format: StoreFormat;
+  readonly leases: ProcessLeases;
   readonly pubsub: PubSub<NodeHistory>;
   readonly peers: Peers;
   readonly inbox: Inbox;

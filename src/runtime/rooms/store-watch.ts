@@ -1,11 +1,14 @@
-import type { RoomStore } from "../../contracts/store.js";
+import type { DueRoom, RoomStore } from "../../contracts/store.js";
 import { dueAtOf } from "../../core/rooms/record.js";
 import type { PubSub } from "../delivery/pubsub.js";
+import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { LOOK_AHEAD_MS } from "./due-work.js";
-import type { OpenRoom } from "./open-room.js";
 import type { RoomContext } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
-import type { StoreHealth } from "./store-health.js";
+import type { ProcessLeases } from "./store/process-leases.js";
+import type { StoreFormat } from "./store/store-format.js";
+import type { StoreHealth } from "./store/store-health.js";
+import type { Upkeep } from "./upkeep.js";
 
 /** Rooms of one request for due rooms, and the requests of one round. */
 const DUE_PAGE = 1_000;
@@ -17,15 +20,20 @@ const QUIET_MS = 1_000;
 /** Rooms that are compared in one round. With more quiet rooms, each is compared less often. */
 const COMPARED_MAX = 250;
 
+/** After the store has returned, the other processes get this time to renew their leases. */
+const RENEWAL_GRACE_MS = 1_500;
+
 /** What the watch needs of its node. */
 export interface Watched {
-  openRooms(): Iterable<OpenRoom>;
+  openRooms(): Iterable<Upkeep>;
   /** Returns false if the node cannot take more work now. */
   onDue(room: string, dueAtMs: number): boolean;
+  /** The same for a room that may have a task of a lost process. */
+  onSuspected(room: string, dueAtMs: number): boolean;
 }
 
 /**
- * Asks the store for what no message has told this node: rooms that are due, and commits whose notices were lost.
+ * Asks the store for what no message has told this node: rooms that are due, lost processes, and commits whose notices were lost.
  *
  * If the engine has an idle period, requests cost money. The watch then rests for that period, unless a room is due or the cluster
  * changes. A node knows the due times of its own commits, so only the timers of a node that has died can be late.
@@ -36,6 +44,11 @@ export class StoreWatch {
   readonly #context: RoomContext;
   readonly #pubsub: PubSub;
   readonly #node: Watched;
+  readonly #format: StoreFormat;
+  readonly #leases: ProcessLeases;
+  /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
+  #searchFromMs: number | undefined = undefined;
+  #commitsAtRefresh: number | undefined = undefined;
   #isAsking = false;
   /** Where the next round continues a list that was too long. Otherwise rooms that no node can run would hide the others. */
   #dueFromMs = 0;
@@ -45,17 +58,20 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor({ store, storeHealth, context, pubsub }: RoomHost, node: Watched) {
+  constructor({ store, storeHealth, context, pubsub, format, leases }: RoomHost, node: Watched) {
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
     this.#pubsub = pubsub;
+    this.#format = format;
+    this.#leases = leases;
     this.#node = node;
   }
 
   /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
   wake(): void {
     this.#restFromMs = this.#context.clock.monotonic() + 2 * QUIET_MS;
+    if (this.#leases.hasLostProcesses) this.#searchFromMs = 0;
   }
 
   /** Does nothing while the round before runs, or the watch rests. Never rejects. */
@@ -66,8 +82,10 @@ export class StoreWatch {
     this.#isAsking = true;
     this.#restUntilMs = this.#context.clock.monotonic() + idlePeriodMs;
     try {
-      await this.#findDueRooms(idlePeriodMs + LOOK_AHEAD_MS);
+      const due = await this.#findDueRooms(idlePeriodMs + LOOK_AHEAD_MS);
+      await this.#findLostTasks(due);
       await this.#compareQuietRooms();
+      await this.#refreshFormat();
       this.#health.answered();
     } catch (cause) {
       this.#health.failed(cause);
@@ -76,11 +94,20 @@ export class StoreWatch {
     }
   }
 
+  /** Where requests cost money, a node that writes nothing need not know of a switch. */
+  async #refreshFormat(): Promise<void> {
+    const commits = this.#context.counters.commits_total;
+    if (this.#pubsub.idlePeriodMs > 0 && commits === this.#commitsAtRefresh) return;
+
+    await this.#format.refresh();
+    this.#commitsAtRefresh = commits;
+  }
+
   #mayRest(): boolean {
     const { clock } = this.#context;
 
     // Open rooms have the commits since the last round.
-    for (const { record } of this.#node.openRooms()) this.#noteDueTime(record && dueAtOf(record));
+    for (const { room } of this.#node.openRooms()) this.#noteDueTime(room.record && dueAtOf(room.record));
 
     const nowMs = clock.monotonic();
     const isTimeToRest = nowMs >= this.#restFromMs && nowMs < this.#restUntilMs;
@@ -92,7 +119,9 @@ export class StoreWatch {
     if (dueAtMs !== undefined && dueAtMs < this.#firstDueAtMs) this.#firstDueAtMs = dueAtMs;
   }
 
-  async #findDueRooms(withinMs: number): Promise<void> {
+  /** Resolves with all that the store has listed. */
+  async #findDueRooms(withinMs: number): Promise<DueRoom[]> {
+    const listed: DueRoom[] = [];
     const untilMs = Math.ceil(this.#context.clock.now() + withinMs);
     // A round that continues a list does not see its first room.
     this.#firstDueAtMs = this.#dueFromMs === 0 ? Number.POSITIVE_INFINITY : 0;
@@ -100,34 +129,53 @@ export class StoreWatch {
     for (let page = 0; page < DUE_PAGES; page++) {
       const due = await this.#store.due(this.#dueFromMs, untilMs, DUE_PAGE);
       const last = due.at(-1);
+      listed.push(...due);
       this.#noteDueTime(due[0]?.dueAtMs);
 
       for (const { room, dueAtMs } of due) {
         if (this.#node.onDue(room, dueAtMs)) continue;
 
         this.#dueFromMs = dueAtMs;
-        return;
+        return listed;
       }
 
       if (last === undefined || due.length < DUE_PAGE) {
         this.#dueFromMs = 0;
-        return;
+        return listed;
       }
       // Further rooms that are due in the same millisecond are found when the list begins again.
       this.#dueFromMs = last.dueAtMs + 1;
+    }
+    return listed;
+  }
+
+  /** The store does not know whose tasks a room has. But each room with a task is due by the end of its lease. */
+  async #findLostTasks(due: readonly DueRoom[]): Promise<void> {
+    const nowMs = this.#context.clock.now();
+    if (nowMs < (this.#health.upSinceMs ?? nowMs) + RENEWAL_GRACE_MS) return;
+    if (await this.#leases.review(due)) this.#searchFromMs = 0;
+
+    for (let page = 0; page < DUE_PAGES && this.#searchFromMs !== undefined; page++) {
+      const fromMs = this.#searchFromMs;
+      const rooms = await this.#store.due(fromMs, Math.ceil(nowMs) + ROOM_LEASE_MS, DUE_PAGE);
+      const postponed = rooms.find(({ room, dueAtMs }) => !this.#node.onSuspected(room, dueAtMs));
+      const last = rooms.length < DUE_PAGE ? undefined : rooms.at(-1);
+
+      this.#searchFromMs = postponed?.dueAtMs ?? (last && Math.max(last.dueAtMs, fromMs + 1));
+      if (postponed !== undefined) return;
     }
   }
 
   async #compareQuietRooms(): Promise<void> {
     const quietSinceMs = this.#context.clock.monotonic() - QUIET_MS;
     const quiet = [...this.#node.openRooms()].filter(
-      (room) => room.isFollowed && room.checkedAtMs <= quietSinceMs,
+      (room) => room.isWatched && room.checkedAtMs <= quietSinceMs,
     );
     if (quiet.length === 0) return;
     if (quiet.length > COMPARED_MAX) this.wake();
 
     const rooms = quiet.sort((a, b) => a.checkedAtMs - b.checkedAtMs).slice(0, COMPARED_MAX);
-    const tags = await this.#store.tags(rooms.map((room) => room.topic));
+    const tags = await this.#store.tags(rooms.map(({ room }) => room.topic));
     for (const [index, room] of rooms.entries()) room.compareTag(tags[index]);
   }
 }

@@ -1,20 +1,27 @@
 import type { Job, RoomRecord } from "../../core/rooms/record.js";
+import type { Json } from "../../core/shared/json.js";
 import { SimurghError, stackOf } from "../errors.js";
 import type { Reply } from "../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../session/room-definition.js";
+import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
+import { jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
 import type { TaskEnd, TaskUpdate } from "./operations.js";
 import type { RoomContext } from "./room-context.js";
-import { copyOf, isNewerThanCode, migratedStateOf } from "./state.js";
 
-/** The room of some tasks. */
-export interface TaskHost {
+/** Each task gets its own copy of a state of up to this size. */
+const ALWAYS_COPIED_BYTES = 1_000;
+
+/** How tasks reach their room. Both operations are committed on this node. */
+interface Requests {
+  update(operation: TaskUpdate): Promise<Reply>;
+  /** It waits for the store, however long that is away. */
+  end(operation: TaskEnd): void;
+}
+
+interface TaskHost extends Requests {
   readonly topic: string;
   readonly definition: RoomDefinition;
-  /** Commits an operation on this node, and resolves with its reply. */
-  call(operation: TaskUpdate): Promise<Reply>;
-  /** Commits an operation on this node, however long the store is away. */
-  submit(operation: TaskEnd): void;
 }
 
 /** The tasks of a room that run on this node. The record decides which ones: those whose lease this process holds. */
@@ -23,11 +30,19 @@ export class Tasks {
   readonly #context: RoomContext;
   /** By the id of the lease. An attempt that has ended stays until the record says so, or it would start again. */
   readonly #attempts = new Map<string, Attempt>();
+  /** The states with which attempts have begun, and how many hold each of them. */
+  readonly #heldStates = new Map<Json, number>();
   #isStopping = false;
 
-  constructor(host: TaskHost, context: RoomContext) {
-    this.#host = host;
+  constructor(topic: string, definition: RoomDefinition, context: RoomContext, requests: Requests) {
+    this.#host = { topic, definition, ...requests };
     this.#context = context;
+  }
+
+  /** How many more tasks this node can start. */
+  get free(): number {
+    const { options, taskBudget, memory } = this.#context;
+    return memory.takesTasks ? Math.max(options.tasksMax - taskBudget.count, 0) : 0;
   }
 
   get size(): number {
@@ -51,18 +66,35 @@ export class Tasks {
       if (own.has(lease)) continue;
 
       this.#attempts.delete(lease);
+      this.#count(attempt.state, -1);
+      attempt.releaseCopy();
       attempt.abort("the task was cancelled, or runs on another node");
     }
 
     for (const [lease, job] of own) {
       if (record === undefined || this.#attempts.has(lease)) continue;
 
-      const attempt = new Attempt(this.#host, this.#context, lease, job);
+      const attempt = new Attempt(this.#host, this.#context, lease, job, record);
       this.#attempts.set(lease, attempt);
+      this.#count(attempt.state, 1);
+
       // The commit that took the lease may have been under way when the node began to stop.
       if (this.#isStopping) attempt.release();
-      else void attempt.run(record);
+      else void attempt.run();
     }
+  }
+
+  /** An old state keeps the parts that have changed since. They are not known, so it counts with its size as JSON. */
+  #count(state: Json, change: 1 | -1): void {
+    const { taskBudget, memory } = this.#context;
+    const before = this.#heldStates.get(state) ?? 0;
+    const holders = before + change;
+
+    taskBudget.count += change;
+    if (before === 0 || holders === 0) memory.hold(change * jsonBytes.of(state));
+
+    if (holders === 0) this.#heldStates.delete(state);
+    else this.#heldStates.set(state, holders);
   }
 
   /** Aborts all attempts, and offers their tasks to the other nodes. */
@@ -81,38 +113,68 @@ class Attempt {
   /** Updates are committed in order, so this one settles last. */
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
+  readonly #record: RoomRecord;
+  /** Undefined until the task reads its state. */
+  #given: { readonly state: unknown } | undefined = undefined;
+  #copiedBytes = 0;
 
-  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job) {
+  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, record: RoomRecord) {
     this.#host = host;
     this.#context = context;
     this.#lease = lease;
     this.#job = job;
+    this.#record = record;
+  }
+
+  get state(): Json {
+    return this.#record.state;
   }
 
   /** Never rejects. */
-  async run(record: RoomRecord): Promise<void> {
+  async run(): Promise<void> {
     const { topic, definition } = this.#host;
     const { name, key, attempts } = this.#job;
 
     // The clients hear of the commit that has started the task before they hear of the task.
     await undefined;
-    if (this.#isOver) return;
+    const stateForTask = () => this.#stateForTask();
 
     try {
       const task: UntypedTask = {
         topic,
         key,
         attempt: attempts,
-        state: copyOf(migratedStateOf(definition, record)),
+        get state() {
+          return stateForTask();
+        },
         signal: this.#controller.signal,
         update: (change) => this.#update(change),
       };
-      await definition.tasks.get(name)?.(task);
+      await this.#context.pacer.run(() => (this.#isOver ? undefined : definition.tasks.get(name)?.(task)));
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
       this.#fail(cause);
     }
+  }
+
+  /** A copy, as long as the node can afford one for each task. Otherwise the frozen state, which all tasks share. */
+  #stateForTask(): unknown {
+    if (this.#given !== undefined) return this.#given.state;
+
+    const state = migratedStateOf(this.#host.definition, this.#record);
+    const bytes = jsonBytes.of(state);
+    const isCopied =
+      bytes <= ALWAYS_COPIED_BYTES || (!this.#isOver && this.#context.taskBudget.takeCopy(bytes));
+
+    if (isCopied && bytes > ALWAYS_COPIED_BYTES) this.#copiedBytes = bytes;
+    this.#given = { state: isCopied ? copyOf(state) : state };
+    return this.#given.state;
+  }
+
+  releaseCopy(): void {
+    this.#context.taskBudget.releaseCopy(this.#copiedBytes);
+    this.#copiedBytes = 0;
   }
 
   abort(why: string): void {
@@ -144,7 +206,7 @@ class Attempt {
     signal.throwIfAborted();
 
     const deadlineMs = clock.now() + options.timeoutMs;
-    const reply = await this.#host.call({
+    const reply = await this.#host.update({
       kind: "task-update",
       id: ids.next(),
       deadlineMs,
@@ -182,7 +244,7 @@ class Attempt {
 
   #submitEnd(outcome: TaskEnd["outcome"]): void {
     const id = this.#context.ids.next();
-    this.#host.submit({
+    this.#host.end({
       kind: "task-end",
       id,
       deadlineMs: Number.POSITIVE_INFINITY,

@@ -229,12 +229,7 @@ describe("consecutive actions on three nodes", () => {
     const asOldNode = vi
       .spyOn(pubsub, "broadcast")
       .mockImplementation((topic, event, payload, from) =>
-        broadcast(
-          topic,
-          event,
-          topic === "phx_rooms" ? { ...payload, takesGroups: undefined } : payload,
-          from,
-        ),
+        broadcast(topic, event, topic === "phx_rooms" ? { ...payload, protocol: undefined } : payload, from),
       );
     const writesFor = async (items: number[]) => {
       await pass(6_000);

@@ -6,8 +6,8 @@ import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
-import { edit } from "../../../src/runtime/rooms/state.js";
-import { sizeAfter } from "../../../src/runtime/rooms/state-size.js";
+import { edit } from "../../../src/runtime/rooms/commit/state.js";
+import { heapBytes, jsonBytes } from "../../../src/runtime/rooms/commit/state-size.js";
 import { settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -136,7 +136,8 @@ describe("a draft", () => {
           const next = settle(result.draft);
           expect(JSON.stringify(next)).toBe(expected);
           deepStrictEqual(next, JSON.parse(expected));
-          expect(sizeAfter(state, next)).toBe(Buffer.byteLength(expected));
+          expect(jsonBytes.after(state, next)).toBe(Buffer.byteLength(expected));
+          expect(heapBytes.after(state, next)).toBe(heapBytes.of(JSON.parse(expected)));
           state = next;
         }
       }),

@@ -1,7 +1,8 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { applyChanges, diff } from "../../../src/core/rooms/diff.js";
+import { applyChanges } from "../../../src/core/rooms/changes.js";
+import { diff } from "../../../src/core/rooms/diff.js";
 import { counter } from "../../support/room-apps.js";
 import { delay, pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 

@@ -2,7 +2,7 @@ import { channel, error } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
 import { toJson } from "../../../src/runtime/delivery/payload.js";
-import { viewToJson } from "../../../src/runtime/rooms/view-json.js";
+import { viewToJson } from "../../../src/runtime/rooms/clients/view-json.js";
 import { pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();

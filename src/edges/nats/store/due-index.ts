@@ -63,9 +63,14 @@ export class DueIndex {
     this.#readRecord = readRecord;
   }
 
-  async mark(marker: Marker, id?: string): Promise<void> {
+  /** Resolves with the sequence of the marker. */
+  mark(marker: Marker, id?: string): Promise<number> {
     const minute = minuteOf(Math.max(marker.dueAtMs, this.#clock.now()));
-    await this.#stream.add(String(minute), marker, "", id);
+    return this.#stream.add(String(minute), marker, "", id);
+  }
+
+  unmark(sequence: number): Promise<void> {
+    return this.#stream.remove(sequence);
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {

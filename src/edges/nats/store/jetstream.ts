@@ -32,6 +32,8 @@ export interface StreamNeeds {
 }
 
 export interface OpenStream<Head> {
+  /** Whether this call has created the stream. */
+  readonly isNew: boolean;
   readonly stream: Stream<Head>;
   /** Equal on all nodes that use this stream. */
   readonly id: string;
@@ -158,6 +160,7 @@ class Streams {
     return {
       stream: new Stream(client, config, base, messageBytesMaxAt(place, info)),
       id,
+      isNew: config.description === wanted.description,
       // A single server gets a new id at each start.
       epoch: `${epoch}${isSingleServer ? info.server_id : ""}`,
       dataLossRisk: dataLossRiskOf(config, isSingleServer),

@@ -62,7 +62,7 @@ async function markRestored(settings: NatsSettings): Promise<void> {
 
 async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<RoomStore> {
   const connection = connectJetStream(settings, host, (open) => openRoomStreams(open, host));
-  const { identity, dataLossRisk } = await connection
+  const { identity, isNew, recordBytesMax, dataLossRisk } = await connection
     .use(async (link) => link)
     .catch((cause: unknown) => {
       connection.close();
@@ -71,6 +71,8 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
 
   return {
     identity,
+    isNew,
+    recordBytesMax,
     dataLossRisk,
     read: (room) => connection.use(async ({ rooms, epoch }) => ({ record: await rooms.read(room), epoch })),
     tags: (names) => connection.use(({ rooms }) => rooms.tags(names)),

@@ -1,5 +1,6 @@
 import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
+import { SNAPSHOTS_DUE_AT_MS } from "../../../core/rooms/snapshots.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
@@ -11,12 +12,17 @@ const REMEMBERED_MAX = 10_000;
 /** Up to this number of entries, a log is read backwards from its record. Otherwise all of it is read. */
 const STEPS_BACK_MAX = 32;
 
+/** What a message needs beside the text of its record. */
+const HEAD_BYTES_MAX = 1_000;
+
 interface RecordHead {
   readonly tag: string;
   readonly version: number;
   readonly dueAtMs: number | undefined;
   /** The sequence of its entry in the log. */
   readonly entry: number;
+  /** The sequence of the last marker that a writer has added for it. */
+  readonly marker?: number | undefined;
 }
 
 interface EntryHead {
@@ -45,6 +51,8 @@ export async function openRoomStreams(open: StreamOpener, { clock, logMs }: Room
   return {
     rooms: new RoomStreams(records.stream, log.stream, due.stream, clock),
     identity: records.id,
+    isNew: records.isNew,
+    recordBytesMax: records.stream.messageBytesMax - HEAD_BYTES_MAX,
     epoch: records.epoch,
     beginEpoch: records.beginEpoch,
     dataLossRisk: records.dataLossRisk ?? log.dataLossRisk ?? due.dataLossRisk,
@@ -109,12 +117,12 @@ class RoomStreams {
     const beganAtMs = this.#clock.monotonic();
 
     // JetStream has no transaction. The record comes last, because it alone decides.
-    const [entrySequence] = await Promise.all([
+    const [entrySequence, marker] = await Promise.all([
       this.#log.add(subject, { version, previous: base?.entry ?? 0 }, entry),
-      needsMarker && this.dueIndex.mark({ room, dueAtMs, replaces }),
+      needsMarker ? this.dueIndex.mark({ room, dueAtMs, replaces }) : base?.marker,
     ]);
 
-    const head = { tag, version, dueAtMs, entry: entrySequence };
+    const head = { tag, version, dueAtMs, entry: entrySequence, marker };
     const sequence = await this.#records.addAfter(replaces, subject, head, record);
     this.#remember(room, sequence === undefined ? undefined : knownRecord({ head, sequence }, record));
     if (sequence === undefined) return false;
@@ -132,6 +140,10 @@ class RoomStreams {
 
     await this.#records.remove(record.sequence);
     this.#remember(room, undefined);
+
+    // Other markers are removed when their time has come. That of a snapshot never comes.
+    if (record.marker === undefined || record.dueAtMs !== SNAPSHOTS_DUE_AT_MS) return;
+    if ((await this.#readHead(room)) === undefined) await this.dueIndex.unmark(record.marker);
   }
 
   /** The remembered record if it has this tag, and otherwise the current one. */

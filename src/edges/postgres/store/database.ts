@@ -44,6 +44,7 @@ export function literalArray(texts: readonly string[]): string {
 /** A database with the tables of the store. Its methods reject like those of a `ServerConnection`. */
 export class Database {
   identity = "";
+  isNew = false;
   dataLossRisk: string | undefined = undefined;
 
   readonly #settings: DatabaseSettings;
@@ -61,6 +62,7 @@ export class Database {
     try {
       const facts = await database.#connection.use(async (link) => link.facts);
       database.identity = `${facts.name} ${facts.id} ${settings.prefix}`;
+      database.isNew = facts.isNew;
       database.dataLossRisk = facts.dataLossRisk;
       database.#state = "open";
       return database;

@@ -6,6 +6,7 @@ import { type Database, type DatabaseSettings, literal, literalArray } from "./d
 /** Rooms in the tables `rooms` and `room_log`. The writes of one turn are one statement, and so are the reads. */
 export class PostgresRooms implements RoomStore {
   readonly identity: string;
+  readonly isNew: boolean;
   readonly dataLossRisk: string | undefined;
 
   readonly #database: Database;
@@ -22,6 +23,7 @@ export class PostgresRooms implements RoomStore {
 
   constructor(database: Database, { schema, prefix }: DatabaseSettings, host: RoomStoreHost) {
     this.identity = database.identity;
+    this.isNew = database.isNew;
     this.dataLossRisk = database.dataLossRisk;
     this.#database = database;
     this.#schema = schema;

@@ -74,7 +74,8 @@ export function storeStatements(schema: string): string {
 
 function storeTables(schema: string): string {
   return `if to_regclass('${schema}.store') is null then
-  create table ${schema}.store (id text not null, format int not null);
+  -- The table that release 0.3.0 has created lacks the column is_new.
+  create table ${schema}.store (id text not null, format int not null, is_new boolean not null default true);
 
   -- An unlogged table is empty whenever commits may be missing: after a crash, on a promoted standby, and in a restored backup.
   create unlogged table ${schema}.store_epoch (is_only_row boolean not null default true, id text not null);

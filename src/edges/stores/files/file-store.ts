@@ -50,6 +50,8 @@ export function fileStore({ folder = DEFAULT_STORE_FOLDER }: FileStoreOptions = 
   };
 }
 
+type FolderFacts = Pick<FileRooms, "identity" | "isNew">;
+
 async function hasStore(root: string): Promise<boolean> {
   return (await unlessMissing(stat(join(root, "store")))) !== undefined;
 }
@@ -67,8 +69,8 @@ async function markRestored(root: string): Promise<void> {
   await syncFolder(root);
 }
 
-/** Creates the folder if it is new. Resolves with its identity. */
-async function openFolder(root: string): Promise<string> {
+/** Creates the folder if it is new. */
+async function openFolder(root: string): Promise<FolderFacts> {
   const path = join(root, "store");
 
   try {
@@ -83,13 +85,13 @@ async function openFolder(root: string): Promise<string> {
     const reason = explainPermission(cause) ?? Object(cause).message;
     throw new SimurghError("store_unusable", `files: ${reason}`, { cause });
   });
-  const { layout, id } = JSON.parse(text);
+  const { layout, id, isNew } = JSON.parse(text);
   if (layout !== LAYOUT)
     throw invalid(`the store in ${root} has layout ${layout}: upgrade Simurgh on this node`);
 
   // A copy of the folder, as in an image or from a backup, is another store.
   const { ino } = await stat(path, { bigint: true });
-  return `${id}-${ino}`;
+  return { identity: `${id}-${ino}`, isNew: isNew === true };
 }
 
 /** Several nodes may do this at the same time. The first link wins. */
@@ -98,7 +100,7 @@ async function createFolder(root: string, path: string): Promise<void> {
   const draft = `${path}.${id}`;
 
   try {
-    await writeSynced(draft, JSON.stringify({ layout: LAYOUT, id }));
+    await writeSynced(draft, JSON.stringify({ layout: LAYOUT, id, isNew: true }));
     await unless(["EEXIST"], link(draft, path));
   } finally {
     await removeFile(draft);
@@ -115,6 +117,7 @@ function keyOf(room: string): string {
 
 class FileRooms implements RoomStore {
   readonly identity: string;
+  readonly isNew: boolean;
   readonly #root: string;
   readonly #host: RoomStoreHost;
   readonly #logs: Logs;
@@ -122,8 +125,9 @@ class FileRooms implements RoomStore {
   readonly #cancelTidying: Cancel;
   #tidying: Promise<void> | undefined = undefined;
 
-  constructor(root: string, identity: string, host: RoomStoreHost) {
+  constructor(root: string, { identity, isNew }: FolderFacts, host: RoomStoreHost) {
     this.identity = identity;
+    this.isNew = isNew;
     this.#root = root;
     this.#host = host;
     this.#logs = new Logs(join(root, "logs"));

@@ -20,6 +20,7 @@ function refuse(cause: unknown): never {
 export function withRefusals(store: RoomStore): RoomStore {
   return {
     identity: store.identity,
+    isNew: store.isNew,
     read: (room) => store.read(room).catch(refuse),
     tags: (rooms) => store.tags(rooms).catch(refuse),
     log: (room, afterVersion) => store.log(room, afterVersion).catch(refuse),

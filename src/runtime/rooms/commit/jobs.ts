@@ -1,10 +1,15 @@
-import type { Job } from "../../core/rooms/record.js";
+import type { Job } from "../../../core/rooms/record.js";
 
-/** A task starts again elsewhere if its node has not renewed the lease for this time. */
-export const LEASE_MS = 5_000;
+/** A task starts again elsewhere if its process has not renewed its own lease for this time. */
+export const PROCESS_LEASE_MS = 5_000;
 
-/** A lease is renewed when this much of it is left. */
-export const RENEW_BEFORE_MS = 3_500;
+/** The lease of a task in its room. It decides only if no node has noticed the loss of the process. */
+export const ROOM_LEASE_MS = 60_000;
+
+/** When a task's lease of this length should be renewed. A short one has less time to spare. */
+export function renewalAtMs({ dueAtMs }: Job, leaseMs: number): number {
+  return dueAtMs - leaseMs * (leaseMs === ROOM_LEASE_MS ? 0.5 : 0.7);
+}
 
 /** A timer or task that has failed this often is dropped. */
 export const FAILED_ATTEMPTS_MAX = 10;

@@ -1,6 +1,6 @@
-import type { Json } from "../../core/shared/json.js";
-import { requireSync } from "../result.js";
-import type { RoomDefinition } from "../session/room-definition.js";
+import type { Json } from "../../../core/shared/json.js";
+import { requireSync } from "../../result.js";
+import type { RoomDefinition } from "../../session/room-definition.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
 type View = NonNullable<RoomDefinition["view"]>;

@@ -1,5 +1,5 @@
-import { isStoreRefusal, stackOf } from "../errors.js";
-import type { RoomContext } from "./room-context.js";
+import { isStoreRefusal, stackOf } from "../../errors.js";
+import type { RoomContext } from "../room-context.js";
 
 /** After a failure of the store, the other nodes get this time to say that they still have clients in a room. */
 const RECOVERY_MS = 10_000;

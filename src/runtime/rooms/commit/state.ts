@@ -1,12 +1,12 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
-import { Drafts } from "../../core/rooms/draft.js";
-import { isPart } from "../../core/rooms/plain-json.js";
-import type { RoomRecord } from "../../core/rooms/record.js";
-import { NotJson } from "../../core/rooms/state-errors.js";
-import type { Json } from "../../core/shared/json.js";
-import { requireSync } from "../result.js";
-import type { RoomDefinition } from "../session/room-definition.js";
+import { Drafts } from "../../../core/rooms/draft.js";
+import { isPart } from "../../../core/rooms/plain-json.js";
+import type { RoomRecord } from "../../../core/rooms/record.js";
+import { NotJson } from "../../../core/rooms/state-errors.js";
+import type { Json } from "../../../core/shared/json.js";
+import { requireSync } from "../../result.js";
+import type { RoomDefinition } from "../../session/room-definition.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 
 /** What a callback has made of a state. */

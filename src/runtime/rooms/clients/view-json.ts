@@ -1,7 +1,7 @@
-import type { Container } from "../../core/rooms/changes.js";
-import type { Json } from "../../core/shared/json.js";
-import { toJson } from "../delivery/payload.js";
-import { isPromise } from "../result.js";
+import type { Container } from "../../../core/rooms/changes.js";
+import type { Json } from "../../../core/shared/json.js";
+import { toJson } from "../../delivery/payload.js";
+import { isPromise } from "../../result.js";
 
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers";
-import type { Clock } from "../../contracts/clock.js";
+import type { Clock } from "../../../contracts/clock.js";
 
 /** The rooms of a node work for about this time. Then the node serves its connections before they go on. */
 export const SLICE_MS = 10;
@@ -25,6 +25,29 @@ export class Pacer {
     } finally {
       this.#busyMs += this.#clock.monotonic() - beganAtMs;
     }
+  }
+
+  /** Like `run`, but always after a pause. */
+  async later(work: () => void): Promise<void> {
+    await this.#nextTurn();
+    await this.run(work);
+  }
+
+  /** Handles the items in order, with pauses between them. */
+  async forEach<Item>(items: readonly Item[], handle: (item: Item) => unknown): Promise<void> {
+    const left = items.values();
+    while (!(await this.run(() => this.forOneSlice(left, handle))));
+  }
+
+  /** Handles items until there are none, which it reports with true, or until a slice of time is over. */
+  forOneSlice<Item>(items: Iterator<Item>, handle: (item: Item) => unknown): boolean {
+    const untilMs = this.#clock.monotonic() + SLICE_MS;
+
+    for (let next = items.next(); !next.done; next = items.next()) {
+      handle(next.value);
+      if (this.#clock.monotonic() >= untilMs) return false;
+    }
+    return true;
   }
 
   #nextTurn(): Promise<void> {

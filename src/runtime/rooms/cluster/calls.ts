@@ -1,10 +1,10 @@
-import type { Cancel } from "../../contracts/clock.js";
-import type { StoredReply } from "../../core/rooms/record.js";
-import type { Reply } from "../result.js";
-import { failures } from "./failures.js";
-import type { ActionCall, Operation } from "./operations.js";
-import type { RoomContext } from "./room-context.js";
-import { fromStored } from "./stored-reply.js";
+import type { Cancel } from "../../../contracts/clock.js";
+import type { StoredReply } from "../../../core/rooms/record.js";
+import type { Reply } from "../../result.js";
+import { fromStored } from "../commit/stored-reply.js";
+import { failures } from "../failures.js";
+import { type ActionCall, heapBytesOf, isForwardable, type Operation } from "../operations.js";
+import type { RoomContext } from "../room-context.js";
 
 /** The shortest and the longest time that an owner has for a reply. Then the operation goes to another node. */
 const TAKEOVER_MS_MIN = 500;
@@ -16,15 +16,15 @@ const PATIENCE = 4;
 /** Maximum bytes of the payloads and assigns in a group of several actions. A group must fit into one message between nodes. */
 const GROUP_BYTES_MAX = 100_000;
 
-/** How operations reach a writer. */
-export interface Dispatcher {
-  /** False if a writer may not understand a group of more than one operation. */
-  readonly takesGroups: boolean;
-  /** Sends a group to the owner, and returns the name of that node. Undefined: no node has the code for it. */
-  dispatch(operations: readonly Operation[]): string | undefined;
-  /** The same, after the node `silent` has not answered in time. `timeouts` is 1 the first time. */
-  redispatch(operations: readonly Operation[], silent: string, timeouts: number): string;
+/** A writer has not answered in time. */
+export interface Silence {
+  readonly node: string;
+  /** 1 the first time for these operations. */
+  readonly count: number;
 }
+
+/** Sends a group to a writer, and returns the name of that node. If no node takes the group, it returns the reply. */
+type Send = (operations: readonly Operation[], silence: Silence | undefined) => string | Reply;
 
 /** Operations that travel in one message, also when they are sent again. So no writer gets one of them without those before it. */
 interface Group {
@@ -45,7 +45,7 @@ interface Call {
 
 /** The operations of this node that wait for their replies. Each one is sent again until a commit answers it, or its time is over. */
 export class Calls {
-  readonly #dispatcher: Dispatcher;
+  readonly #send: Send;
   readonly #context: RoomContext;
   readonly #calls = new Map<string, Call>();
   /** `waitingMax` counts a group once, so that the groups of some clients do not get the actions of others refused. */
@@ -53,8 +53,8 @@ export class Calls {
   /** A moving average. */
   #replyMs = 0;
 
-  constructor(dispatcher: Dispatcher, context: RoomContext) {
-    this.#dispatcher = dispatcher;
+  constructor(context: RoomContext, send: Send) {
+    this.#send = send;
     this.#context = context;
   }
 
@@ -67,11 +67,10 @@ export class Calls {
     const repeated = this.#calls.get(operation.id);
     if (repeated !== undefined) return repeated.reply;
     if (this.#groupCount >= this.#context.options.waitingMax) return this.#refuseAsBusy();
+    if (isForwardable(operation) && !this.#context.memory.takesActions(0)) return failures.busy;
 
-    const writer = this.#dispatcher.dispatch([operation]);
-    if (writer === undefined) return failures.outdatedNode;
-
-    return this.#add(operation, this.#beginGroup(writer));
+    const writer = this.#send([operation], undefined);
+    return typeof writer === "string" ? this.#add(operation, this.#beginGroup(writer)) : writer;
   }
 
   /**
@@ -80,8 +79,8 @@ export class Calls {
    */
   callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
     const fitting = this.#fitting(actions);
-    const writer = fitting.length > 1 ? this.#dispatcher.dispatch(fitting) : undefined;
-    if (writer === undefined) return actions.slice(0, 1).map((first) => this.call(first));
+    const writer = fitting.length > 1 ? this.#send(fitting, undefined) : undefined;
+    if (typeof writer !== "string") return actions.slice(0, 1).map((first) => this.call(first));
 
     const group = this.#beginGroup(writer);
     return fitting.map((action) => this.#add(action, group));
@@ -98,6 +97,14 @@ export class Calls {
     this.#settle(call, fromStored(stored));
   }
 
+  /** A writer has not taken these operations. That settles them, unless another writer has got them, too. */
+  refuse(ids: readonly string[], reply: Reply): void {
+    for (const id of ids) {
+      const call = this.#calls.get(id);
+      if (call?.group.timeouts === 0) this.#settle(call, reply);
+    }
+  }
+
   /** The node stops. */
   abandon(): void {
     for (const call of this.#calls.values()) this.#settle(call, failures.timeout);
@@ -105,7 +112,7 @@ export class Calls {
 
   /** The actions at the start of the list that can form a new group. */
   #fitting(actions: readonly ActionCall[]): ActionCall[] {
-    if (actions.length === 1 || !this.#dispatcher.takesGroups) return [];
+    if (actions.length === 1 || !this.#context.memory.takesStates) return [];
 
     const spare = Math.floor(this.#context.options.waitingMax / 2) - this.#calls.size;
     const fitting = new Map<string, ActionCall>();
@@ -139,6 +146,7 @@ export class Calls {
 
     const call = { operation, group, reply, resolve };
     this.#calls.set(operation.id, call);
+    this.#context.memory.hold(heapBytesOf(operation));
     group.unanswered.add(call);
     return reply;
   }
@@ -158,8 +166,10 @@ export class Calls {
     group.timeouts++;
 
     const operations = [...group.unanswered].map(({ operation }) => operation);
-    const writer = this.#dispatcher.redispatch(operations, silent, group.timeouts);
-    this.#awaitReplies(group, writer);
+    const writer = this.#send(operations, { node: silent, count: group.timeouts });
+
+    // A refusal is no answer now, because the silent node may still commit the group.
+    this.#awaitReplies(group, typeof writer === "string" ? writer : silent);
   }
 
   #giveUp(group: Group): void {
@@ -169,6 +179,7 @@ export class Calls {
   #settle(call: Call, reply: Reply): void {
     const { operation, group } = call;
     this.#calls.delete(operation.id);
+    this.#context.memory.hold(-heapBytesOf(operation));
     group.unanswered.delete(call);
     call.resolve(reply);
     if (group.unanswered.size > 0) return;

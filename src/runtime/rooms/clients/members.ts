@@ -1,10 +1,12 @@
-import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../core/protocol/room.js";
-import { type CommonParts, diff } from "../../core/rooms/diff.js";
-import type { RoomRecord } from "../../core/rooms/record.js";
-import type { Json } from "../../core/shared/json.js";
-import { shared } from "../delivery/payload.js";
-import type { RoomDefinition } from "../session/room-definition.js";
-import { migratedStateOf } from "./state.js";
+import type { Cancel } from "../../../contracts/clock.js";
+import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../../core/protocol/room.js";
+import { type CommonParts, diff } from "../../../core/rooms/diff.js";
+import type { RoomRecord } from "../../../core/rooms/record.js";
+import type { Json } from "../../../core/shared/json.js";
+import { shared } from "../../delivery/payload.js";
+import type { RoomDefinition } from "../../session/room-definition.js";
+import { migratedStateOf } from "../commit/state.js";
+import type { Pacer } from "../limits/pacer.js";
 import { isConstant } from "./view-json.js";
 import { Views } from "./views.js";
 
@@ -33,15 +35,34 @@ interface Shown {
 
 /** The clients of one node in a room, and the state that each of them has. */
 export class Members {
-  readonly #definition: RoomDefinition;
+  readonly definition: RoomDefinition;
+  readonly #pacer: Pacer;
   readonly #members = new Map<Member, Shown>();
-  /** Members that have skipped the newest state. */
+  /** Members that lack the newest state, the longest waiting first. */
   readonly #behind = new Set<Member>();
   /** Undefined while the room is not open. */
   #snapshot: Snapshot | undefined = undefined;
+  #followers = 0;
+  #isCatchingUp = false;
 
-  constructor(definition: RoomDefinition) {
-    this.#definition = definition;
+  constructor(definition: RoomDefinition, pacer: Pacer) {
+    this.definition = definition;
+    this.#pacer = pacer;
+  }
+
+  /** Whether a channel or a subscription needs the commits of the room. A client follows from the start of its join. */
+  get isFollowed(): boolean {
+    return this.#followers > 0;
+  }
+
+  follow(): Cancel {
+    let isFollowing = true;
+    this.#followers++;
+
+    return () => {
+      if (isFollowing) this.#followers--;
+      isFollowing = false;
+    };
   }
 
   get size(): number {
@@ -64,18 +85,19 @@ export class Members {
     this.#behind.delete(member);
   }
 
-  /** Sends the state of a record. A client that reads slowly skips it, and gets the newest one from `catchUp`. */
+  /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
   show(record: RoomRecord): void {
     const known = this.#snapshot?.record;
     if (known?.revision === record.revision && known.epoch === record.epoch) return;
 
-    this.#snapshot = new Snapshot(this.#definition, record);
+    this.#snapshot = new Snapshot(this.definition, record);
     for (const [member, shown] of this.#members) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = record.status === "open" && !shown.hasGap;
-      if (maySkip && member.isBehind) this.#behind.add(member);
+      if (maySkip) this.#behind.add(member);
       else this.#update(member, shown);
     }
+    this.catchUp();
   }
 
   /** The next state says that the clients have missed something. */
@@ -84,11 +106,23 @@ export class Members {
     for (const shown of this.#members.values()) shown.hasGap = true;
   }
 
+  /** Updates the members that are behind. With many of them, it goes on after a pause. */
   catchUp(): void {
-    for (const member of this.#behind) {
-      const shown = this.#members.get(member);
-      if (shown !== undefined && !member.isBehind) this.#update(member, shown);
-    }
+    if (this.#behind.size === 0) return;
+
+    const isDone = this.#pacer.forOneSlice(this.#behind.values(), (member) => this.catchUpWith(member));
+    if (isDone || this.#isCatchingUp) return;
+
+    this.#isCatchingUp = true;
+    void this.#pacer.later(() => {
+      this.#isCatchingUp = false;
+      this.catchUp();
+    });
+  }
+
+  catchUpWith(member: Member): void {
+    const shown = this.#behind.has(member) ? this.#members.get(member) : undefined;
+    if (shown !== undefined && !member.isBehind) this.#update(member, shown);
   }
 
   /** Removes all members, and the state. */

@@ -1,19 +1,35 @@
-import { historyIdOf } from "../../core/rooms/history-id.js";
-import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../core/rooms/record.js";
-import { DEPTH_MAX, TooDeep } from "../../core/rooms/state-errors.js";
-import type { Json } from "../../core/shared/json.js";
-import { bytesOf, toJson } from "../delivery/payload.js";
-import { Reply, requireSync, Stop, toReply } from "../result.js";
-import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
-import { failures } from "./failures.js";
+import { historyIdOf } from "../../../core/rooms/history-id.js";
+import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
+import { SMALL_STATE_BYTES } from "../../../core/rooms/snapshots.js";
+import { DEPTH_MAX, TooDeep } from "../../../core/rooms/state-errors.js";
+import type { Json } from "../../../core/shared/json.js";
+import { bytesOf, toJson } from "../../delivery/payload.js";
+import { Reply, requireSync, Stop, toReply } from "../../result.js";
+import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import { failures } from "../failures.js";
+import type { RoomContext } from "../room-context.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
-import type { RoomContext } from "./room-context.js";
 import { edit, initialStateOf, migratedStateOf } from "./state.js";
-import { sizeAfter, sizeOf } from "./state-size.js";
+import { jsonBytes } from "./state-size.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
+
+/** A record needs this much for its other fields, and each timer or task for its own beside its name and key. */
+const RECORD_BYTES = 1_000;
+const JOB_BYTES = 200;
+
+/** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
+const OUTPUT_SHARE_OF_ENTRY = 0.3;
+
+export interface StateLimits {
+  readonly stateBytesMax: number;
+  /** That of the store, if it has one. */
+  readonly recordBytesMax: number | undefined;
+  /** False: the node has little memory left, so a large state must not grow. */
+  readonly hasMemoryToGrow: boolean;
+}
 
 /** The commit that a working copy becomes. */
 export interface CommitHead {
@@ -22,6 +38,7 @@ export interface CommitHead {
   readonly version: number;
   readonly tag: string;
   readonly nowMs: number;
+  readonly limits: StateLimits;
   hasHistory(event: string): boolean;
 }
 
@@ -32,6 +49,8 @@ export class WorkingCopy {
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
   outputBytes = 0;
+  /** For one action. */
+  readonly outputBytesMax: number;
   /** `absent`: the room does not exist, or an earlier commit has ended it. `ending`: this commit ends it. */
   status: "absent" | "open" | "ending";
   /** Undefined until a change has been applied. */
@@ -55,7 +74,13 @@ export class WorkingCopy {
     this.status = base?.status === "open" ? "open" : "absent";
     this.jobs = new Map(base?.jobs.map((job) => [idOf(job), job]));
     this.outbox = outbox;
-    this.#isOutboxFull = JSON.stringify(outbox).length > context.options.stateBytesMax;
+
+    const { recordBytesMax = Number.POSITIVE_INFINITY } = next.limits;
+    this.outputBytesMax = Math.min(
+      context.options.stateBytesMax,
+      Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
+    );
+    this.#isOutboxFull = JSON.stringify(outbox).length > this.outputBytesMax;
   }
 
   /**
@@ -76,7 +101,6 @@ export class WorkingCopy {
 
   #change(callback: (room: UntypedRoom) => unknown): Reply {
     const { definition, topic, nowMs } = this.#next;
-    const { stateBytesMax } = this.#context.options;
     const before = this.state === undefined ? this.#firstState() : this.state;
 
     const { result, settle } = edit(before, (draft) => {
@@ -90,8 +114,8 @@ export class WorkingCopy {
       (sum, { payload }) => sum + Buffer.byteLength(payload),
       replyBytes,
     );
-    if (outputBytes > stateBytesMax)
-      return this.#refuse(failures.outputTooLarge, "rooms.stateBytesMax", stateBytesMax);
+    if (outputBytes > this.outputBytesMax)
+      return this.#refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
 
     if (reply.status !== "ok") {
       this.outputBytes += replyBytes;
@@ -118,14 +142,48 @@ export class WorkingCopy {
     return initialStateOf(definition, topic);
   }
 
-  #exceededLimit(before: Json, after: Json, { jobs, broadcasts }: Effects): Reply | undefined {
-    const { stateBytesMax, timersMax } = this.#context.options;
+  #exceededLimit(before: Json, after: Json, effects: Effects): Reply | undefined {
+    return this.#exceededByState(before, after, effects) ?? this.#exceededByEffects(effects);
+  }
 
-    // After the limit was lowered, a room that is above it can still shrink.
-    const bytes = sizeAfter(before, after);
-    if (bytes > stateBytesMax && (this.status === "absent" || bytes > sizeOf(before))) {
+  #exceededByState(before: Json, after: Json, effects: Effects): Reply | undefined {
+    const { stateBytesMax, recordBytesMax, hasMemoryToGrow } = this.#next.limits;
+    const bytes = jsonBytes.after(before, after);
+    // After a limit was lowered, a room that is above it can still shrink.
+    const hasGrown = this.status === "absent" || bytes > jsonBytes.of(before);
+
+    if (hasGrown && bytes > stateBytesMax)
       return this.#refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
+
+    if (hasGrown && bytes > SMALL_STATE_BYTES && !hasMemoryToGrow) {
+      this.#context.memory.reportRefusal();
+      return failures.busy;
     }
+
+    const mayGrowRecord = hasGrown || effects.jobs.size > 0 || effects.broadcasts.length > 0;
+    if (
+      recordBytesMax === undefined ||
+      !mayGrowRecord ||
+      bytes + this.#bytesBesideState(effects) <= recordBytesMax
+    )
+      return undefined;
+    return this.#refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
+  }
+
+  #bytesBesideState({ jobs, broadcasts }: Effects): number {
+    let bytes = RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox));
+
+    for (const [id, job] of new Map([...this.jobs, ...jobs])) {
+      if (job !== undefined) bytes += JOB_BYTES + Buffer.byteLength(JSON.stringify(id));
+    }
+    for (const { event, payload } of broadcasts) {
+      if (this.#next.hasHistory(event)) bytes += JOB_BYTES + Buffer.byteLength(event + payload);
+    }
+    return bytes;
+  }
+
+  #exceededByEffects({ jobs, broadcasts }: Effects): Reply | undefined {
+    const { timersMax } = this.#context.options;
 
     let addedJobs = 0;
     for (const [id, job] of jobs) {

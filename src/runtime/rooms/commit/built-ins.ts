@@ -1,7 +1,7 @@
 /** What JavaScript's built-in objects need while a callback changes a draft. */
 
-import type { Drafts } from "../../core/rooms/draft.js";
-import { isPart, put } from "../../core/rooms/plain-json.js";
+import type { Drafts } from "../../../core/rooms/draft.js";
+import { isPart, put } from "../../../core/rooms/plain-json.js";
 
 /**
  * Calls `work`, during which `structuredClone` accepts drafts. The platform's function refuses a proxy, and a callback may catch that

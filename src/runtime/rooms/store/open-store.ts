@@ -1,8 +1,8 @@
-import type { Clock } from "../../contracts/clock.js";
-import type { RoomStore, Store } from "../../contracts/store.js";
-import { LOG_MS } from "../../core/rooms/record.js";
-import { invalid } from "../options/option-checks.js";
-import type { RoomContext } from "./room-context.js";
+import type { Clock } from "../../../contracts/clock.js";
+import type { RoomStore, Store } from "../../../contracts/store.js";
+import { LOG_MS } from "../../../core/rooms/record.js";
+import { invalid } from "../../options/option-checks.js";
+import type { RoomContext } from "../room-context.js";
 
 /** Connects to the rooms of a store. Rejects if the store cannot be used, or can lose changes that the application needs. */
 export async function openStore(store: Store, { clock, logger, options }: RoomContext): Promise<RoomStore> {
@@ -31,6 +31,8 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
   return {
     identity: store.identity,
     dataLossRisk: store.dataLossRisk,
+    isNew: store.isNew,
+    recordBytesMax: store.recordBytesMax,
     read: (room) => limited(() => store.read(room)),
     tags: (rooms) => limited(() => store.tags(rooms)),
     log: (room, afterVersion) => limited(() => store.log(room, afterVersion)),

@@ -1,37 +1,36 @@
-import { placeOf } from "../../core/rooms/history-id.js";
-import type { Commit, RoomBroadcast, RoomRecord } from "../../core/rooms/record.js";
-import { Broadcast } from "../delivery/broadcast.js";
-import type { RoomDefinition } from "../session/room-definition.js";
-import type { Calls } from "./calls.js";
+import { placeOf } from "../../../core/rooms/history-id.js";
+import type { Commit, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
+import { Broadcast } from "../../delivery/broadcast.js";
+import type { RoomHost } from "../room-host.js";
 import type { Members } from "./members.js";
 import { type Audience, Output, type Step } from "./output.js";
-import type { Advance } from "./replica.js";
-import type { RoomHost } from "./room-host.js";
 
-/** The room whose commits are announced. */
-export interface AnnouncedRoom {
-  readonly topic: string;
-  readonly definition: RoomDefinition;
-  readonly members: Members;
-  readonly isFollowed: boolean;
+/** A step from one known record to a later one. */
+export interface Advance {
+  /** Undefined: the store has no record. */
+  readonly record: RoomRecord | undefined;
+  /** The commits that lead to it, the oldest first. */
+  readonly commits: readonly Commit[];
+  /** True: they do not follow the record before. The log has dropped some, or the store has lost what it had answered. */
+  readonly hasGap: boolean;
 }
 
-/** Tells this node's clients and callers of the commits of a room: first the broadcasts, then the state, then the replies. */
+/** Tells this node's clients of the commits of a room: first the broadcasts, then the state, then the replies. */
 export class Announcer implements Audience {
-  readonly #room: AnnouncedRoom;
-  readonly #calls: Calls;
+  readonly #topic: string;
+  readonly #members: Members;
   readonly #host: RoomHost;
   readonly #output: Output;
   /** The version of the newest record that was announced. */
   #version = 0;
 
-  constructor(room: AnnouncedRoom, calls: Calls, host: RoomHost) {
-    this.#room = room;
-    this.#calls = calls;
+  constructor(topic: string, members: Members, host: RoomHost) {
+    this.#topic = topic;
+    this.#members = members;
     this.#host = host;
     this.#output = new Output(host.context.clock, this);
 
-    host.pubsub.history?.gates.set(room.topic, this.#output);
+    host.pubsub.history?.gates.set(topic, this.#output);
   }
 
   get isIdle(): boolean {
@@ -39,20 +38,17 @@ export class Announcer implements Audience {
   }
 
   get hasClients(): boolean {
-    return this.#room.members.size > 0;
+    return this.#members.size > 0;
   }
 
   get isFollowed(): boolean {
-    return this.#room.isFollowed;
+    return this.#members.isFollowed;
   }
 
-  announce({ record, commits, hasGap }: Advance): void {
+  announce({ record, commits, hasGap }: Advance, reply: () => void): void {
     const cause = "the store has lost data, or this node could not reach it for minutes";
     const steps = hasGap ? [() => this.#reportGap(cause)] : this.#broadcastSteps(commits);
-    steps.push(
-      () => this.#showState(record),
-      () => this.#answer(commits),
-    );
+    steps.push(() => this.#showState(record), reply);
 
     this.#version = record?.version ?? 0;
     this.#output.add(steps, this.#version);
@@ -69,7 +65,7 @@ export class Announcer implements Audience {
 
   close(): void {
     this.#output.flush();
-    this.#host.pubsub.history?.gates.delete(this.#room.topic);
+    this.#host.pubsub.history?.gates.delete(this.#topic);
   }
 
   #broadcastSteps(commits: readonly Commit[]): Step[] {
@@ -79,13 +75,13 @@ export class Announcer implements Audience {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
 
       // The room has begun anew since. After the newest commit, `#showState` does this.
-      if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#room.members.dismiss("ended"));
+      if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#members.dismiss("ended"));
     }
     return steps;
   }
 
   #stepsOf({ event, payload, historyId }: RoomBroadcast): Step[] {
-    const { topic } = this.#room;
+    const topic = this.#topic;
     const { pubsub } = this.#host;
     if (historyId === undefined) return [() => pubsub.dispatch(Broadcast.of(topic, event, payload))];
 
@@ -95,20 +91,19 @@ export class Announcer implements Audience {
   }
 
   #reportGap(cause: string): void {
-    const { topic, members } = this.#room;
     const { counters, logger } = this.#host.context;
-    members.reportGap();
+    this.#members.reportGap();
     if (!this.hasClients) return;
 
     counters.losses_total++;
-    logger.warn("clients of a room have missed commits", { topic, cause });
+    logger.warn("clients of a room have missed commits", { topic: this.#topic, cause });
   }
 
   #showState(record: RoomRecord | undefined): void {
-    const { members, definition } = this.#room;
+    const members = this.#members;
     if (record === undefined) return;
 
-    if (record.stateVersion > definition.stateVersion) {
+    if (record.stateVersion > members.definition.stateVersion) {
       members.dismiss(record.status === "open" ? "outdated" : "ended");
       return;
     }
@@ -116,11 +111,5 @@ export class Announcer implements Audience {
     // The clients of a room that ends still get its last state.
     if (record.state !== null || record.status === "open") members.show(record);
     if (record.status === "ended") members.dismiss("ended");
-  }
-
-  #answer(commits: readonly Commit[]): void {
-    for (const { replies } of commits) {
-      for (const reply of replies) this.#calls.answer(reply);
-    }
   }
 }

@@ -1,7 +1,7 @@
-import type { Logger } from "../../contracts/logger.js";
-import type { HistoryBroadcast } from "../../core/rooms/record.js";
-import { Broadcast } from "../delivery/broadcast.js";
-import type { NodeHistory } from "../history/node-history.js";
+import type { Logger } from "../../../contracts/logger.js";
+import type { HistoryBroadcast } from "../../../core/rooms/record.js";
+import { Broadcast } from "../../delivery/broadcast.js";
+import type { NodeHistory } from "../../history/node-history.js";
 
 /** Gives the outbox of a room to the history. Several nodes may send the same broadcast: the history keeps it once, by its id. */
 export class HistorySender {

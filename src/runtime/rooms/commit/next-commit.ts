@@ -1,4 +1,5 @@
-import { type Change, diff } from "../../core/rooms/diff.js";
+import type { Change } from "../../../core/rooms/changes.js";
+import { diff } from "../../../core/rooms/diff.js";
 import {
   type Commit,
   inStoreEpoch,
@@ -7,31 +8,33 @@ import {
   ROOM_FORMAT,
   type RoomRecord,
   type StoredReply,
-} from "../../core/rooms/record.js";
-import type { Json } from "../../core/shared/json.js";
-import { stackOf } from "../errors.js";
-import { isPromise, onRejection, type Reply } from "../result.js";
-import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
-import { check } from "../session/schema.js";
-import { failures } from "./failures.js";
+} from "../../../core/rooms/record.js";
+import type { Json } from "../../../core/shared/json.js";
+import { stackOf } from "../../errors.js";
+import { isPromise, onRejection, type Reply } from "../../result.js";
+import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import { check } from "../../session/schema.js";
+import { failures } from "../failures.js";
+import { SLICE_MS } from "../limits/pacer.js";
+import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "../operations.js";
+import type { RoomContext } from "../room-context.js";
 import {
   FAILED_ATTEMPTS_MAX,
   idOf,
-  LEASE_MS,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
-  RENEW_BEFORE_MS,
+  renewalAtMs,
   retryDelayMs,
   waitingJob,
 } from "./jobs.js";
-import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "./operations.js";
-import { SLICE_MS } from "./pacer.js";
-import type { RoomContext } from "./room-context.js";
-import { toStored } from "./stored-reply.js";
-import { type CommitHead, DONE, WorkingCopy } from "./working-copy.js";
+import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
+import { type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
 
 /** Maximum operations and timers of one commit. It has fewer if they take a whole slice of time. */
 const STEPS_MAX = 200;
+
+/** Maximum tasks that one commit starts. The others follow with the next commits. */
+const NEW_TASKS_MAX = 100;
 
 /** A timer that fires later than this counts as late. */
 const LATE_MS = 1_000;
@@ -40,14 +43,17 @@ const LATE_MS = 1_000;
 const IDLE_MARGIN = 1.25;
 
 /** What a commit must know about the node that writes it. */
-export interface Writer {
+export interface Writer extends StateLimits {
   readonly topic: string;
   readonly definition: RoomDefinition;
   readonly hasClients: boolean;
   /** Other nodes may then have been unable to renew a lease, or to say that they have clients in the room. */
   readonly hasStoreFailedLately: boolean;
-  /** False while the node stops. */
-  readonly takesTasks: boolean;
+  /** How many more tasks the node can start. */
+  readonly freeTasks: number;
+  readonly leaseMs: number;
+  /** Earlier than the job says, if the process that runs it is lost. */
+  dueAtMsOf(job: Job): number;
   holdsLease(id: string): boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
@@ -60,6 +66,10 @@ export interface Proposal {
   /** From the state of the record before. */
   readonly changes: readonly Change[];
   readonly lateTimers: number;
+  /** Tasks that this node starts if the commit counts. */
+  readonly newTasks: number;
+  /** Whether it gives this process a lease, or renews one. */
+  readonly hasLeases: boolean;
 }
 
 /**
@@ -79,6 +89,8 @@ export class NextCommit {
   /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
+  #newTasks = 0;
+  #hasLeases = false;
   readonly #beganAtMs: number;
 
   constructor(writer: Writer, context: RoomContext, base: RoomRecord | undefined) {
@@ -93,6 +105,7 @@ export class NextCommit {
       version: (base?.version ?? 0) + 1,
       tag: context.ids.next(),
       nowMs: Math.floor(context.clock.now()),
+      limits: writer,
       hasHistory: (event) => writer.hasHistory(event),
     };
     const outbox = base?.outbox.filter(({ historyId }) => !writer.isInHistory(historyId)) ?? [];
@@ -102,7 +115,7 @@ export class NextCommit {
   /** Whether further operations must wait for the next commit. */
   get isFull(): boolean {
     const { status, outputBytes } = this.#room;
-    const isLarge = outputBytes > this.#context.options.stateBytesMax;
+    const isLarge = outputBytes > this.#room.outputBytesMax;
     const isSlow = this.#steps > 0 && this.#context.clock.monotonic() - this.#beganAtMs >= SLICE_MS;
     return status === "ending" || isLarge || isSlow || this.#steps >= STEPS_MAX;
   }
@@ -123,11 +136,16 @@ export class NextCommit {
   }
 
   run(operation: Operation): void {
-    this.addReply(toStored(operation.id, this.#replyTo(operation)));
+    this.#addReply(toStored(operation.id, this.#replyTo(operation)));
   }
 
-  /** Also for a reply that an earlier commit has given. */
-  addReply(reply: StoredReply): void {
+  /** Gives a reply again that an earlier commit has given. */
+  repeat(reply: StoredReply): void {
+    this.#room.outputBytes += Buffer.byteLength(JSON.stringify(reply));
+    this.#addReply(reply);
+  }
+
+  #addReply(reply: StoredReply): void {
     this.#steps++;
     this.#replies.push(reply);
   }
@@ -157,6 +175,8 @@ export class NextCommit {
       commit,
       changes,
       lateTimers: this.#lateTimers,
+      newTasks: this.#newTasks,
+      hasLeases: this.#hasLeases,
     };
   }
 
@@ -209,9 +229,12 @@ export class NextCommit {
       this.#context.logger.warn("invalid payload", {
         topic: this.#writer.topic,
         event: name,
-        issue: checked.issue,
+        issue: checked.issue.slice(0, ISSUE_LENGTH_MAX),
       });
-      return checked.refusal;
+
+      const refusal = shortened(checked.refusal);
+      this.#room.outputBytes += Buffer.byteLength(JSON.stringify(refusal.response));
+      return refusal;
     }
 
     return this.#room.change((room) => action.run(room, checked.value, JSON.parse(assigns)));
@@ -230,7 +253,8 @@ export class NextCommit {
   }
 
   #jobWithLease(lease: string): Job | undefined {
-    return [...this.#room.jobs.values()].find((job) => job.lease?.id === lease);
+    for (const job of this.#room.jobs.values()) if (job.lease?.id === lease) return job;
+    return undefined;
   }
 
   #updateByTask({ lease, signal, change }: TaskUpdate): Reply {
@@ -277,16 +301,18 @@ export class NextCommit {
   /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
   #leaseTasks(): void {
     const { nowMs } = this.#next;
+    const { leaseMs, freeTasks } = this.#writer;
 
     for (const job of [...this.#room.jobs.values()]) {
       if (!this.#writer.definition.tasks.has(job.name)) continue;
 
       if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
-        if (job.dueAtMs - nowMs <= RENEW_BEFORE_MS) this.#setTask({ ...job, dueAtMs: nowMs + LEASE_MS });
+        if (renewalAtMs(job, leaseMs) <= nowMs) this.#lease(job);
         continue;
       }
 
-      if (job.dueAtMs > nowMs || !this.#writer.takesTasks) continue;
+      const hasCapacity = this.#newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
+      if (!hasCapacity || this.#writer.dueAtMsOf(job) > nowMs) continue;
 
       // A lease also runs out while the store is away, which says nothing about the task.
       const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;
@@ -324,7 +350,13 @@ export class NextCommit {
     const { ids } = this.#context;
     const lease = { id: ids.next(), holder: ids.process };
 
-    this.#setTask({ ...job, attempts: job.attempts + 1, lease, dueAtMs: this.#next.nowMs + LEASE_MS });
+    this.#newTasks++;
+    this.#lease({ ...job, attempts: job.attempts + 1, lease });
+  }
+
+  #lease(job: Job): void {
+    this.#hasLeases = true;
+    this.#setTask({ ...job, dueAtMs: this.#next.nowMs + this.#writer.leaseMs });
   }
 
   #setTask(job: Job): void {

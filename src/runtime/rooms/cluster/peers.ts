@@ -1,8 +1,9 @@
-import type { Cancel } from "../../contracts/clock.js";
-import { type Candidate, rankNodes } from "../../core/rooms/ranking.js";
-import type { PubSub } from "../delivery/pubsub.js";
-import type { RoomRoute } from "../session/room-definition.js";
-import type { RoomContext } from "./room-context.js";
+import type { Cancel } from "../../../contracts/clock.js";
+import { type Candidate, rankNodes } from "../../../core/rooms/ranking.js";
+import type { PubSub } from "../../delivery/pubsub.js";
+import type { RoomRoute } from "../../session/room-definition.js";
+import type { RoomContext } from "../room-context.js";
+import type { Silence } from "./calls.js";
 
 const TOPIC = "phx_rooms";
 
@@ -26,8 +27,8 @@ interface Announcement {
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
-  /** The node understands several actions in one message. Nodes of 0.3.0 do not send this field. */
-  readonly takesGroups?: true;
+  /** Nodes of 0.3.0 do not send it. They know neither groups of actions, notices with changes, leases of processes, nor format 2. */
+  readonly protocol?: 2;
 }
 
 interface Peer {
@@ -72,7 +73,7 @@ export class Peers {
       store,
       stage: "ready",
       code: Object.fromEntries(code),
-      takesGroups: true,
+      protocol: 2,
     };
   }
 
@@ -113,12 +114,12 @@ export class Peers {
     return true;
   }
 
-  /** Whether a linked node runs 0.3.0. */
-  get hasOldNodes(): boolean {
+  /** The name of a linked node that runs 0.3.0, if there is one. */
+  get oldNode(): string | undefined {
     for (const { announcement } of this.#peers.values()) {
-      if (announcement.takesGroups !== true) return true;
+      if (announcement.protocol === undefined) return announcement.node;
     }
-    return false;
+    return undefined;
   }
 
   /** The nodes that can write a room, its owner first. This node is among them if it has the code. */
@@ -140,10 +141,22 @@ export class Peers {
     return rankNodes(topic, candidates);
   }
 
-  /** A node has not answered in time. It owns no room, as far as this node is concerned, until it announces itself again. */
-  suspect(node: string): void {
-    const peer = this.#peers.get(node);
-    if (peer !== undefined) peer.isSuspect = true;
+  /** The node that should commit an operation. Undefined: no node has the code for it. */
+  chooseWriter(need: Need, silence: Silence | undefined): string | undefined {
+    if (silence === undefined) return this.rank(need)[0];
+
+    // It owns no room, as far as this node is concerned, until it announces itself again.
+    const silent = this.#peers.get(silence.node);
+    if (silent !== undefined) silent.isSuspect = true;
+
+    // The next node in line comes first: it is the standby of a busy room, and all callers choose the same one.
+    const writers = this.rank(need);
+    const next = writers.find((node) => node !== silence.node) ?? silence.node;
+
+    // If that one is silent too, as in a split, this node commits the operation itself, unless its code is too old.
+    // While it is still reading the replies for that, another node gets a further chance.
+    const own = this.#own.node;
+    return silence.count > 1 && silence.node !== own && writers.includes(own) ? own : next;
   }
 
   #introduce(): Promise<void> {

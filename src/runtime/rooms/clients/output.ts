@@ -1,7 +1,7 @@
-import type { Cancel, Clock } from "../../contracts/clock.js";
-import { comparePlaces, type Place, placeOf } from "../../core/rooms/history-id.js";
-import { Fifo } from "../../core/shared/fifo.js";
-import type { DeliveryGate } from "../history/node-history.js";
+import type { Cancel, Clock } from "../../../contracts/clock.js";
+import { comparePlaces, type Place, placeOf } from "../../../core/rooms/history-id.js";
+import { Fifo } from "../../../core/shared/fifo.js";
+import type { DeliveryGate } from "../../history/node-history.js";
 
 /** How long one side waits for the other. After this time, a late message is better than a room that stands still. */
 const STALL_MS = 5_000;

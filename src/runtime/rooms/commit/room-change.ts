@@ -1,8 +1,8 @@
-import { roomEvents } from "../../core/protocol/room.js";
-import type { Job } from "../../core/rooms/record.js";
-import { bytesOf, toObjectJson } from "../delivery/payload.js";
-import { SimurghError } from "../errors.js";
-import type { RoomDefinition, UntypedRoom } from "../session/room-definition.js";
+import { roomEvents } from "../../../core/protocol/room.js";
+import type { Job } from "../../../core/rooms/record.js";
+import { bytesOf, toObjectJson } from "../../delivery/payload.js";
+import { SimurghError } from "../../errors.js";
+import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 
 /** What a callback has asked for, besides the new state. */

@@ -1,0 +1,171 @@
+/** What nodes tell each other about rooms. All of it only saves time: a node that misses a message finds the same in the store. */
+
+import type { Logger } from "../../../contracts/logger.js";
+import type { Change } from "../../../core/rooms/changes.js";
+import {
+  type Commit,
+  headOf,
+  type RoomHead,
+  type RoomRecord,
+  type SnapshotName,
+} from "../../../core/rooms/record.js";
+import type { Broadcast } from "../../delivery/broadcast.js";
+import type { PubSub, Subscriber } from "../../delivery/pubsub.js";
+import { stackOf } from "../../errors.js";
+import type { Forwardable } from "../operations.js";
+
+const commitsTopic = (room: string): string => `phx_room:${room}`;
+const inboxTopic = (node: string): string => `phx_rooms:${node}`;
+
+/** What a writer tells the other nodes about its commit. */
+export interface Notice {
+  readonly head: RoomHead;
+  /** From the state of the record before. */
+  readonly changes: readonly Change[];
+  /** Set if the store holds the record in format 2. */
+  readonly snapshot?: SnapshotName | undefined;
+  readonly commit: Commit;
+}
+
+/** A notice as nodes of 0.3.0 send and understand it. */
+interface WholeNotice {
+  readonly record: RoomRecord;
+  readonly commit: Commit;
+}
+
+/** The commits of one room, between the nodes that have it open. */
+export class CommitLink implements Subscriber {
+  /** Settles when the other nodes know that this one listens. */
+  readonly announced: Promise<void> | undefined;
+  isAnnounced: boolean;
+  readonly #pubsub: PubSub;
+  readonly #topic: string;
+  readonly #hear: (notice: Notice | undefined) => void;
+
+  /** `hear` gets undefined for a commit that only the store can tell. */
+  constructor(pubsub: PubSub, room: string, hear: (notice: Notice | undefined) => void) {
+    this.#pubsub = pubsub;
+    this.#topic = commitsTopic(room);
+    this.#hear = hear;
+
+    this.announced = pubsub.subscribe(this.#topic, this)?.then(() => {
+      this.isAnnounced = true;
+    });
+    this.isAnnounced = this.announced === undefined;
+  }
+
+  /** Without `changes`, it sends the whole record, for nodes of 0.3.0. */
+  publish(record: RoomRecord, commit: Commit, changes: readonly Change[] | undefined): void {
+    const snapshot = record.derivation?.snapshot;
+
+    try {
+      if (changes !== undefined) this.#send("changes", { head: headOf(record), changes, snapshot, commit });
+      else if (snapshot === undefined) this.#send("commit", { record, commit });
+      else this.#send("changed");
+    } catch {
+      // The notice is too large for the engine.
+      this.#send("changed");
+    }
+  }
+
+  #send(event: string, notice?: Notice | WholeNotice): void {
+    this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
+  }
+
+  receive({ event, payload }: Broadcast): void {
+    // Only nodes can publish on this topic. A later format of notices gets another event.
+    const notice = payload as unknown as Notice & WholeNotice;
+
+    if (event === "changes") this.#hear(notice);
+    else if (event === "commit") this.#hear(asChanges(notice));
+    else this.#hear(undefined);
+  }
+
+  close(): void {
+    this.#pubsub.unsubscribe(this.#topic, this);
+  }
+}
+
+function asChanges({ record, commit }: WholeNotice): Notice {
+  return { head: headOf(record), changes: [["set", [], record.state]], commit };
+}
+
+export interface InboxListener {
+  /** Returns false if this node has no memory for them. */
+  onOperations(room: string, operations: readonly Forwardable[]): boolean;
+  /** Another node has no memory for operations of this one. */
+  onRefused(room: string, ids: readonly string[]): void;
+  /** This node is next in line for a busy room. */
+  onStandby(room: string): void;
+}
+
+interface InboxPayload {
+  readonly room: string;
+  /** Only in the events `action` and `use`. */
+  readonly operation: Forwardable;
+  /** Only in the event `group`. */
+  readonly operations: readonly Forwardable[];
+  /** The node that has sent the operations. Nodes of 0.3.0 do not say. */
+  readonly from?: string;
+  /** Only in the event `refused`. */
+  readonly ids: readonly string[];
+}
+
+/** What nodes ask of one other node: to commit operations, or to stand by. */
+export class Inbox implements Subscriber {
+  readonly #pubsub: PubSub;
+  readonly #logger: Logger;
+  readonly #listener: InboxListener;
+
+  constructor(pubsub: PubSub, logger: Logger, listener: InboxListener) {
+    this.#pubsub = pubsub;
+    this.#logger = logger;
+    this.#listener = listener;
+  }
+
+  async open(): Promise<void> {
+    await this.#pubsub.subscribe(inboxTopic(this.#pubsub.nodeName), this);
+  }
+
+  /** The operations arrive in order, and all or none. If they do not arrive, their node sends them elsewhere after a while. */
+  send(node: string, room: string, operations: readonly Forwardable[]): void {
+    const from = this.#pubsub.nodeName;
+    const [operation] = operations;
+    const isAlone = operation !== undefined && operations.length === 1;
+
+    try {
+      // Nodes of 0.3.0 understand only the first form.
+      if (isAlone) this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation, from });
+      else this.#pubsub.broadcast(inboxTopic(node), "group", { room, operations, from });
+    } catch (cause) {
+      this.#logger.warn("action not sent to the owner of its room", { topic: room, error: stackOf(cause) });
+    }
+  }
+
+  askToStandBy(node: string, room: string): void {
+    this.#pubsub.broadcast(inboxTopic(node), "standby", { room });
+  }
+
+  receive({ event, payload }: Broadcast): void {
+    // Only nodes can publish on this topic. A later kind of request gets another event.
+    const { room, operation, operations, from, ids } = payload as unknown as InboxPayload;
+
+    if (event === "action" || event === "use") this.#passOn(room, [operation], from);
+    else if (event === "group") this.#passOn(room, operations, from);
+    else if (event === "refused") this.#pubsub.afterDispatch(() => this.#listener.onRefused(room, ids));
+    else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onStandby(room));
+  }
+
+  #passOn(room: string, operations: readonly Forwardable[], from: string | undefined): void {
+    this.#pubsub.afterDispatch(() => {
+      const isTaken = this.#listener.onOperations(room, operations);
+      if (isTaken || from === undefined) return;
+
+      this.#pubsub.broadcast(inboxTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
+    });
+  }
+
+  close(): void {
+    this.#pubsub.unsubscribe(inboxTopic(this.#pubsub.nodeName), this);
+  }
+}

@@ -1,0 +1,47 @@
+import { heapBytesOf, type Operation } from "../operations.js";
+import type { RoomContext } from "../room-context.js";
+
+/** The operations that wait for a commit on this node, the oldest first. One stays until a commit has its reply, whoever has made it. */
+export class OperationQueue {
+  readonly #context: RoomContext;
+  readonly #byId = new Map<string, Operation>();
+
+  constructor(context: RoomContext) {
+    this.#context = context;
+  }
+
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  add(operation: Operation): void {
+    const waiting = this.#byId.get(operation.id);
+    // With the earlier deadline, the operation could expire before those that its client has sent after it.
+    if (waiting !== undefined && waiting.deadlineMs >= operation.deadlineMs) return;
+
+    this.#context.memory.hold(heapBytesOf(operation) - (waiting === undefined ? 0 : heapBytesOf(waiting)));
+    this.#byId.set(operation.id, operation);
+  }
+
+  delete(id: string): void {
+    const waiting = this.#byId.get(id);
+    if (waiting === undefined) return;
+
+    this.#context.memory.hold(-heapBytesOf(waiting));
+    this.#byId.delete(id);
+  }
+
+  unexpired(): Iterable<Operation> {
+    this.dropExpired();
+    return this.#byId.values();
+  }
+
+  dropExpired(): void {
+    const nowMs = this.#context.clock.now();
+    for (const { id, deadlineMs } of this.#byId.values()) if (deadlineMs < nowMs) this.delete(id);
+  }
+
+  clear(): void {
+    for (const id of this.#byId.keys()) this.delete(id);
+  }
+}

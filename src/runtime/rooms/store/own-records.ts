@@ -1,0 +1,40 @@
+/** Small values that the nodes keep in the store for themselves. The store takes each for a room. */
+
+import type { RoomStore } from "../../../contracts/store.js";
+import { EMPTY_ENTRY } from "../../../core/rooms/record.js";
+import type { Ids } from "../room-context.js";
+
+export interface OwnRecord<Value> {
+  readonly value: Value;
+  readonly tag: string;
+  readonly version: number;
+}
+
+export async function readOwn<Value>(store: RoomStore, key: string): Promise<OwnRecord<Value> | undefined> {
+  const { record } = await store.read(key);
+  return record === undefined ? undefined : JSON.parse(record);
+}
+
+/** Resolves with undefined if the store does not have `base` any more. */
+export async function writeOwn<Value>(
+  store: RoomStore,
+  key: string,
+  base: OwnRecord<Value> | undefined,
+  { value, dueAtMs }: { readonly value: Value; readonly dueAtMs?: number },
+  ids: Ids,
+): Promise<OwnRecord<Value> | undefined> {
+  const written = { value, tag: ids.next(), version: (base?.version ?? 0) + 1 };
+  const { tag, version } = written;
+
+  const record = JSON.stringify(written);
+  const isWritten = await store.write({
+    room: key,
+    expectedTag: base?.tag,
+    tag,
+    version,
+    record,
+    entry: EMPTY_ENTRY,
+    dueAtMs,
+  });
+  return isWritten ? written : undefined;
+}

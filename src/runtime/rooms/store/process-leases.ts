@@ -1,0 +1,135 @@
+import type { DueRoom, RoomStore } from "../../../contracts/store.js";
+import type { Job } from "../../../core/rooms/record.js";
+import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
+import type { RoomContext } from "../room-context.js";
+import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
+
+const PREFIX = "phx_process:";
+
+/** A process renews its lease after this time. */
+const RENEW_MS = 1_500;
+
+/** A process gives up its lease when it has had no task for this time. */
+const UNUSED_MS = 10_000;
+
+/**
+ * Which processes are alive. A process with tasks renews one lease in the store, however many they are. If that lease runs out, so do
+ * the long leases that the process has in rooms.
+ */
+export class ProcessLeases {
+  readonly #store: RoomStore;
+  readonly #context: RoomContext;
+  readonly #hasOldNodes: () => boolean;
+  readonly #key: string;
+  /** Its value is the end of the lease. Undefined: this process has none, or does not know it. */
+  #own: OwnRecord<number> | undefined = undefined;
+  /** Undefined while this process needs no lease. Monotonic. */
+  #usedAtMs: number | undefined = undefined;
+  #changing: Promise<void> | undefined = undefined;
+  /** The end of each lease that has run out, by its process. */
+  readonly #lost = new Map<string, number>();
+
+  constructor(store: RoomStore, context: RoomContext, hasOldNodes: () => boolean) {
+    this.#store = store;
+    this.#context = context;
+    this.#hasOldNodes = hasOldNodes;
+    this.#key = PREFIX + context.ids.process;
+  }
+
+  /** The length of a new lease in a room. A node of 0.3.0 knows only these leases, so they must be short then. */
+  get roomLeaseMs(): number {
+    return this.#hasOldNodes() ? PROCESS_LEASE_MS : ROOM_LEASE_MS;
+  }
+
+  get hasLostProcesses(): boolean {
+    return this.#lost.size > 0;
+  }
+
+  /** When a node should run a timer or task. */
+  dueAtMsOf({ lease, dueAtMs }: Job): number {
+    const lostAtMs = lease === undefined ? undefined : this.#lost.get(lease.holder);
+    // With a later lease, the process has shown that it is back.
+    const isLost = lostAtMs !== undefined && dueAtMs - ROOM_LEASE_MS <= lostAtMs;
+    return isLost ? Math.min(lostAtMs, dueAtMs) : dueAtMs;
+  }
+
+  /** Resolves when this process has a lease. Call it before a commit gives the process a task. */
+  async hold(): Promise<void> {
+    this.#usedAtMs = this.#context.clock.monotonic();
+    while (this.#leftMs < RENEW_MS) await this.#change(() => this.#renew());
+  }
+
+  /** Call it regularly. Rejects if the store fails. */
+  async keep(hasTasks: boolean): Promise<void> {
+    const nowMs = this.#context.clock.monotonic();
+    if (hasTasks) this.#usedAtMs = nowMs;
+    if (this.#usedAtMs === undefined || this.#changing !== undefined) return;
+
+    if (nowMs - this.#usedAtMs > UNUSED_MS) await this.release();
+    else if (this.#leftMs <= PROCESS_LEASE_MS - RENEW_MS) await this.#change(() => this.#renew());
+  }
+
+  /** Call it only if the process has no task. */
+  async release(): Promise<void> {
+    const own = this.#own;
+    if (own === undefined) this.#usedAtMs = undefined;
+    if (own === undefined || this.#changing !== undefined) return;
+
+    this.#own = undefined;
+    this.#usedAtMs = undefined;
+    await this.#change(() => this.#store.remove(this.#key, own.tag));
+  }
+
+  /** Compares the leases that the store lists as due, and those that were lost before. Resolves with true if a further one is lost. */
+  async review(due: readonly DueRoom[]): Promise<boolean> {
+    const nowMs = this.#context.clock.now();
+    const overdue = due.filter(
+      ({ room, dueAtMs }) => room.startsWith(PREFIX) && room !== this.#key && dueAtMs <= nowMs,
+    );
+    const processes = new Set([
+      ...this.#lost.keys(),
+      ...overdue.map(({ room }) => room.slice(PREFIX.length)),
+    ]);
+
+    const news = await Promise.all([...processes].map((process) => this.#review(process, nowMs)));
+    return news.includes(true);
+  }
+
+  async #review(process: string, nowMs: number): Promise<boolean> {
+    const lease = await readOwn<number>(this.#store, PREFIX + process);
+    const wasLost = this.#lost.has(process);
+
+    const isOverdue = lease !== undefined && lease.value <= nowMs;
+    // By then, its leases in rooms have run out by themselves.
+    const isObsolete = isOverdue && lease.value + ROOM_LEASE_MS < nowMs;
+    if (isObsolete) await this.#store.remove(PREFIX + process, lease.tag);
+
+    if (isOverdue && !isObsolete) this.#lost.set(process, lease.value);
+    else this.#lost.delete(process);
+    return !wasLost && this.#lost.has(process);
+  }
+
+  get #leftMs(): number {
+    return this.#own === undefined ? 0 : this.#own.value - this.#context.clock.now();
+  }
+
+  /** Joins the request that is under way, if there is one. */
+  #change(request: () => Promise<void>): Promise<void> {
+    this.#changing ??= request().finally(() => {
+      this.#changing = undefined;
+    });
+    return this.#changing;
+  }
+
+  async #renew(): Promise<void> {
+    const { clock, ids } = this.#context;
+    const write = (base: OwnRecord<number> | undefined) => {
+      const dueAtMs = Math.ceil(clock.now()) + PROCESS_LEASE_MS;
+      return writeOwn(this.#store, this.#key, base, { value: dueAtMs, dueAtMs }, ids);
+    };
+
+    // A write without an answer may have counted, or another node has removed the lease.
+    this.#own = (await write(this.#own)) ?? (await write(await readOwn(this.#store, this.#key)));
+    if (this.#own === undefined) throw new Error("the store has refused the lease of this process twice");
+  }
+}

@@ -1,0 +1,96 @@
+/** The format in which the nodes write large rooms. It is a setting in the store. Every node reads both formats. */
+
+import type { RoomStore } from "../../../contracts/store.js";
+import type { Ids, RoomContext } from "../room-context.js";
+import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
+
+const KEY = "phx_format";
+
+/** A node reads the setting after this time. */
+const REFRESH_MS = 4_000;
+
+/** It writes a large room only if it has read the setting within this time. */
+export const FORMAT_AGE_MS_MAX = 5_000;
+
+/** The default of `stateBytesMax` with format 2. */
+const LARGE_STATE_BYTES_MAX = 1_000_000;
+
+export type RoomFormat = 1 | 2;
+
+export interface FormatSetting {
+  readonly roomFormat: RoomFormat;
+  /** A node of 0.3.0. The nodes that are linked with it write the setting again after each read, so that a command can tell that it runs. */
+  readonly oldNode?: string | undefined;
+}
+
+/** Undefined if no node of this release has used the store. */
+export function readFormat(store: RoomStore): Promise<OwnRecord<FormatSetting> | undefined> {
+  return readOwn(store, KEY);
+}
+
+/** Resolves with false if the setting has changed since `base` was read. */
+export async function writeFormat(
+  store: RoomStore,
+  base: OwnRecord<FormatSetting> | undefined,
+  value: FormatSetting,
+  ids: Ids,
+): Promise<boolean> {
+  return (await writeOwn(store, KEY, base, { value }, ids)) !== undefined;
+}
+
+/** What one node knows of the setting. */
+export class StoreFormat {
+  readonly #store: RoomStore;
+  readonly #context: RoomContext;
+  readonly #findOldNode: () => string | undefined;
+  #format: RoomFormat = 1;
+  /** Monotonic. */
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #reading: Promise<void> | undefined = undefined;
+
+  constructor(store: RoomStore, context: RoomContext, findOldNode: () => string | undefined) {
+    this.#store = store;
+    this.#context = context;
+    this.#findOldNode = findOldNode;
+  }
+
+  /** A node of 0.3.0 could not read format 2, whatever the setting says. */
+  get writesChanges(): boolean {
+    return this.#format === 2 && this.#findOldNode() === undefined;
+  }
+
+  get stateBytesMax(): number {
+    const { options, hasOwnStateLimit } = this.#context;
+    return this.writesChanges && !hasOwnStateLimit ? LARGE_STATE_BYTES_MAX : options.stateBytesMax;
+  }
+
+  get isKnown(): boolean {
+    return this.#readAtMs !== Number.NEGATIVE_INFINITY;
+  }
+
+  /** Reads the setting unless that was done lately. */
+  async refresh(ageMsMax = REFRESH_MS): Promise<void> {
+    if (this.#context.clock.monotonic() - this.#readAtMs < ageMsMax) return;
+
+    this.#reading ??= this.#read().finally(() => {
+      this.#reading = undefined;
+    });
+    await this.#reading;
+  }
+
+  async #read(): Promise<void> {
+    const { clock, ids } = this.#context;
+    const beganAtMs = clock.monotonic();
+    const setting = await readFormat(this.#store);
+
+    const oldNode = this.#findOldNode();
+    const firstFormat = this.#store.isNew === true && oldNode === undefined ? 2 : 1;
+    const roomFormat = setting?.value.roomFormat ?? firstFormat;
+    this.#format = roomFormat;
+    this.#readAtMs = beganAtMs;
+
+    // If the write conflicts, another node has done the same.
+    if (setting === undefined || oldNode !== undefined)
+      await writeFormat(this.#store, setting, { roomFormat, oldNode }, ids);
+  }
+}

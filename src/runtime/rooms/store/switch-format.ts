@@ -1,0 +1,96 @@
+/** Switches the format of a store's large rooms, with or without running nodes. */
+
+import type { RoomStore } from "../../../contracts/store.js";
+import { headOf, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record.js";
+import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "../../../core/rooms/snapshots.js";
+import { SimurghError } from "../../errors.js";
+import type { RoomContext } from "../room-context.js";
+import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./store-format.js";
+import { StoredRoom } from "./stored-room.js";
+
+/** Within this time, each running node reads the setting. */
+const NOTICE_MS = FORMAT_AGE_MS_MAX + 1_000;
+
+const PAGE = 100;
+
+/** Attempts in a row that may fail because a node writes the same key. */
+const CONFLICTS_MAX = 100;
+
+type Context = Pick<RoomContext, "clock" | "ids" | "pacer">;
+
+/** Resolves with the number of rooms that it has rewritten, when the running nodes use the format. It can run again after a failure. */
+export async function switchFormat(
+  store: RoomStore,
+  roomFormat: RoomFormat,
+  context: Context,
+): Promise<number> {
+  if (roomFormat === 2) await requireNoOldNode(store, context);
+
+  for (
+    let attempt = 1;
+    !(await writeFormat(store, await readFormat(store), { roomFormat }, context.ids));
+    attempt++
+  ) {
+    if (attempt === CONFLICTS_MAX) throw refusal("nodes keep changing the setting: run the command again");
+  }
+
+  await waitForNodes(context);
+  return roomFormat === 1 ? rewriteLargeRooms(store, context) : 0;
+}
+
+async function requireNoOldNode(store: RoomStore, context: Context): Promise<void> {
+  const before = await readFormat(store);
+  await waitForNodes(context);
+  const after = await readFormat(store);
+
+  const oldNode = after?.tag === before?.tag ? undefined : after?.value.oldNode;
+  if (oldNode === undefined) return;
+  throw refusal(
+    `the node ${oldNode} runs Simurgh 0.3.0, which cannot read format 2: finish the deploy first`,
+  );
+}
+
+async function rewriteLargeRooms(store: RoomStore, context: Context): Promise<number> {
+  let rewritten = 0;
+  let previousPage = "";
+
+  // Each room that is done leaves the list.
+  for (let repeats = 0; repeats < CONFLICTS_MAX; ) {
+    const slots = await store.due(SNAPSHOTS_DUE_AT_MS, SNAPSHOTS_DUE_AT_MS, PAGE);
+    const topics = [...new Set(slots.flatMap(({ room }) => topicOfSlot(room) ?? []))];
+    if (topics.length === 0) return rewritten;
+
+    for (const topic of topics)
+      if (await rewrite(new StoredRoom(store, topic, context), context)) rewritten++;
+
+    const page = JSON.stringify(topics.sort());
+    repeats = page === previousPage ? repeats + 1 : 0;
+    previousPage = page;
+  }
+  throw refusal("some rooms are too busy to be rewritten: stop the nodes, and run the command again");
+}
+
+/** A commit that changes nothing. Also for a room in format 1: a frozen node may be about to name one of its snapshots. */
+async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
+  const { record: base } = await room.read();
+  if (base === undefined) {
+    await room.removeSnapshots(undefined);
+    return false;
+  }
+
+  const [version, tag] = [base.version + 1, ids.next()];
+  const record: RoomRecord = { ...headOf(base), state: base.state, version, tag };
+  const commit = { version, tag, parent: base.tag, broadcasts: [], replies: [], endsRoom: false };
+
+  const isWritten = (await room.write(base, record, { format: ROOM_FORMAT, ...commit })) !== undefined;
+  if (isWritten) await room.removeSnapshots(record);
+  return isWritten && base.derivation !== undefined;
+}
+
+function waitForNodes({ clock }: Context): Promise<void> {
+  return new Promise((resolve) => clock.after(NOTICE_MS, resolve));
+}
+
+function refusal(reason: string): SimurghError {
+  return new SimurghError("store_unusable", reason);
+}

@@ -1,0 +1,162 @@
+import type { Cancel } from "../../contracts/clock.js";
+import { dueAtOf } from "../../core/rooms/record.js";
+import type { Reply } from "../result.js";
+import type { RoomRoute } from "../session/room-definition.js";
+import { Alarm } from "./alarm.js";
+import { ROOM_LEASE_MS } from "./commit/jobs.js";
+import { dueWorkOf, findUnknownJob, LOOK_AHEAD_MS, turnAtMs } from "./due-work.js";
+import { OpenRoom } from "./open-room.js";
+import type { RoomHost } from "./room-host.js";
+
+/** A room that nothing has used for this time is closed on this node. */
+const UNUSED_MS = 10_000;
+
+/** A room with this many recent replies has a standby, because another node could not read them quickly. */
+const STANDBY_FROM_REPLIES = 10_000;
+
+/** A timer or task that no node has run for this time is reported. */
+const OVERDUE_MS = 10_000;
+
+/** The memory of an open room without its state. */
+const ROOM_BYTES = 8_000;
+
+/** All that an open room needs although no client asks for it: its due work, its idle end, its standby, and its closing. */
+export class Upkeep {
+  readonly room: OpenRoom;
+  /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
+  checkedAtMs: number;
+
+  readonly #host: RoomHost;
+  readonly #alarm: Alarm;
+  #usedAtMs: number;
+  /** The operation `use` that is under way. It serves all clients of this node. */
+  #using: Promise<Reply> | undefined = undefined;
+
+  constructor(topic: string, route: RoomRoute, host: RoomHost) {
+    const { clock, memory } = host.context;
+    this.#host = host;
+    this.#usedAtMs = clock.monotonic();
+    this.checkedAtMs = this.#usedAtMs;
+    memory.hold(ROOM_BYTES);
+
+    this.room = new OpenRoom(topic, route, host, ({ hasGap }) => {
+      this.checkedAtMs = clock.monotonic();
+      if (hasGap) this.#keepForClients();
+      this.#setAlarm();
+    });
+    this.#alarm = new Alarm(clock, () => {
+      if (host.peers.haveCommonStore) this.room.runDueWork();
+    });
+  }
+
+  /** Whether this node must learn of every commit, also of one whose notice is lost. */
+  get isWatched(): boolean {
+    const { members, tasks, isCurrent } = this.room;
+    return members.isFollowed || tasks.size > 0 || !isCurrent;
+  }
+
+  get isUnused(): boolean {
+    const { room } = this;
+    const { clock, memory } = this.#host.context;
+    if (room.members.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
+
+    // A write without an answer may have given this node a task, which it must find.
+    const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
+    return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS);
+  }
+
+  markUsed(): void {
+    this.#usedAtMs = this.#host.context.clock.monotonic();
+  }
+
+  /** Keeps the room open, and its commits coming, until the returned function is called. */
+  follow(): Cancel {
+    const unfollow = this.room.members.follow();
+
+    return () => {
+      unfollow();
+      this.markUsed();
+    };
+  }
+
+  /** Creates the room, or postpones its idle end. */
+  use(): Promise<Reply> {
+    const { ids, clock, options } = this.#host.context;
+    const deadlineMs = clock.now() + options.timeoutMs;
+    this.markUsed();
+
+    this.#using ??= this.room.call({ kind: "use", id: ids.next(), deadlineMs }).finally(() => {
+      this.#using = undefined;
+    });
+    return this.#using;
+  }
+
+  /** The store has this tag for the room. */
+  compareTag(tag: string | undefined): void {
+    const { room } = this;
+    this.checkedAtMs = this.#host.context.clock.monotonic();
+    if (tag !== room.record?.tag || !room.isCurrent) room.doubt();
+  }
+
+  /** The store lists the room as due at this time. */
+  compareDueTime(dueAtMs: number): void {
+    const { topic, record, definition } = this.room;
+    const { clock, logger } = this.#host.context;
+
+    if (record === undefined || dueAtOf(record) !== dueAtMs) {
+      this.room.doubt();
+      return;
+    }
+
+    const name = findUnknownJob(record, definition, clock.now() - OVERDUE_MS);
+    if (name === undefined) return;
+    logger.warn("timer or task without code", { topic, name, fix: "add it to the channel again" });
+  }
+
+  tick(): void {
+    this.room.members.catchUp();
+    this.#keepForClients();
+    this.#keepStandby();
+    this.#setAlarm();
+  }
+
+  close(): void {
+    this.#alarm.set(undefined);
+    this.room.close();
+    this.#host.context.memory.hold(-ROOM_BYTES);
+  }
+
+  /** Postpones the idle end of a room with clients, and creates the room again if the store has lost it. */
+  #keepForClients(): void {
+    const { record, definition, members } = this.room;
+    if (members.size === 0) return;
+
+    const leftMs = (record?.expiresAtMs ?? Number.POSITIVE_INFINITY) - this.#host.context.clock.now();
+    const endsSoon = record?.status === "open" && leftMs < (definition.idleMs ?? 0);
+    if (endsSoon || record === undefined) void this.use();
+  }
+
+  /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */
+  #keepStandby(): void {
+    const { room } = this;
+    if (room.countReplies() < STANDBY_FROM_REPLIES) return;
+
+    const { peers, pubsub, inbox } = this.#host;
+    const [owner, standby] = peers.rank(room.need());
+    if (owner !== pubsub.nodeName) return;
+
+    this.markUsed();
+    if (standby !== undefined) inbox.askToStandBy(standby, room.topic);
+  }
+
+  /** Only for work that is due soon. A later tick sets the alarm for the rest. */
+  #setAlarm(): void {
+    const { room } = this;
+    const { ownAtMs, sharedAtMs } = dueWorkOf(room.record, room.writer);
+    const horizonMs = this.#host.context.clock.now() + LOOK_AHEAD_MS;
+
+    const ownTurnAtMs = sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.need(), sharedAtMs);
+    const atMs = Math.min(ownAtMs, ownTurnAtMs);
+    this.#alarm.set(atMs > horizonMs ? undefined : atMs);
+  }
+}
