@@ -1,4 +1,5 @@
 import type { Json } from "../shared/json.js";
+import { isContainer } from "./changes.js";
 import type { DiffWork } from "./diff-work.js";
 import { matchItems } from "./match-items.js";
 
@@ -13,6 +14,9 @@ export interface Stretch {
 /** The farthest shift that is found without matching single items. */
 const SHIFT_MAX = 8;
 
+/** If more items of a list differ from those at their index, they have probably moved. */
+const EDITED_SHARE_MAX = 0.25;
+
 /** What matching costs, in the steps of `DiffWork`. */
 const STEPS_PER_MATCHING = 200;
 const STEPS_PER_ITEM = 24;
@@ -23,6 +27,9 @@ export function alignLists(before: readonly Json[], after: readonly Json[], work
   const oldCount = middle.oldEnd - middle.oldStart;
   const count = middle.end - middle.start;
   if (oldCount === 0 || count === 0 || oldCount + count === 2) return [middle];
+
+  const inPlace = editedInPlace(before, after, middle);
+  if (inPlace !== undefined) return inPlace;
 
   const shifted = aroundShift(before, after, middle, work);
   if (shifted !== undefined) return shifted;
@@ -52,6 +59,29 @@ function withoutEqualEnds(before: readonly Json[], after: readonly Json[], work:
     end--;
   }
   return { oldStart: start, oldEnd, start, end };
+}
+
+/** Finds the items that were replaced, if they are few, and all others are the same objects at the same index. */
+function editedInPlace(
+  before: readonly Json[],
+  after: readonly Json[],
+  middle: Stretch,
+): Stretch[] | undefined {
+  if (before.length !== after.length) return undefined;
+
+  const indexes: number[] = [];
+  for (let index = middle.start; index < middle.end; index++) {
+    if (before[index] === after[index]) continue;
+    if (indexes.push(index) > after.length * EDITED_SHARE_MAX) return undefined;
+  }
+
+  // Neighbours may be a move over a short distance, which matching finds. So may items that were in the list before.
+  const oldItems = new Set(indexes.map((index) => before[index]));
+  const hasMoves = indexes.some((index) => oldItems.has(after[index]) || !isContainer(after[index]));
+  const isOneRun = indexes.length === middle.end - middle.start;
+  if (hasMoves || isOneRun) return undefined;
+
+  return indexes.map((index) => ({ oldStart: index, oldEnd: index + 1, start: index, end: index + 1 }));
 }
 
 /**

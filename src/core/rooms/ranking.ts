@@ -17,9 +17,13 @@ export interface Candidate {
  * rendezvous hash spreads the rooms, and moves few of them when a node comes or goes.
  */
 export function rankNodes(room: string, candidates: readonly Candidate[]): string[] {
-  const scored = candidates.map((candidate) => ({
-    ...candidate,
-    score: textHash(`${candidate.node} ${room}`),
+  if (candidates.length === 1) return candidates.map(({ node }) => node);
+
+  const scored = candidates.map(({ node, stateVersion, isAvailable }) => ({
+    node,
+    stateVersion,
+    isAvailable,
+    score: textHash(`${node} ${room}`),
   }));
 
   scored.sort(

@@ -31,8 +31,24 @@ export interface RoomRecord extends RoomHead {
   readonly derivation?: Derivation;
 }
 
-export function headOf({ state: _state, derivation: _derivation, ...head }: RoomRecord): RoomHead {
-  return head;
+/** Field by field, because V8 is several times slower to copy all fields but some. */
+export function headOf(record: RoomHead): RoomHead {
+  const { format, version, tag, status, epoch, storeEpoch, revision, stateVersion } = record;
+  const { jobs, outbox, committedAtMs, expiresAtMs } = record;
+  return {
+    format,
+    version,
+    tag,
+    status,
+    epoch,
+    storeEpoch,
+    revision,
+    stateVersion,
+    jobs,
+    outbox,
+    committedAtMs,
+    expiresAtMs,
+  };
 }
 
 /** A record without its state. */

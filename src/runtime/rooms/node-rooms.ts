@@ -118,7 +118,19 @@ export class NodeRooms implements Watched, InboxListener {
     const format = new StoreFormat(store, context, () => peers.oldNode);
     const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
     const isStopping = (): boolean => this.#isStopping;
-    const host = { context, store, storeHealth, format, leases, pubsub, peers, inbox, isStopping };
+    const hasCostlyCommits = this.#store.name !== "memory";
+    const host = {
+      context,
+      store,
+      hasCostlyCommits,
+      storeHealth,
+      format,
+      leases,
+      pubsub,
+      peers,
+      inbox,
+      isStopping,
+    };
     this.#host = host;
 
     await inbox.open();
@@ -230,7 +242,7 @@ export class NodeRooms implements Watched, InboxListener {
     if (!room.definition.actions.has(request.name)) return failures.unknownAction;
 
     const action = this.encode(request);
-    return action instanceof Reply ? action : room.call({ ...action, deadlineMs: this.#nextDeadlineMs() });
+    return action instanceof Reply ? action : room.call(withDeadline(action, this.#nextDeadlineMs()));
   }
 
   /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
@@ -240,7 +252,7 @@ export class NodeRooms implements Watched, InboxListener {
     if (opened instanceof Reply) return [Promise.resolve(opened)];
 
     const deadlineMs = this.#nextDeadlineMs();
-    return opened.room.callGroup(actions.map((action) => ({ ...action, deadlineMs })));
+    return opened.room.callGroup(actions.map((action) => withDeadline(action, deadlineMs)));
   }
 
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
@@ -380,6 +392,14 @@ export class NodeRooms implements Watched, InboxListener {
     this.#openAt(topic, route, host).compareDueTime(dueAtMs);
     return true;
   }
+}
+
+/** Without a spread, which V8 is slow to extend. */
+function withDeadline(
+  { kind, id, name, payload, assigns, from }: EncodedAction,
+  deadlineMs: number,
+): ActionCall {
+  return { kind, id, deadlineMs, name, payload, assigns, from };
 }
 
 function unreadable(topic: string, { response }: Reply): SimurghError {

@@ -1,5 +1,5 @@
 import { applyChanges } from "../../core/rooms/changes.js";
-import type { RoomRecord } from "../../core/rooms/record.js";
+import { headOf, type RoomRecord } from "../../core/rooms/record.js";
 import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
 import { Fifo } from "../../core/shared/fifo.js";
 import { isStoreRefusal } from "../errors.js";
@@ -114,8 +114,8 @@ export class OpenRoom {
     const submitHere = () => (this.submit(operations) ? pubsub.nodeName : failures.busy);
     if (!operations.every(isForwardable)) return submitHere();
 
-    const actions = operations.flatMap((operation) => (operation.kind === "action" ? operation.name : []));
-    const writer = peers.chooseWriter(this.need(actions), silence);
+    const actions = operations.filter((operation) => operation.kind === "action");
+    const writer = peers.chooseWriter(this.need(actions.map(({ name }) => name)), silence);
     if (writer === undefined) return failures.outdatedNode;
     if (writer === pubsub.nodeName) return submitHere();
 
@@ -167,9 +167,9 @@ export class OpenRoom {
 
       // Reads and writes take turns, so that a stream of joins cannot hold up the actions.
       try {
-        await this.#followNotices();
+        if (this.#notices.length > 0) await this.#followNotices();
         if (this.#wantsToRead) await this.#read();
-        await this.#followNotices();
+        if (this.#notices.length > 0) await this.#followNotices();
         if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
       } catch (cause) {
         await this.#recoverFrom(cause);
@@ -186,7 +186,8 @@ export class OpenRoom {
   }
 
   async #write(): Promise<void> {
-    const { clock, pacer, taskBudget } = this.#host.context;
+    const { context, format, peers, hasCostlyCommits } = this.#host;
+    const { clock, pacer, taskBudget } = context;
     const base = this.#record;
 
     if (isNewerThanCode(base, this.definition)) {
@@ -202,7 +203,11 @@ export class OpenRoom {
     this.#hasDueWork = false;
     const breakMs = this.#turns.breakBefore(clock.monotonic());
     if (breakMs > 0) await this.#pause(breakMs);
-    if (!this.#host.format.isKnown) await this.#host.format.refresh();
+    if (!format.isKnown) await format.refresh();
+
+    // Other clients may have sent operations, too, which then share the commit.
+    const hasOtherClients = this.members.size > 1 || !peers.isAlone;
+    if (hasOtherClients && hasCostlyCommits) await pacer.nextTurn();
 
     const proposal = await pacer.run(() => this.#propose(base));
     if (proposal === undefined) {
@@ -243,7 +248,8 @@ export class OpenRoom {
     const { commit, changes } = proposal;
 
     if (proposal.hasLeases) await leases.hold();
-    const record = await this.#inStoreFormat(base, proposal);
+    const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
+    const record = mayUseChanges ? await this.#inStoreFormat(base, proposal) : proposal.record;
 
     const beganAtMs = clock.monotonic();
     const entryBytes = await this.#stored.write(base, record, commit);
@@ -262,15 +268,15 @@ export class OpenRoom {
       if (this.#loop === "closed") return;
 
       this.#advance({ record, commits: [commit], hasGap: false });
-      this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
+      if (!peers.isAlone)
+        this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
       this.#historySender.send(record.outbox);
     });
     if (base?.derivation !== undefined && !isLarge(record)) await this.#stored.removeSnapshots(record);
   }
 
-  async #inStoreFormat(base: RoomRecord | undefined, { record, changes }: Proposal): Promise<RoomRecord> {
+  async #inStoreFormat(base: RoomRecord, { record, changes }: Proposal): Promise<RoomRecord> {
     const { format } = this.#host;
-    if (base?.status !== "open" || !isLarge(record)) return record;
 
     await format.refresh(FORMAT_AGE_MS_MAX);
     return format.writesChanges ? this.#stored.asChanges(base, record, changes) : record;
@@ -302,11 +308,8 @@ export class OpenRoom {
 
     const state = applyChanges(base?.state ?? null, changes);
     const derivation = base && snapshot && derive(base, snapshot, changes);
-    this.#advance({
-      record: { ...head, state, ...(derivation && { derivation }) },
-      commits: [commit],
-      hasGap: false,
-    });
+    const record = Object.assign(headOf(head), derivation === undefined ? { state } : { state, derivation });
+    this.#advance({ record, commits: [commit], hasGap: false });
   }
 
   // 4. On every node.

@@ -12,6 +12,8 @@ import type { StoreHealth } from "./store/store-health.js";
 export interface RoomHost {
   readonly context: RoomContext;
   readonly store: RoomStore;
+  /** False for the store in memory, where nothing is gained by waiting for more operations. */
+  readonly hasCostlyCommits: boolean;
   readonly storeHealth: StoreHealth;
   readonly format: StoreFormat;
   readonly leases: ProcessLeases;

@@ -8,6 +8,7 @@ import { jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
 import type { TaskEnd, TaskUpdate } from "./operations.js";
 import type { RoomContext } from "./room-context.js";
+import { UpdateGatherer } from "./update-gatherer.js";
 
 /** Each task gets its own copy of a state of up to this size. */
 const ALWAYS_COPIED_BYTES = 1_000;
@@ -114,6 +115,7 @@ class Attempt {
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
   readonly #record: RoomRecord;
+  readonly #gatherer: UpdateGatherer;
   /** Undefined until the task reads its state. */
   #given: { readonly state: unknown } | undefined = undefined;
   #copiedBytes = 0;
@@ -124,6 +126,7 @@ class Attempt {
     this.#lease = lease;
     this.#job = job;
     this.#record = record;
+    this.#gatherer = new UpdateGatherer(context.clock);
   }
 
   get state(): Json {
@@ -151,6 +154,7 @@ class Attempt {
         update: (change) => this.#update(change),
       };
       await this.#context.pacer.run(() => (this.#isOver ? undefined : definition.tasks.get(name)?.(task)));
+      this.#gatherer.end();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
@@ -182,6 +186,7 @@ class Attempt {
 
     this.#isOver = true;
     this.#controller.abort(new DOMException(why, "AbortError"));
+    this.#gatherer.end();
   }
 
   release(): void {
@@ -192,12 +197,13 @@ class Attempt {
   }
 
   #update(change: (room: UntypedRoom) => unknown): Promise<void> {
-    const update = this.#commit(change);
+    const gathered = this.#gatherer.wait();
+    const update = gathered === undefined ? this.#commit(change) : gathered.then(() => this.#commit(change));
 
     // A task need not await its updates. If one fails, later ones must not continue as if it had counted.
     update.catch((cause: unknown) => this.#fail(cause));
     this.#lastUpdate = update;
-    return update;
+    return gathered === undefined ? update : this.#gatherer.endWhenAwaited(update);
   }
 
   async #commit(change: (room: UntypedRoom) => unknown): Promise<void> {

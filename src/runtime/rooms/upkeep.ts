@@ -152,6 +152,11 @@ export class Upkeep {
   /** Only for work that is due soon. A later tick sets the alarm for the rest. */
   #setAlarm(): void {
     const { room } = this;
+    if (room.record === undefined || dueAtOf(room.record) === undefined) {
+      this.#alarm.set(undefined);
+      return;
+    }
+
     const { ownAtMs, sharedAtMs } = dueWorkOf(room.record, room.writer);
     const horizonMs = this.#host.context.clock.now() + LOOK_AHEAD_MS;
 

@@ -70,6 +70,28 @@ describe("a task", () => {
     expect(runner.endpoint.stats().rooms?.tasks_running).toBe(0);
   });
 
+  it.each([
+    ["share commits if it does not await them", false, 30],
+    ["are not held back if it awaits them", true, 105],
+  ])("has updates that %s", async (_how, awaits, writesMax) => {
+    const words = Array.from({ length: 100 }, (_, index) => String(index));
+    const { room } = roomWithTask(async (task) => {
+      for (const word of words) {
+        const update = say(task, word);
+        await (awaits ? update : delay(10));
+      }
+    });
+    const node = await cluster().start(room);
+    const ada = await node.join("room:1");
+
+    node.writes = 0;
+    await ada.ask("ask");
+    await pass(awaits ? 400 : 1_100);
+
+    expect(ada.state).toEqual({ words });
+    expect(node.writes).toBeLessThanOrEqual(writesMax);
+  });
+
   it("starts again on another node if its node dies, with the state so far", async () => {
     const { attempts, runner, ada } = await startTask(async (task) => {
       await say(task, `attempt ${task.attempt}`);

@@ -57,6 +57,26 @@ function mayImport(from: string, to: string): boolean {
   return isSameGroup || levelOf(to) < levelOf(from);
 }
 
+const ROOMS = `${RUNTIME}rooms/`;
+
+/** What each folder of `rooms` may import of the rest. */
+const sharedInRooms = ["failures.ts", "operations.ts", "room-context.ts", "limits"];
+const knownInRooms: Readonly<Record<string, readonly string[]>> = {
+  limits: [],
+  commit: sharedInRooms,
+  store: [...sharedInRooms, "commit"],
+  cluster: [...sharedInRooms, "commit"],
+  clients: [...sharedInRooms, "commit", "room-host.ts"],
+};
+
+function faultWithinRooms(path: string, target: string): string | undefined {
+  if (!path.startsWith(ROOMS) || !target.startsWith(ROOMS)) return undefined;
+
+  const [from = "", to = ""] = [path, target].map((one) => moduleOf(RUNTIME + one.slice(ROOMS.length)));
+  const isAllowed = from === to || (knownInRooms[from]?.includes(to) ?? true);
+  return isAllowed ? undefined : `rooms/${from} must not import rooms/${to}`;
+}
+
 /** Imports within `src/runtime` run one way. */
 export const runtimeImports: Rule = {
   name: "runtime imports",
@@ -68,6 +88,9 @@ export const runtimeImports: Rule = {
     return importsOf(file).flatMap(({ specifier, start }) => {
       const target = posix.join(posix.dirname(file.path), specifier);
       if (!specifier.startsWith(".") || !target.startsWith(RUNTIME)) return [];
+
+      const fault = faultWithinRooms(file.path, target);
+      if (fault !== undefined) return [{ line: file.lineOf(start), what: fault }];
 
       const to = moduleOf(target);
       return mayImport(from, to) ? [] : [{ line: file.lineOf(start), what: `${from} must not import ${to}` }];

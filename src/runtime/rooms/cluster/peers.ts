@@ -114,6 +114,10 @@ export class Peers {
     return true;
   }
 
+  get isAlone(): boolean {
+    return this.#peers.size === 0 && this.#pubsub.nodes().length === 0;
+  }
+
   /** The name of a linked node that runs 0.3.0, if there is one. */
   get oldNode(): string | undefined {
     for (const { announcement } of this.#peers.values()) {

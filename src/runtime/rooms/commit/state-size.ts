@@ -70,14 +70,21 @@ class Size {
   /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read it. */
   #growthOfList(before: readonly Json[], after: readonly Json[]): number {
     const shorter = Math.min(before.length, after.length);
-    let start = 0;
-    while (start < shorter && before[start] === after[start]) start++;
     let end = 0;
-    while (start + end < shorter && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
+    while (end < shorter && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
 
-    // Between them, an item that has only moved is in both lists. The others are mostly changed versions of each other.
-    const removed = before.slice(start, before.length - end);
-    const added = after.slice(start, after.length - end);
+    const removed: Json[] = [];
+    const added: Json[] = [];
+    for (let index = 0; index < Math.max(before.length, after.length) - end; index++) {
+      const old = index < before.length - end ? before[index] : undefined;
+      const item = index < after.length - end ? after[index] : undefined;
+      if (old === item) continue;
+
+      if (old !== undefined) removed.push(old);
+      if (item !== undefined) added.push(item);
+    }
+
+    // An item that has only moved is in both lists. The others are mostly changed versions of each other.
     const [gone, come] = withoutCommonParts(removed, added);
 
     const commas = commasOf(after.length) - commasOf(before.length);

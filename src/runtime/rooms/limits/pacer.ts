@@ -17,7 +17,7 @@ export class Pacer {
 
   /** Runs synchronous work: at once, or in a later turn of the event loop if the slice is used up. */
   async run<Result>(work: () => Result): Promise<Result> {
-    while (this.#busyMs >= SLICE_MS) await this.#nextTurn();
+    while (this.#busyMs >= SLICE_MS) await this.nextTurn();
 
     const beganAtMs = this.#clock.monotonic();
     try {
@@ -29,7 +29,7 @@ export class Pacer {
 
   /** Like `run`, but always after a pause. */
   async later(work: () => void): Promise<void> {
-    await this.#nextTurn();
+    await this.nextTurn();
     await this.run(work);
   }
 
@@ -50,7 +50,8 @@ export class Pacer {
     return true;
   }
 
-  #nextTurn(): Promise<void> {
+  /** Resolves when the node has read its connections. */
+  nextTurn(): Promise<void> {
     this.#pause ??= new Promise((resolve) => {
       setImmediate(() => {
         this.#pause = undefined;
