@@ -44,6 +44,7 @@ const violations: readonly Violation[] = [
   [runtimeImports, "src/runtime/session/a.ts", 'import type { X } from "../history/x.js";', 1],
   [runtimeImports, "src/runtime/auth/a.ts", 'import { x } from "../presence/x.js";', 1],
   [runtimeImports, "src/runtime/limits/a.ts", '\nimport type { Mount } from "../mount.js";', 2],
+  [runtimeImports, "src/runtime/rooms/store/a.ts", 'import type { X } from "../open-room.js";', 1],
   [runtimeImports, "src/runtime/unknown/a.ts", "f();", 1],
   [entries, "examples/chat/a.ts", 'import { x } from "../../src/index.js";', 1],
   [entries, "examples/chat/a.ts", 'import { x } from "simurgh/dist/core/x.js";', 1],
