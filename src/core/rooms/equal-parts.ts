@@ -1,6 +1,5 @@
 import type { Json, JsonObject } from "../shared/json.js";
-import { isContainer, isList, isObject, ownValue } from "./changes.js";
-import { matchItems } from "./match-items.js";
+import { isList, isObject, ownValue } from "./changes.js";
 
 /** In nested lists, each level writes the same values as text again. After this many characters, items are paired by their order. */
 const TEXT_LENGTH_MAX = 4_000_000;
@@ -12,8 +11,9 @@ const TEXT_LENGTH_MAX = 4_000_000;
 export function keepEqualParts(oldState: Json | undefined, newState: Json): Json {
   let textLength = 0;
 
-  function textOf(item: Json): string | undefined {
-    if (textLength > TEXT_LENGTH_MAX) return undefined;
+  /** Once too much was written, a value that equals no other. */
+  function textOf(item: Json): Json {
+    if (textLength > TEXT_LENGTH_MAX) return [];
 
     const text = JSON.stringify(item);
     textLength += text.length;
@@ -32,19 +32,24 @@ export function keepEqualParts(oldState: Json | undefined, newState: Json): Json
   }
 
   function keepItems(before: readonly Json[], after: readonly Json[]): Json[] {
-    // Most diffs change one item, which needs no search.
-    const changed = after.filter((item, index) => item !== before[index]);
-    const isOnePair = changed.length === 1 && before.length === after.length;
-    if (isOnePair || !changed.some(isContainer)) return after.map((item, index) => keep(before[index], item));
+    const [oldItems, newItems] = [new Set(before), new Set(after)];
+    const gone = before.filter((item) => !newItems.has(item));
 
-    const { sources, unused } = matchItems(before, after, textOf);
-    let unmatched = 0;
+    // Of several equal items, the first one is used first.
+    const byText = new Map<Json, Json[]>();
+    for (const item of [...gone].reverse()) {
+      const text = textOf(item);
+      const equals = byText.get(text) ?? [];
+      equals.push(item);
+      byText.set(text, equals);
+    }
+
+    const matches = after.map((item) => (oldItems.has(item) ? item : byText.get(textOf(item))?.pop()));
+    const matched = new Set(matches);
 
     // An item without a match is probably a changed one, so the leftovers of both lists are paired in order.
-    return after.map((item, index) => {
-      const source = sources[index] ?? -1;
-      return source >= 0 ? (before[source] ?? null) : keep(before[unused[unmatched++] ?? -1], item);
-    });
+    const leftovers = gone.filter((item) => !matched.has(item)).values();
+    return after.map((item, index) => matches[index] ?? (item && keep(leftovers.next().value, item)));
   }
 
   function keepValues(before: JsonObject, after: JsonObject): Json {
