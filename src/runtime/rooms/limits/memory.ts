@@ -34,6 +34,10 @@ export class RoomMemory {
     this.#freeReads = Math.max(Math.floor(bytesMax / BYTES_FOR_A_READ), READS_MIN);
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get takesTasks(): boolean {
     return this.#isBelow(FROM_SHARE.noTasks);
   }

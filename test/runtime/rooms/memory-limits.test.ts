@@ -1,0 +1,185 @@
+import { channel, error } from "simurgh";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { z } from "zod";
+import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
+import {
+  delay,
+  passInLeaps,
+  type RoomClient,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../../support/room-cluster.js";
+
+const cluster = useRoomCluster();
+afterEach(() => void vi.restoreAllMocks());
+
+const sized = z.object({ length: z.number() });
+
+const room = channel()
+  .state(() => ({ count: 0, text: "" }))
+  .join(() => {})
+  .task("wait", (task) => delay(1_000 + task.state.count))
+  .action("start", (room) => room.start("wait"))
+  .action("add", (room) => ({ count: ++room.state.count }))
+  .action("bid", () => error({ reason: "too low" }))
+  .action("echo", sized, (_room, { length }) => ({ text: "x".repeat(length) }))
+  .action("write", sized, (room, { length }) => {
+    room.state.text = "x".repeat(length);
+  })
+  .action("strict", z.strictObject({ list: z.array(z.number()).optional() }), () => {});
+
+const small = { rooms: { memoryBytesMax: 1_000_000 } };
+
+async function outcomeOf(client: RoomClient, event: string, payload?: object): Promise<unknown> {
+  const { status, response } = await client.ask(event, payload);
+  return response.reason ?? status;
+}
+
+async function tryJoin(node: RoomNode, topic: string, name = "Ada"): Promise<unknown> {
+  return outcomeOf(await node.connect(topic, name), "phx_join");
+}
+
+/** Has the server call actions with large replies, until the room refuses one. */
+async function fillWithReplies({ endpoint }: RoomNode, topic: string): Promise<void> {
+  for (let calls = 0; calls < 100; calls++) {
+    const { status } = await settled(endpoint.room(topic).call("echo", { length: 20_000 }));
+    if (status !== "ok") return;
+  }
+  throw new Error("the room has refused no action");
+}
+
+describe("too many actions", () => {
+  async function flood() {
+    const node = await cluster().start(room, small);
+    const ada = await node.join("room:1");
+    const bids = await settled(Promise.all(Array.from({ length: 350 }, () => ada.push("bid"))));
+
+    expect(bids[0]?.response).toEqual({ reason: "too low" });
+    return { node, ada };
+  }
+
+  it("refuses a client whose replies have taken its share, until the time that it is told", async () => {
+    const { ada } = await flood();
+    const { response } = await ada.ask("add");
+    expect(response).toEqual({ reason: "too many actions", retry_after_ms: expect.any(Number) });
+
+    await passInLeaps(Number(response.retry_after_ms));
+    expect((await ada.ask("add")).response).toEqual({ count: 1 });
+  });
+
+  it("follows the user to a new connection, and spares the other users", async () => {
+    const { node } = await flood();
+
+    expect(await outcomeOf(await node.join("room:2", "Ada"), "add")).toBe("too many actions");
+    expect(await outcomeOf(await node.join("room:1", "Bob"), "add")).toBe("ok");
+  });
+});
+
+describe("too many new rooms", () => {
+  const two = { rooms: { newRoomsPerMinute: 2 } };
+  const callingRoom = channel()
+    .state(() => ({ count: 0 }))
+    .action("add", (room) => ({ count: ++room.state.count }))
+    .join(async (ch) => {
+      const [reply] = await Promise.all([ch.call("add"), ch.call("add")]);
+      return reply.status === "ok" ? undefined : reply;
+    });
+
+  describe.each([
+    ["a plain join", room],
+    ["calls in join", callingRoom],
+  ])("with %s", (_, definition) => {
+    it("refuses a further room, stores nothing of it, and allows it later", async () => {
+      const node = await cluster().start(definition, two);
+      await node.join("room:1");
+      await node.join("room:2");
+
+      expect(await tryJoin(node, "room:3")).toBe("too many new rooms");
+      expect(await (await cluster().open()).tags(["room:3"])).toEqual([undefined]);
+      expect(await tryJoin(node, "room:4", "Bob")).toBe("ok");
+
+      await passInLeaps(30_000);
+      expect(await tryJoin(node, "room:3")).toBe("ok");
+    });
+
+    it("does not count rooms that exist, also if the node has closed them", async () => {
+      const node = await cluster().start(definition, two);
+      for (const id of [1, 2, 3]) await settled(node.endpoint.room(`room:${id}`).call("add"));
+      await passInLeaps(12_000);
+      expect(node.endpoint.stats().rooms?.open).toBe(0);
+
+      for (const id of [1, 2, 3, 4, 5, 1]) expect(await tryJoin(node, `room:${id}`)).toBe("ok");
+    });
+  });
+});
+
+describe("rooms.memoryBytesMax", () => {
+  it("refuses the heavy room and further rooms, spares a light one, and recovers after 150 s", async () => {
+    const node = await cluster().start(room, small);
+    const heavy = await node.join("room:heavy");
+    const light = await node.join("room:light");
+    await fillWithReplies(node, "room:heavy");
+
+    expect(await outcomeOf(heavy, "add")).toBe("room busy");
+    expect(await tryJoin(node, "room:new")).toBe("room busy");
+    expect(await outcomeOf(light, "add")).toBe("ok");
+    expect(node.log.join()).toContain("rooms.memoryBytesMax");
+
+    await passInLeaps(153_000);
+    expect((await heavy.ask("add")).response).toEqual({ count: 1 });
+    expect(await tryJoin(node, "room:new")).toBe("ok");
+  });
+
+  it("lets the owner refuse the actions from another node, which then do not count", async () => {
+    const [node] = await cluster().startThree(room, small);
+    const [owner, other] = await cluster().ownerAndOthers(() =>
+      settled(node.endpoint.room("room:1").call("add")),
+    );
+    const ada = await other.join("room:1");
+    await fillWithReplies(owner, "room:1");
+
+    expect(await outcomeOf(ada, "add")).toBe("room busy");
+    expect(other.log.join()).not.toContain("rooms.memoryBytesMax");
+
+    await passInLeaps(153_000);
+    expect((await ada.ask("add")).response).toEqual({ count: 2 });
+  });
+
+  it("counts nothing once the rooms have closed and their logs have expired", async () => {
+    const hold = vi.spyOn(RoomMemory.prototype, "hold");
+    const counted = () =>
+      [...new Set(hold.mock.contexts)].flatMap((memory) =>
+        memory instanceof RoomMemory ? memory.bytes : [],
+      );
+
+    for (const node of await cluster().startThree(room)) {
+      for (const topic of ["room:1", "room:2", "room:3"]) {
+        const ada = await node.join(topic);
+        for (const length of [100_000, 10, 50_000]) await ada.ask("write", { length });
+        for (const action of ["start", "add", "bid"]) await ada.ask(action);
+        await ada.ask("phx_leave");
+      }
+    }
+    expect(Math.min(...counted())).toBeGreaterThan(50_000);
+
+    await passInLeaps(165_000);
+    expect(counted()).toEqual([0, 0, 0]);
+  });
+});
+
+describe("the refusal of an invalid payload", () => {
+  it.each([
+    ["a long key", { ["k".repeat(600_000)]: 1 }],
+    ["many wrong items", { list: Array(5_000).fill("x") }],
+  ])("is short for %s, and so is the log", async (_, payload) => {
+    const node = await cluster().start(room);
+    const ada = await node.join("room:1");
+    const { response } = await ada.ask("strict", payload);
+
+    expect(response.reason).toBe("invalid payload");
+    expect(JSON.stringify(response).length).toBeLessThan(5_000);
+    expect(node.log.join().length).toBeLessThan(1_000);
+    expect(await outcomeOf(ada, "add")).toBe("ok");
+  });
+});

@@ -1,0 +1,101 @@
+import { channel, type Task } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+type State = { text: string; list: number[] };
+
+const forEver = () => new Promise(() => {});
+
+/** `states` has what each attempt has read at its start. */
+function roomWithTasks(
+  textLength: number,
+  work: (task: Task<State, Record<never, never>>) => Promise<unknown>,
+) {
+  const states: State[] = [];
+  const room = channel<Record<never, never>>()
+    .state((): State => ({ text: "x".repeat(textLength), list: [] }))
+    .join(() => {})
+    .task("work", (task) => {
+      states.push(task.state);
+      return work(task);
+    })
+    .action("start", z.object({ count: z.number() }), (room, { count }) => {
+      for (let key = 0; key < count; key++) room.start("work", String(key));
+    });
+  return { room, states };
+}
+
+function start({ endpoint }: RoomNode, count: number, topic = "room:1"): Promise<unknown> {
+  return settled(endpoint.room(topic).call("start", { count }));
+}
+
+const running = ({ endpoint }: RoomNode) => endpoint.stats().rooms?.tasks_running;
+
+describe("rooms.tasksMax", () => {
+  it("lets further tasks of a room wait for a free place", async () => {
+    const { room, states } = roomWithTasks(0, () => delay(2_000));
+    const node = await cluster().start(room, { rooms: { tasksMax: 2 } });
+    await start(node, 5);
+
+    await pass(1_900);
+    expect(states).toHaveLength(2);
+    await pass(1_000);
+    expect(states).toHaveLength(4);
+    await pass(5_000);
+    expect(states).toHaveLength(5);
+    expect(running(node)).toBe(0);
+  });
+
+  it("holds for rooms that commit at the same time, and forgets no room that waits long", async () => {
+    const { room, states } = roomWithTasks(0, () => delay(15_000));
+    const node = await cluster().start(room, { rooms: { tasksMax: 3 } });
+    const calls = [1, 2, 3, 4, 5].map((id) => node.endpoint.room(`room:${id}`).call("start", { count: 1 }));
+    await settled(Promise.all(calls));
+
+    await pass(14_000);
+    expect(states).toHaveLength(3);
+    await pass(3_000);
+    expect(states).toHaveLength(5);
+  });
+
+  it("leaves further tasks to the other nodes", async () => {
+    const { room, states } = roomWithTasks(0, forEver);
+    const nodes = await cluster().startThree(room, { rooms: { tasksMax: 2 } });
+    await start(nodes[0], 7);
+    await pass(5_000);
+
+    expect(nodes.map(running)).toEqual([2, 2, 2]);
+    expect(states).toHaveLength(6);
+  });
+});
+
+describe("the state of a task", () => {
+  it.each([0, 200_000])("is its own copy, with a text of %i characters", async (textLength) => {
+    const { room, states } = roomWithTasks(textLength, async (task) => task.state.list.push(1));
+    const node = await cluster().start(room);
+    await start(node, 3);
+    await pass(100);
+
+    expect(states.map(({ list }) => list)).toEqual([[1], [1], [1]]);
+    expect(await settled(node.endpoint.room("room:1").state())).toMatchObject({ list: [] });
+  });
+
+  it("is shared and frozen when the copies have 4 MB, until their tasks have ended", async () => {
+    const { room, states } = roomWithTasks(200_000, () => delay(1_000));
+    const node = await cluster().start(room);
+    await start(node, 250);
+    await pass(2_000);
+
+    const shared = states.filter((state) => Object.isFrozen(state) && Object.isFrozen(state.list));
+    expect(states).toHaveLength(250);
+    expect(shared).toHaveLength(250 - 19);
+    expect(new Set(shared).size).toBe(1);
+
+    await start(node, 2);
+    await pass(100);
+    expect(states.slice(250).map(Object.isFrozen)).toEqual([false, false]);
+  });
+});
