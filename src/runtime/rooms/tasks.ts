@@ -1,11 +1,11 @@
 import type { Job, RoomRecord } from "../../core/rooms/record.js";
-import type { Json } from "../../core/shared/json.js";
 import { SimurghError, stackOf } from "../errors.js";
 import type { Reply } from "../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../session/room-definition.js";
-import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
+import { copyOf, isNewerThanCode } from "./commit/state.js";
 import { jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
+import { type HeldState, HeldStates } from "./limits/held-states.js";
 import type { TaskEnd, TaskUpdate } from "./operations.js";
 import type { RoomContext } from "./room-context.js";
 import { UpdateGatherer } from "./update-gatherer.js";
@@ -31,12 +31,12 @@ export class Tasks {
   readonly #context: RoomContext;
   /** By the id of the lease. An attempt that has ended stays until the record says so, or it would start again. */
   readonly #attempts = new Map<string, Attempt>();
-  /** The states with which attempts have begun, and how many hold each of them. */
-  readonly #heldStates = new Map<Json, number>();
+  readonly #heldStates: HeldStates;
   #isStopping = false;
 
   constructor(topic: string, definition: RoomDefinition, context: RoomContext, requests: Requests) {
     this.#host = { topic, definition, ...requests };
+    this.#heldStates = new HeldStates(definition, context.memory);
     this.#context = context;
   }
 
@@ -56,6 +56,9 @@ export class Tasks {
 
   /** Starts and aborts attempts, so that they match the record. */
   follow(record: RoomRecord | undefined): void {
+    const { taskBudget } = this.#context;
+    this.#heldStates.follow(record?.state ?? null);
+
     const own = new Map<string, Job>();
     if (record !== undefined && !isNewerThanCode(record, this.#host.definition)) {
       for (const job of record.jobs) {
@@ -67,7 +70,8 @@ export class Tasks {
       if (own.has(lease)) continue;
 
       this.#attempts.delete(lease);
-      this.#count(attempt.state, -1);
+      taskBudget.count--;
+      this.#heldStates.release(attempt.state);
       attempt.releaseCopy();
       attempt.abort("the task was cancelled, or runs on another node");
     }
@@ -75,27 +79,14 @@ export class Tasks {
     for (const [lease, job] of own) {
       if (record === undefined || this.#attempts.has(lease)) continue;
 
-      const attempt = new Attempt(this.#host, this.#context, lease, job, record);
+      const attempt = new Attempt(this.#host, this.#context, lease, job, this.#heldStates.hold(record));
       this.#attempts.set(lease, attempt);
-      this.#count(attempt.state, 1);
+      taskBudget.count++;
 
       // The commit that took the lease may have been under way when the node began to stop.
       if (this.#isStopping) attempt.release();
       else void attempt.run();
     }
-  }
-
-  /** An old state keeps the parts that have changed since. They are not known, so it counts with its size as JSON. */
-  #count(state: Json, change: 1 | -1): void {
-    const { taskBudget, memory } = this.#context;
-    const before = this.#heldStates.get(state) ?? 0;
-    const holders = before + change;
-
-    taskBudget.count += change;
-    if (before === 0 || holders === 0) memory.hold(change * jsonBytes.of(state));
-
-    if (holders === 0) this.#heldStates.delete(state);
-    else this.#heldStates.set(state, holders);
   }
 
   /** Aborts all attempts, and offers their tasks to the other nodes. */
@@ -106,6 +97,7 @@ export class Tasks {
 }
 
 class Attempt {
+  readonly state: HeldState;
   readonly #host: TaskHost;
   readonly #context: RoomContext;
   readonly #lease: string;
@@ -114,23 +106,18 @@ class Attempt {
   /** Updates are committed in order, so this one settles last. */
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
-  readonly #record: RoomRecord;
   readonly #gatherer: UpdateGatherer;
   /** Undefined until the task reads its state. */
   #given: { readonly state: unknown } | undefined = undefined;
   #copiedBytes = 0;
 
-  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, record: RoomRecord) {
+  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: HeldState) {
     this.#host = host;
     this.#context = context;
     this.#lease = lease;
     this.#job = job;
-    this.#record = record;
+    this.state = state;
     this.#gatherer = new UpdateGatherer(context.clock);
-  }
-
-  get state(): Json {
-    return this.#record.state;
   }
 
   /** Never rejects. */
@@ -166,7 +153,7 @@ class Attempt {
   #stateForTask(): unknown {
     if (this.#given !== undefined) return this.#given.state;
 
-    const state = migratedStateOf(this.#host.definition, this.#record);
+    const state = this.state.migrated;
     const bytes = jsonBytes.of(state);
     const isCopied =
       bytes <= ALWAYS_COPIED_BYTES || (!this.#isOver && this.#context.taskBudget.takeCopy(bytes));

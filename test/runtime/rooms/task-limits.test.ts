@@ -99,3 +99,33 @@ describe("the state of a task", () => {
     expect(states.slice(250).map(Object.isFrozen)).toEqual([false, false]);
   });
 });
+
+describe("the old states that tasks keep", () => {
+  /** Starts 100 tasks, each after a change of a state of 100 KB. Resolves with the number that run. */
+  async function startAfterEach(change: (state: State, key: number) => void) {
+    const room = channel()
+      .state((): State => ({ text: "x".repeat(100_000), list: [] }))
+      .join(() => {})
+      .task("work", forEver)
+      .action("enter", z.object({ key: z.number() }), (room, { key }) => {
+        change(room.state, key);
+        room.start("work", String(key));
+      });
+    const node = await cluster().start(room, { rooms: { memoryBytesMax: 10_000_000 } });
+
+    for (let key = 0; key < 100; key++) await settled(node.endpoint.room("room:1").call("enter", { key }));
+    await pass(10);
+    return running(node);
+  }
+
+  it("count only with the parts that have changed since", async () => {
+    expect(await startAfterEach((state, key) => state.list.push(key))).toBe(100);
+  });
+
+  it("make further tasks wait if they share nothing", async () => {
+    const count = await startAfterEach((state, key) => {
+      state.text = key + state.text;
+    });
+    expect(count).toBeLessThan(15);
+  });
+});
