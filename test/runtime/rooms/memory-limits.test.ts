@@ -4,6 +4,7 @@ import { z } from "zod";
 import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
 import {
   delay,
+  pass,
   passInLeaps,
   type RoomClient,
   type RoomNode,
@@ -144,6 +145,18 @@ describe("rooms.memoryBytesMax", () => {
 
     await passInLeaps(153_000);
     expect((await ada.ask("add")).response).toEqual({ count: 2 });
+  });
+
+  it("lets the caller's node refuse, although the owner has memory", async () => {
+    const roomy = await cluster().start(room);
+    const full = await cluster().start(room, small);
+    const ada = await full.join("room:1");
+    await settled(roomy.endpoint.room("room:1").call("write", { length: 250_000 }));
+    await pass(10);
+
+    expect(await outcomeOf(ada, "add")).toBe("room busy");
+    expect(full.log.join()).toContain("rooms.memoryBytesMax");
+    expect(roomy.log).toEqual([]);
   });
 
   it("counts nothing once the rooms have closed and their logs have expired", async () => {
