@@ -51,8 +51,20 @@ export interface TaskEnd extends Identified {
 
 /** The memory of an operation that waits. */
 export function heapBytesOf(operation: Operation): number {
-  const textLength = operation.kind === "action" ? operation.payload.length + operation.assigns.length : 0;
-  return OPERATION_BYTES + 2 * textLength;
+  if (operation.kind !== "action") return OPERATION_BYTES;
+
+  const { payload, assigns } = operation;
+  const parts = countOf("{", payload) + countOf("[", payload);
+  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + PART_BYTES * parts;
 }
 
 const OPERATION_BYTES = 500;
+
+/** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
+const PART_BYTES = 32;
+
+function countOf(character: string, text: string): number {
+  let count = 0;
+  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++;
+  return count;
+}

@@ -117,6 +117,12 @@ export class WorkingCopy {
     if (outputBytes > this.outputBytesMax)
       return this.#refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
 
+    // The size of an output is unknown when its action is admitted, and the log keeps it for minutes.
+    if (outputBytes > SMALL_STATE_BYTES && !this.#next.limits.hasMemoryToGrow) {
+      this.#context.memory.reportRefusal();
+      return failures.busy;
+    }
+
     if (reply.status !== "ok") {
       this.outputBytes += replyBytes;
       return reply;
