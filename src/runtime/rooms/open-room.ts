@@ -23,7 +23,7 @@ import { Readers } from "./store/readers.js";
 import { FORMAT_AGE_MS_MAX } from "./store/store-format.js";
 import { StoredRoom } from "./store/stored-room.js";
 import { WriteTurns } from "./store/write-turns.js";
-import { Tasks } from "./tasks.js";
+import { Tasks } from "./tasks/tasks.js";
 
 /** The pause after the store has failed. */
 const RETRY_MS = 200;

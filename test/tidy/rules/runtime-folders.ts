@@ -65,6 +65,7 @@ const knownInRooms: Readonly<Record<string, readonly string[]>> = {
   limits: [],
   commit: sharedInRooms,
   store: [...sharedInRooms, "commit"],
+  tasks: [...sharedInRooms, "commit"],
   cluster: [...sharedInRooms, "commit"],
   clients: [...sharedInRooms, "commit", "room-host.ts"],
 };

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "../../contracts/clock.js";
+import type { Cancel, Clock } from "../../../contracts/clock.js";
 
 /** A task that does not await its updates, such as one that streams words, causes one commit in this time. */
 const GATHER_MS = 40;

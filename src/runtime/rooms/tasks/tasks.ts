@@ -1,13 +1,13 @@
-import type { Job, RoomRecord } from "../../core/rooms/record.js";
-import { SimurghError, stackOf } from "../errors.js";
-import type { Reply } from "../result.js";
-import type { RoomDefinition, UntypedRoom, UntypedTask } from "../session/room-definition.js";
-import { copyOf, isNewerThanCode } from "./commit/state.js";
-import { jsonBytes } from "./commit/state-size.js";
-import { failures } from "./failures.js";
-import { type HeldState, HeldStates } from "./limits/held-states.js";
-import type { TaskEnd, TaskUpdate } from "./operations.js";
-import type { RoomContext } from "./room-context.js";
+import type { Job, RoomRecord } from "../../../core/rooms/record.js";
+import { SimurghError, stackOf } from "../../errors.js";
+import type { Reply } from "../../result.js";
+import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../session/room-definition.js";
+import { copyOf, isNewerThanCode } from "../commit/state.js";
+import { jsonBytes } from "../commit/state-size.js";
+import { failures } from "../failures.js";
+import type { TaskEnd, TaskUpdate } from "../operations.js";
+import type { RoomContext } from "../room-context.js";
+import { type HeldState, HeldStates } from "./held-states.js";
 import { UpdateGatherer } from "./update-gatherer.js";
 
 /** Each task gets its own copy of a state of up to this size. */

@@ -4,7 +4,7 @@ import type { Json } from "../../../core/shared/json.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { migratedStateOf } from "../commit/state.js";
 import { heapBytes } from "../commit/state-size.js";
-import type { RoomMemory } from "./memory.js";
+import type { RoomMemory } from "../limits/memory.js";
 
 /** The memory for a place in a list or an object, without its value. */
 const PLACE_BYTES = { list: 8, object: 24 };
