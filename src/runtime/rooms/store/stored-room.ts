@@ -126,16 +126,16 @@ export class StoredRoom {
     return isWritten ? entry.length : undefined;
   }
 
-  /** Removes the snapshots that are left from before `record`, which has format 1. Undefined: the room has no record. */
-  async removeSnapshots(record: RoomRecord | undefined): Promise<void> {
+  /** Removes the snapshots that no record will name. `known` saves work, as in `read`. */
+  async removeSnapshots(known: RoomRecord | undefined): Promise<void> {
     const keys = SLOTS.map((slot) => slotKey(this.#topic, slot));
     const tags = await this.#store.tags(keys);
-    if (tags.every((tag) => tag === undefined) || !(await this.#isCurrent(record))) return;
+    if (tags.every((tag) => tag === undefined)) return;
 
+    const { record } = await this.read(known);
     for (const [index, key] of keys.entries()) {
       const tag = tags[index];
-      const mayBeNamedNext = tag !== undefined && record !== undefined && isSnapshotOf(tag, record.tag);
-      if (tag !== undefined && !mayBeNamedNext) await this.#store.remove(key, tag);
+      if (tag !== undefined && !isNeeded(tag, record)) await this.#store.remove(key, tag);
     }
   }
 
@@ -191,9 +191,9 @@ export class StoredRoom {
     return isWritten ? { slot, tag, version } : undefined;
   }
 
-  async #isCurrent(record: RoomRecord | undefined): Promise<boolean> {
+  async #isCurrent(record: RoomRecord): Promise<boolean> {
     const [tag] = await this.#store.tags([this.#topic]);
-    return tag === record?.tag;
+    return tag === record.tag;
   }
 
   /** A refusal, because the other rooms of the store are not affected. */
@@ -201,6 +201,12 @@ export class StoredRoom {
     const fix = "restore all keys of the store from one backup";
     return new SimurghError("store_refused", `the store has lost the snapshot of ${this.#topic}: ${fix}`);
   }
+}
+
+/** Whether the current record names a snapshot, or the next one may. */
+function isNeeded(slotTag: string, record: RoomRecord | undefined): boolean {
+  if (record === undefined) return false;
+  return slotTag === record.derivation?.snapshot.tag || isSnapshotOf(slotTag, record.tag);
 }
 
 function storedFormOf(record: RoomRecord): RoomRecord | ChangesRecord {

@@ -83,7 +83,8 @@ async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
   const commit = { version, tag, parent: base.tag, broadcasts: [], replies: [], endsRoom: false };
 
   const isWritten = (await room.write(base, record, { format: ROOM_FORMAT, ...commit })) !== undefined;
-  if (isWritten) await room.removeSnapshots(record);
+  // After a conflict, the commit of a node has done the same. In a busy room, this one would never win.
+  await room.removeSnapshots(record);
   return isWritten && base.derivation !== undefined;
 }
 
