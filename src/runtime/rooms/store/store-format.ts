@@ -70,12 +70,15 @@ export class StoreFormat {
 
   /** Reads the setting unless that was done lately. */
   async refresh(ageMsMax = REFRESH_MS): Promise<void> {
-    if (this.#context.clock.monotonic() - this.#readAtMs < ageMsMax) return;
+    const tooOldAtMs = this.#context.clock.monotonic() - ageMsMax;
 
-    this.#reading ??= this.#read().finally(() => {
-      this.#reading = undefined;
-    });
-    await this.#reading;
+    // A read that is under way may have begun too early.
+    while (this.#readAtMs <= tooOldAtMs) {
+      this.#reading ??= this.#read().finally(() => {
+        this.#reading = undefined;
+      });
+      await this.#reading;
+    }
   }
 
   async #read(): Promise<void> {
