@@ -89,11 +89,14 @@ export class StoreFormat {
     const oldNode = this.#findOldNode();
     const firstFormat = this.#store.isNew === true && oldNode === undefined ? 2 : 1;
     const roomFormat = setting?.value.roomFormat ?? firstFormat;
+
+    if (setting === undefined || oldNode !== undefined) {
+      const isWritten = await writeFormat(this.#store, setting, { roomFormat, oldNode }, ids);
+      // Another node was first, and may have chosen the other format. `refresh` reads again.
+      if (!isWritten && setting === undefined) return;
+    }
+
     this.#format = roomFormat;
     this.#readAtMs = beganAtMs;
-
-    // If the write conflicts, another node has done the same.
-    if (setting === undefined || oldNode !== undefined)
-      await writeFormat(this.#store, setting, { roomFormat, oldNode }, ids);
   }
 }
