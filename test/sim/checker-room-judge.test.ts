@@ -1,6 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { ChangeCause } from "../checker/node/ledger-events.js";
-import { type Action, judgeRooms, type Push, type Seen } from "../checker/workloads/room-judge.js";
+import { pagesAfter } from "../checker/node/ledger-pages.js";
+import {
+  type Action,
+  judgePages,
+  judgeRooms,
+  type Push,
+  type Seen,
+} from "../checker/workloads/room-judge.js";
 
 const topic = "ledger:1";
 const atMs = 5_000;
@@ -100,5 +107,23 @@ describe("the checker's judge of rooms", () => {
     ["leaked", ({ seen }) => seen.push({ type: "state", state: Object({ count: 8, causes: [] }), atMs })],
   ])("finds: %s", (kind, change) => {
     expect(violationsOf(change)).toContain(kind);
+  });
+});
+
+describe("the judge of pages", () => {
+  const topic = "ledger:1a";
+  const causes = Array.from({ length: 500 }, (_, index): ["push", string] => ["push", String(index)]);
+  const kindsFor = (pages: string[]) => judgePages({ topic, causes, pages }, 0).map(({ kind }) => kind);
+
+  it("accepts the pages that the changes yield", () => {
+    expect(kindsFor(pagesAfter(topic, causes))).toEqual([]);
+  });
+
+  it("notices a wrong change, although later ones have rewritten its page", () => {
+    expect(kindsFor(pagesAfter(topic, causes.with(3, ["push", "another"])))).toEqual(["corrupted"]);
+  });
+
+  it("notices missing pages", () => {
+    expect(kindsFor([])).toEqual(["corrupted"]);
   });
 });

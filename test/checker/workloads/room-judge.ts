@@ -3,6 +3,7 @@
 import type { PushResult } from "../clients/user.js";
 import type { Excuse } from "../journal.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../node/ledger-events.js";
+import { pagesAfter } from "../node/ledger-pages.js";
 import type { Violation } from "../scene.js";
 
 export type Action = "add" | "refuse" | "note" | "schedule" | "start";
@@ -74,6 +75,23 @@ export function judgeRooms(evidence: RoomEvidence): Violation[] {
     }
   }
   return violations;
+}
+
+/** What a room lists for a client at the end. */
+export interface Audit {
+  readonly topic: string;
+  readonly causes: readonly ChangeCause[];
+  readonly pages: readonly string[];
+}
+
+/** The pages of a room must be the result of the changes that it lists. */
+export function judgePages({ topic, causes, pages }: Audit, atMs: number): Violation[] {
+  const expected = pagesAfter(topic, causes);
+  const wrong = expected.filter((page, index) => page !== pages[index]).length;
+  if (wrong === 0 && pages.length === expected.length) return [];
+
+  const text = `${topic}: has ${pages.length} of ${expected.length} pages, and ${wrong} do not match its changes`;
+  return [{ kind: "corrupted", text, atMs }];
 }
 
 /** The numbers of the changes that have this cause. */

@@ -7,7 +7,15 @@ import type { Room, User } from "../clients/user.js";
 import type { Change } from "../node/ledger-events.js";
 import { loadClient } from "../releases.js";
 import type { Judgement, Scene, Workload } from "../scene.js";
-import { type Action, judgeRooms, type Push, type RoomEvidence, type RoomView } from "./room-judge.js";
+import {
+  type Action,
+  type Audit,
+  judgePages,
+  judgeRooms,
+  type Push,
+  type RoomEvidence,
+  type RoomView,
+} from "./room-judge.js";
 
 const pushPeriodMs = 40;
 
@@ -144,16 +152,17 @@ async function judgeWhenSettled(
     const seen = structuredClone({ pushes, views: seats.map(({ view }) => view) });
     const wasAnswered = seats.every(({ waitingPushes }) => waitingPushes === 0);
 
-    const ledgers = await Promise.all(
-      topics.map(async (topic) => [topic, await audit(seats, topic, deadlineMs)]),
-    );
+    const audits = await Promise.all(topics.map((topic) => audit(seats, topic, deadlineMs)));
     const evidence: RoomEvidence = {
       ...seen,
-      ledgers: Object.fromEntries(ledgers),
+      ledgers: Object.fromEntries(audits.map(({ topic, causes }) => [topic, causes])),
       excuses: scene.journal.excuses,
       endedAtMs: Date.now(),
     };
-    const violations = judgeRooms(evidence);
+    const violations = [
+      ...judgeRooms(evidence),
+      ...audits.flatMap((one) => judgePages(one, evidence.endedAtMs)),
+    ];
     const summary = summaryOf(evidence);
 
     const certain = violations.filter(({ kind }) => !mayStillHappen.includes(kind));
@@ -166,12 +175,12 @@ async function judgeWhenSettled(
   }
 }
 
-/** The list of a room's changes, as a client gets it. */
-async function audit(seats: readonly Seat[], topic: string, deadlineMs: number): Promise<unknown> {
+/** A room's changes and pages, as a client gets them. */
+async function audit(seats: readonly Seat[], topic: string, deadlineMs: number): Promise<Audit> {
   do {
     const seat = seats.find(({ view, room }) => view.topic === topic && room.isJoined);
     const result = await seat?.room.push("audit", {});
-    if (result?.status === "ok") return Object(result.response).causes;
+    if (result?.status === "ok") return { topic, ...Object(result.response) };
 
     await lasting(200);
   } while (Date.now() < deadlineMs);

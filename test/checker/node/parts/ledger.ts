@@ -2,6 +2,7 @@ import { channel, error, type Room } from "simurgh";
 import { z } from "zod";
 import { lasting } from "../../../support/lasting.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../ledger-events.js";
+import { firstPages, turnPage } from "../ledger-pages.js";
 import type { NodePart } from "../messages.js";
 
 const TASK_STEP_MS = 400;
@@ -9,6 +10,7 @@ const TASK_STEP_MS = 400;
 interface Ledger {
   /** The cause of each change, in order. */
   readonly causes: ChangeCause[];
+  readonly pages: string[];
 }
 
 interface Events {
@@ -21,6 +23,7 @@ const push = z.object({ id: z.string() });
 /** Numbers a change, and tells the clients. */
 function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast">, cause: ChangeCause): Change {
   const change = { count: room.state.causes.push(cause), cause };
+  turnPage(room.state.pages, change.count, cause);
   room.broadcast("changed", change);
   return change;
 }
@@ -29,7 +32,7 @@ function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast">, cause: 
 export default function ledgerPart(): NodePart {
   const ledger = channel<Events>()
     .history("noted")
-    .state((): Ledger => ({ causes: [] }))
+    .state((topic): Ledger => ({ causes: [], pages: firstPages(topic) }))
     .join(() => {})
     .view(({ causes }) => ({ count: causes.length }))
     .action("add", push, (room, { id }) => record(room, ["push", id]))
@@ -58,7 +61,7 @@ export default function ledgerPart(): NodePart {
         await update((room) => void record(room, ["task", key, attempt, step]));
       }
     })
-    .action("audit", (room) => ({ causes: room.state.causes }));
+    .action("audit", (room) => ({ causes: room.state.causes, pages: room.state.pages }));
 
   return { channels: { "ledger:*": ledger } };
 }

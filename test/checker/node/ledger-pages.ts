@@ -1,0 +1,31 @@
+/** The pages make a room of `parts/ledger.ts` large, so that its store keeps it as snapshots and changes. */
+
+import { createHash } from "node:crypto";
+import type { ChangeCause } from "./ledger-events.js";
+
+/** 26 KB. Each change rewrites one page, so a snapshot is due after about 25 commits. */
+const PAGES = 200;
+
+/** One of the three rooms of a run has pages. */
+export function firstPages(topic: string): string[] {
+  return topic.endsWith("a") ? Array.from({ length: PAGES }, (_, index) => digestOf([topic, index])) : [];
+}
+
+/** A page depends on its former text, so that no later change hides a wrong one. */
+export function turnPage(pages: string[], count: number, cause: ChangeCause): void {
+  if (pages.length === 0) return;
+
+  const index = count % pages.length;
+  pages[index] = digestOf([pages[index], cause]);
+}
+
+/** What the pages of a room must be after these changes. */
+export function pagesAfter(topic: string, causes: readonly ChangeCause[]): string[] {
+  const pages = firstPages(topic);
+  for (const [index, cause] of causes.entries()) turnPage(pages, index + 1, cause);
+  return pages;
+}
+
+function digestOf(value: unknown): string {
+  return createHash("sha512").update(JSON.stringify(value)).digest("hex");
+}
