@@ -443,7 +443,7 @@ describe("the format of a store", () => {
 
   it("is the same on two nodes that both try to set it first", async () => {
     const thaw = deferred();
-    const slow = storeWith({ isNew: true }, (request, method, key) =>
+    const slow = storeWith({}, (request, method, key) =>
       method === "write" && key === "phx_format" ? thaw.promise.then(request) : request(),
     );
     const late = await cluster().start(boards, { store: slow });
@@ -451,10 +451,21 @@ describe("the format of a store", () => {
     const resized = call(late, { kind: "resize", n: 300 });
     await pass(10);
 
-    await act(await cluster().start(boards, { store: storeWith({}) }), "resize", 1, "room:2");
+    await act(await cluster().start(boards), "resize", 1, "room:2");
     thaw.resolve();
 
-    expect(await settled(resized)).toMatchObject(TOO_LARGE);
+    expect(await settled(resized)).toMatchObject(OK);
+  });
+
+  it("is 2 although another node has used the store before the one that has created it", async () => {
+    const quick = await cluster().start(boards, { store: storeWith({}) });
+    await act(quick, "resize", 1);
+
+    await cluster().start(boards);
+    await pass(7_000);
+    await fill(quick);
+
+    expect(await stored()).toEqual({ format: 2, snapshots: 2 });
   });
 });
 

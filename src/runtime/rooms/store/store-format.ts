@@ -21,6 +21,8 @@ export interface FormatSetting {
   readonly roomFormat: RoomFormat;
   /** A node of 0.3.0. The nodes that are linked with it write the setting again after each read, so that a command can tell that it runs. */
   readonly oldNode?: string | undefined;
+  /** The node that chose format 1 could not tell whether the store is new. The node that has created the store corrects that. */
+  readonly isGuess?: boolean;
 }
 
 /** Undefined if no node of this release has used the store. */
@@ -87,13 +89,16 @@ export class StoreFormat {
     const setting = await readFormat(this.#store);
 
     const oldNode = this.#findOldNode();
-    const firstFormat = this.#store.isNew === true && oldNode === undefined ? 2 : 1;
-    const roomFormat = setting?.value.roomFormat ?? firstFormat;
+    const isNew = this.#store.isNew === true;
+    const isUndecided = setting === undefined || (isNew && setting.value.isGuess === true);
+    const firstFormat = isNew && oldNode === undefined ? 2 : 1;
+    const roomFormat = isUndecided ? firstFormat : setting.value.roomFormat;
 
-    if (setting === undefined || oldNode !== undefined) {
-      const isWritten = await writeFormat(this.#store, setting, { roomFormat, oldNode }, ids);
+    if (isUndecided || oldNode !== undefined) {
+      const isGuess = !isNew && oldNode === undefined;
+      const isWritten = await writeFormat(this.#store, setting, { roomFormat, oldNode, isGuess }, ids);
       // Another node was first, and may have chosen the other format. `refresh` reads again.
-      if (!isWritten && setting === undefined) return;
+      if (!isWritten && isUndecided) return;
     }
 
     this.#format = roomFormat;
