@@ -3,8 +3,11 @@
 import { createHash } from "node:crypto";
 import type { ChangeCause } from "./ledger-events.js";
 
-/** 26 KB. Each change rewrites one page, so a snapshot is due after about 25 commits. */
+/** 26 KB. */
 const PAGES = 200;
+
+/** So many that a snapshot is due after about ten commits. */
+const PAGES_PER_CHANGE = 5;
 
 /** One of the three rooms of a run has pages. */
 export function firstPages(topic: string): string[] {
@@ -12,17 +15,19 @@ export function firstPages(topic: string): string[] {
 }
 
 /** A page depends on its former text, so that no later change hides a wrong one. */
-export function turnPage(pages: string[], count: number, cause: ChangeCause): void {
+export function turnPages(pages: string[], count: number, cause: ChangeCause): void {
   if (pages.length === 0) return;
 
-  const index = count % pages.length;
-  pages[index] = digestOf([pages[index], cause]);
+  for (let turned = 0; turned < PAGES_PER_CHANGE; turned++) {
+    const index = (count * PAGES_PER_CHANGE + turned) % pages.length;
+    pages[index] = digestOf([pages[index], cause]);
+  }
 }
 
 /** What the pages of a room must be after these changes. */
 export function pagesAfter(topic: string, causes: readonly ChangeCause[]): string[] {
   const pages = firstPages(topic);
-  for (const [index, cause] of causes.entries()) turnPage(pages, index + 1, cause);
+  for (const [index, cause] of causes.entries()) turnPages(pages, index + 1, cause);
   return pages;
 }
 

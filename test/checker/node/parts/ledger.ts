@@ -2,7 +2,7 @@ import { channel, error, type Room } from "simurgh";
 import { z } from "zod";
 import { lasting } from "../../../support/lasting.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../ledger-events.js";
-import { firstPages, turnPage } from "../ledger-pages.js";
+import { firstPages, turnPages } from "../ledger-pages.js";
 import type { NodePart } from "../messages.js";
 
 const TASK_STEP_MS = 400;
@@ -23,7 +23,7 @@ const push = z.object({ id: z.string() });
 /** Numbers a change, and tells the clients. */
 function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast">, cause: ChangeCause): Change {
   const change = { count: room.state.causes.push(cause), cause };
-  turnPage(room.state.pages, change.count, cause);
+  turnPages(room.state.pages, change.count, cause);
   room.broadcast("changed", change);
   return change;
 }
