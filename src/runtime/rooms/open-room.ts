@@ -272,14 +272,19 @@ export class OpenRoom {
         this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
       this.#historySender.send(record.outbox);
     });
-    if (base?.derivation !== undefined && !isLarge(record)) await this.#stored.removeSnapshots(record);
+    if (base !== undefined && isLarge(base) && !isLarge(record)) await this.#stored.removeSnapshots(record);
   }
 
   async #inStoreFormat(base: RoomRecord, { record, changes }: Proposal): Promise<RoomRecord> {
     const { format } = this.#host;
 
     await format.refresh(FORMAT_AGE_MS_MAX);
-    return format.writesChanges ? this.#stored.asChanges(base, record, changes) : record;
+    if (!format.writesChanges) return record;
+
+    const derived = await this.#stored.asChanges(base, record, changes);
+    // A switch to format 1 finds rooms by their snapshots. It has missed this room if the node was frozen before it stored one.
+    await format.refresh(FORMAT_AGE_MS_MAX);
+    return format.writesChanges ? derived : record;
   }
 
   /** Undefined: there is a commit that only the store can tell. */
