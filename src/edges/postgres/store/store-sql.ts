@@ -110,6 +110,9 @@ function roomTables(schema: string): string {
     due_at_ms bigint
   ) with (fillfactor = 70, ${vacuumOften});
 
+  -- A record is replaced too soon for its compression to pay.
+  alter table ${schema}.rooms alter column record set storage external;
+
   -- The commits of the last minutes.
   create table ${schema}.room_log (
     key text collate "C" not null,
