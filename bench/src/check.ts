@@ -2,6 +2,8 @@ import { contestantsOf, OWN, type Question } from "./contestants.js";
 import { missedLatencies } from "./latency.js";
 import { missedUnderOverload } from "./overload.js";
 import { measureNew, measureSpeed, type Pair, withPairs } from "./pair.js";
+import { BOARD } from "./rooms/actions/workloads.js";
+import { measureGuarded } from "./rooms/actions.js";
 import { figure, table } from "./stats.js";
 
 const SLICES = 5;
@@ -30,7 +32,7 @@ const GATES: readonly Gate[] = [
 
 /** Checks all ratios. Exits with 1 if one is out of range twice. */
 export async function benchCheck(): Promise<void> {
-  for (const count of [missedGates, missedLatencies, missedUnderOverload]) {
+  for (const count of [missedGates, missedLatencies, missedUnderOverload, missedActions]) {
     if (!(await holdsOnce(count))) process.exitCode = 1;
   }
 }
@@ -42,6 +44,25 @@ async function holdsOnce(countMissed: () => Promise<number>): Promise<boolean> {
     console.log(`\n${missed} out of range${attempt < TRIES ? "; measuring again\n" : ""}`);
   }
   return false;
+}
+
+/** The least ratios to 0.3.0 of the actions per CPU second, with the file store. */
+const ACTIONS_LEAST = { board: 5, underWay: 4.5 };
+
+async function missedActions(): Promise<number> {
+  const results = (await measureGuarded()).map(({ workload, ratio }) => {
+    const least = workload === BOARD ? ACTIONS_LEAST.board : ACTIONS_LEAST.underWay;
+    return { workload, ratio, least, holds: ratio >= least };
+  });
+
+  const rows = results.map(({ workload, ratio, least, holds }) => [
+    workload.title,
+    figure(ratio),
+    `>= ${least}`,
+    holds ? "ok" : "MISSED",
+  ]);
+  console.log(table(["actions of rooms, compared with 0.3.0", "measured", "expected", ""], rows));
+  return results.filter(({ holds }) => !holds).length;
 }
 
 async function missedGates(): Promise<number> {

@@ -30,7 +30,7 @@ const benches: Readonly<
     run: benchJoins,
   },
   check: {
-    what: "fails if a ratio of `core`, `latency` or `overload` is out of its range",
+    what: "fails if a ratio of `core`, `latency`, `overload` or `rooms` is out of its range",
     run: benchCheck,
   },
   latency: {
