@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from "../../../contracts/clock.js";
 
 /** A task that does not await its updates, such as one that streams words, causes one commit in this time. */
-const GATHER_MS = 40;
+const GATHER_MS = 50;
 
 /** Holds back the updates of a task that follow each other quickly, so that they share a commit. An update that is awaited never waits. */
 export class UpdateGatherer {
