@@ -197,9 +197,13 @@ describe("the recipes, on three nodes", () => {
       const undoManager = new Y.UndoManager(ada.text);
       onTestFinished(() => undoManager.destroy());
 
+      const kept = "k".repeat(400_000);
+      ada.text.insert(0, kept);
+      await eventually(() => bob.text.length).toBe(kept.length);
+
       for (const [length, status] of [
         [800_000, /^Not saved: too large.*frameBytesMax/],
-        [200_000, /^Not saved: state too large/],
+        [400_000, /^Not saved: state too large/],
       ] as const) {
         ada.text.insert(0, "x".repeat(length));
         ada.text.insert(ada.text.length, "!");
@@ -209,7 +213,7 @@ describe("the recipes, on three nodes", () => {
         await eventually(ada.status).toBe("Saved");
       }
 
-      await eventually(() => bob.text.toString()).toBe("!!");
+      await eventually(() => bob.text.toString()).toBe(`${kept}!!`);
     });
   });
 
