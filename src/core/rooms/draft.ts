@@ -4,13 +4,19 @@
  */
 
 import type { Json } from "../shared/json.js";
-import { depthOf, isPart, type Part, put, settleLeaf, shallowCopy } from "./plain-json.js";
+import { type InheritedNames, objectAsText } from "./inherited-names.js";
+import { depthOf, isPart, isPlainObject, type Part, put, settleLeaf, shallowCopy } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep } from "./state-errors.js";
 
 /** The drafts of one callback. */
 export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
   readonly #seen = new Map<object, Draft | "added">();
+  readonly names: InheritedNames;
+
+  constructor(names: InheritedNames) {
+    this.names = names;
+  }
 
   open(state: Json, depth = 0): unknown {
     if (!isPart(state)) return state;
@@ -22,7 +28,10 @@ export class Drafts {
 
   /** The callback has put a value into a draft. */
   add(value: unknown): void {
-    if (isPart(value) && !this.#seen.has(value)) this.#seen.set(value, "added");
+    if (!isPart(value) || this.#seen.has(value)) return;
+
+    this.#seen.set(value, "added");
+    this.names.adopt(value, (part) => this.draftOf(part) === undefined);
   }
 
   isUntouched(value: unknown): value is Part & Json {
@@ -111,12 +120,6 @@ export class Drafts {
   }
 }
 
-/** Test runners such as Jest have an `Object` of their own, so the prototype cannot be compared. */
-function isPlainObject(value: object): boolean {
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
-}
-
 /** Node's `console.log` takes a proxy for revoked if its target has `null` at index 0. It shows the items by their descriptors. */
 const forInspection: ProxyHandler<Part> = {
   get(copy, key) {
@@ -158,8 +161,7 @@ class Draft implements ProxyHandler<Part> {
 
     const isList = Array.isArray(this.copy);
     if (isList && (key === "splice" || key === "shift" || key === "unshift")) return this.#shortcut(key);
-    // Without `toString`, the object could not be turned into text.
-    if (!isList && key === Symbol.toPrimitive) return () => "[object Object]";
+    if (!isList && key === Symbol.toPrimitive && this.#hides("toString")) return objectAsText;
     return Reflect.get(this.copy, key);
   }
 
@@ -175,6 +177,8 @@ class Draft implements ProxyHandler<Part> {
     else this.touched.add(key);
 
     if (!isNew) return Reflect.set(this.copy, key, value);
+
+    if (typeof key === "string") this.#drafts.names.added(key);
     return Reflect.defineProperty(this.copy, key, {
       value,
       writable: true,
@@ -207,13 +211,9 @@ class Draft implements ProxyHandler<Part> {
     return Reflect.setPrototypeOf(this.copy, prototype);
   }
 
-  /**
-   * Users choose keys, so `players["constructor"]` must be missing until it is set. Programs call `hasOwnProperty` for that very reason,
-   * and libraries need the `constructor` of a list.
-   */
   #hides(key: string | symbol): boolean {
     if (Array.isArray(this.copy)) return key === "__proto__";
-    return key in Object.prototype && key !== "hasOwnProperty";
+    return typeof key === "string" && this.#drafts.names.hides(key);
   }
 
   #read(key: string | symbol): unknown {

@@ -8,6 +8,12 @@ export function isPart(value: unknown): value is Part {
   return typeof value === "object" && value !== null;
 }
 
+/** Test runners such as Jest have an `Object` of their own, so the prototype cannot be compared. */
+export function isPlainObject(part: Part): boolean {
+  const prototype = Object.getPrototypeOf(part);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
 export function shallowCopy(part: Part): Part {
   // `slice` is a hundred times slower for a frozen list.
   return Array.isArray(part) ? Array.from(part) : { ...part };

@@ -1,9 +1,9 @@
 import { deepStrictEqual } from "node:assert";
-import { inspect } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
 import fc from "fast-check";
 import { channel } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
 import { edit } from "../../../src/runtime/rooms/commit/state.js";
@@ -34,6 +34,7 @@ const onAny: Use[] = [
   (part) => Object.isFrozen(Object.freeze(part)),
   (part) => Object.seal(part) === part,
   (part, other) => part === other,
+  (part, other) => [part.constructor === loose(other).constructor, part.valueOf === Object.prototype.valueOf],
   (part, _, key) => [key in part, Object.hasOwn(part, key)],
 ];
 const onObjects: Use[] = [
@@ -124,7 +125,7 @@ describe("a draft", () => {
           const seen = run(copy, program);
           const expected = storedText(copy);
 
-          const { result, settle } = edit(state, (draft) => ({ draft, seen: run(draft, program) }));
+          const { result, settle } = edit(state, [], (draft) => ({ draft, seen: run(draft, program) }));
           expect(result.seen).toEqual(seen);
           expect(JSON.stringify(state)).toBe(before);
 
@@ -153,14 +154,14 @@ describe("a draft", () => {
     };
     const create = () => ({ board: [null, null, null], seats: { 0: null, 1: { name: "Ada" } }, deck: [[1]] });
 
-    expect(edit(deepFreeze(create()), change).result).toEqual(change(create()));
+    expect(edit(deepFreeze(create()), [], change).result).toEqual(change(create()));
   });
 
   it("leaves the parts that have not changed the same objects, and the application's objects unfrozen", () => {
     const state = deepFreeze({ items: [{ x: 1 }, { x: 2 }, { x: 3 }] });
     const own = { x: 0 };
 
-    const { result, settle } = edit(state, (draft) => {
+    const { result, settle } = edit(state, [], (draft) => {
       const { items } = loose(draft);
       items.find(({ x }: Loose) => x === 2).x = 5;
       items.unshift(own);
@@ -213,29 +214,107 @@ describe("an action", () => {
     expect(structuredClone).toBe(cloneAtImport);
   });
 
-  const inheritedNames = ["__proto__", "constructor", "toString", "valueOf"];
+  it("can compare a part of the state as libraries do, and runs once", async () => {
+    let runs = 0;
+    const compare = ({ state }: Loose) => {
+      runs++;
+      return [
+        state.seat.constructor === {}.constructor,
+        state.seat.toString(),
+        isDeepStrictEqual(state.seat, { x: 1 }),
+      ];
+    };
 
-  it.each(inheritedNames)("can use %s as a key", async (name) => {
+    expect((await act({ seat: { x: 1 } }, compare)).response).toEqual({
+      result: [true, "[object Object]", true],
+    });
+    expect(runs).toBe(1);
+  });
+
+  it.each(["__proto__", "constructor"])("can use the key %s together with v8.serialize", async (name) => {
     const deal = ({ state }: Loose, name: string) => {
+      serialize(state);
       state.players[name] ??= {};
       state.players[name].card = 7;
     };
 
     expect((await act({ players: {} }, deal, name)).text).toBe(`{"players":{"${name}":{"card":7}}}`);
-    expect(loose({})[name].card).toBeUndefined();
   });
 
-  it.each([...inheritedNames, "hasOwnProperty"])(
-    "cannot change what all objects inherit through %s of an object that it has made",
-    async (name) => {
-      const deal = ({ state }: Loose, name: string) => {
-        state.players = {};
-        state.players[name] ??= {};
-        state.players[name].card = 7;
+  describe.each(["__proto__", "constructor", "toString", "valueOf", "hasOwnProperty"])(
+    "with the key %s",
+    (name) => {
+      const deal = (players: Loose, name: string) => {
+        players[name] ??= {};
+        players[name].card = 7;
       };
+      const uses: [string, (players: Loose, name: string) => unknown, string][] = [
+        ["adds an object", deal, '{"card":7}'],
+        ["counts", (players, name) => Reflect.set(players, name, (players[name] ?? 0) + 1), "1"],
+        [
+          "adds a list",
+          (players, name) => {
+            players[name] ??= [];
+            players[name].push(7);
+          },
+          "[7]",
+        ],
+      ];
 
-      expect(await act({}, deal, name)).toEqual({ response: { reason: "action crashed" }, text: "{}" });
-      expect(loose({})[name].card).toBeUndefined();
+      afterEach(() => expect(loose({})[name].card).toBeUndefined());
+
+      it.each(uses)("%s for a name in its payload", async (_what, use, value) => {
+        const { text } = await act({ players: {} }, ({ state }, name) => void use(state.players, name), name);
+
+        expect(text).toBe(`{"players":{"${name}":${value}}}`);
+      });
+
+      it.each(uses)("%s for a name from elsewhere", async (_what, use, value) => {
+        const { text } = await act({ players: {} }, ({ state }) => void use(state.players, name));
+
+        expect(text).toBe(`{"players":{"${name}":${value}}}`);
+      });
+
+      it.each(uses)("%s in an object that it has just put into the state", async (_what, use, value) => {
+        const game = { players: {} };
+        const begin = ({ state }: Loose, name: string) => {
+          state.game = game;
+          use(game.players, name);
+        };
+
+        expect((await act({}, begin, name)).text).toBe(`{"game":{"players":{"${name}":${value}}}}`);
+        expect(Object.getPrototypeOf(game.players)).toBe(Object.prototype);
+      });
+
+      it.each<[string, object, (state: Loose, given: string) => string]>([
+        ["its payload", {}, (_state, given) => given.trim()],
+        ["a text of the state", { queue: [name] }, (state) => state.queue[0]],
+        ["a key of the state", { seats: { [name]: 1 } }, (state) => Object.keys(state.seats).join()],
+      ])("finds nothing for a name in %s", async (where, state, nameOf) => {
+        const look = ({ state }: Loose, given: string) => {
+          const key = nameOf(state, given);
+          return [key, typeof state.admins[key], key in state.admins, `${state.admins}`];
+        };
+        const { response } = await act(
+          { ...state, admins: {} },
+          look,
+          where === "its payload" ? ` ${name}` : "",
+        );
+
+        expect(response).toEqual({ result: [name, "undefined", false, "[object Object]"] });
+      });
+
+      it("can still call the inherited method", async () => {
+        const call = ({ state }: Loose) => [state.toString(), state.valueOf() === state];
+
+        expect((await act({}, call, name)).response).toEqual({ result: ["[object Object]", true] });
+      });
+
+      it("fails rather than change a built-in object through an object that is not in the state", async () => {
+        const { response } = await act({}, (_room, name) => deal({}, name), name);
+
+        expect(response).toEqual({ reason: "action crashed" });
+      });
     },
   );
 

@@ -62,9 +62,11 @@ const inherited: readonly object[] = Object.getOwnPropertyNames(Object.prototype
   .map((key) => Reflect.get({}, key))
   .filter((value) => value !== null && value !== undefined);
 
+export class BuiltInChanged extends TypeError {}
+
 /**
- * Calls `work`. If it adds a property to something that all objects inherit, removes that property and throws. A draft hides these
- * things, but an object that the callback has just made is ordinary: `games[id] = {}; games[id][name].card = card`.
+ * Calls `work`. If it adds a property to something that all objects inherit, removes that property and throws `BuiltInChanged`. That can
+ * happen through an object that is no part of the state: `const cards = {}; cards[name] ??= {}; cards[name].top = card`.
  */
 export function protectingPrototypes<Result>(work: () => Result): Result {
   const before = inherited.map((object) => Object.keys(object));
@@ -78,7 +80,7 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
   }
 
   if (added === undefined) return result;
-  throw new TypeError(
+  throw new BuiltInChanged(
     `the callback has set ${JSON.stringify(added.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
       "make the new object with Object.create(null)",
   );

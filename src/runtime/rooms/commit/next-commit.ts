@@ -186,7 +186,7 @@ export class NextCommit {
 
     // Removed first, because the callback may set it again.
     this.#room.jobs.delete(idOf(job));
-    const reply = this.#guard("timer", job.name, () => this.#room.change(callback));
+    const reply = this.#guard("timer", job.name, () => this.#room.change([job.key], callback));
 
     const hasFailed = Object.values<Reply>(failures).includes(reply);
     if (hasFailed) this.#retryLater({ ...job, attempts: job.attempts + 1 });
@@ -199,7 +199,7 @@ export class NextCommit {
 
       case "use":
         if (this.#room.status === "open") return DONE;
-        return this.#guard("state", "", () => this.#room.change(() => {}));
+        return this.#guard("state", "", () => this.#room.change([], () => {}));
 
       case "task-update":
         return this.#updateByTask(operation);
@@ -237,7 +237,9 @@ export class NextCommit {
       return refusal;
     }
 
-    return this.#room.change((room) => action.run(room, checked.value, JSON.parse(assigns)));
+    return this.#room.change([payload, assigns], (room) =>
+      action.run(room, checked.value, JSON.parse(assigns)),
+    );
   }
 
   /** Runs a callback of the application. An error is logged, and changes nothing. */
@@ -261,7 +263,7 @@ export class NextCommit {
     const job = this.#jobWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
-    const reply = this.#guard("task", job.name, () => this.#room.change(change));
+    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change));
     if (reply.status === "ok") return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had counted.

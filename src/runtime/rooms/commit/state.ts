@@ -1,13 +1,16 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
 import { Drafts } from "../../../core/rooms/draft.js";
+import { InheritedNames } from "../../../core/rooms/inherited-names.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import { NotJson } from "../../../core/rooms/state-errors.js";
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
-import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+import { BuiltInChanged, protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+
+type Callback<Result> = (draft: unknown) => Result;
 
 /** What a callback has made of a state. */
 export interface Edit<Result> {
@@ -17,29 +20,73 @@ export interface Edit<Result> {
 }
 
 /**
- * Calls `callback` with a draft of a state. If it fails at what only plain objects can do, such as `v8.serialize(room.state)` or
- * `room.state.valueOf()`, it runs again on a copy of the whole state.
+ * Calls `callback` with a draft of a state. `input` is the text that the callback gets from outside, such as its payload.
+ *
+ * In two rare cases the callback runs again. If it has used an inherited name as a key although the data does not have that name, it
+ * gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `v8.serialize(room.state)`, it gets
+ * a copy of the whole state.
  */
-export function edit<Result>(state: Json, callback: (draft: unknown) => Result): Edit<Result> {
-  const drafts = new Drafts();
-  const run = (given: unknown): Edit<Result> => ({
-    result: protectingPrototypes(() => callback(given)),
-    settle: (value) => settle(value, drafts),
-  });
+export function edit<Result>(
+  state: Json,
+  input: readonly string[],
+  callback: Callback<Result>,
+): Edit<Result> {
+  const names = new InheritedNames(state, input);
 
   try {
-    return withCloneableDrafts(drafts, () => run(drafts.open(state)));
+    const edited = editDraft(state, names, callback);
+    if (!names.hasMissedKey) return edited;
   } catch (cause) {
-    if (!needsPlainObjects(cause)) throw cause;
-    return run(copyOf(state));
+    if (isFailedClone(cause)) return editCopy(state, names.withoutMethods(), callback);
+    if (!isFailedCall(cause) && !(cause instanceof BuiltInChanged)) throw cause;
+  }
+
+  try {
+    return editDraft(state, InheritedNames.allKeys(), callback);
+  } catch (cause) {
+    if (!isFailedClone(cause) && !isFailedCall(cause)) throw cause;
+    return editCopy(state, names.withoutMethods(), callback);
   }
 }
 
-function needsPlainObjects(cause: unknown): boolean {
-  return isPart(cause) && /not be cloned|is not a function/.test(String(Reflect.get(cause, "message")));
+function editDraft<Result>(state: Json, names: InheritedNames, callback: Callback<Result>): Edit<Result> {
+  const drafts = new Drafts(names);
+
+  try {
+    const result = withCloneableDrafts(drafts, () =>
+      protectingPrototypes(() => callback(drafts.open(state))),
+    );
+    return { result, settle: (value) => settle(value, drafts) };
+  } finally {
+    names.restore();
+  }
 }
 
-function settle(value: unknown, drafts = new Drafts()): Json {
+function editCopy<Result>(state: Json, names: InheritedNames, callback: Callback<Result>): Edit<Result> {
+  const copy = copyOf(state);
+  new Drafts(names).add(copy);
+
+  try {
+    return { result: protectingPrototypes(() => callback(copy)), settle };
+  } finally {
+    names.restore();
+  }
+}
+
+function isFailedClone(cause: unknown): boolean {
+  return messageOf(cause).includes("not be cloned");
+}
+
+/** The callback has taken an inherited function for its data, or has called one that was hidden. */
+function isFailedCall(cause: unknown): boolean {
+  return messageOf(cause).includes("is not a function");
+}
+
+function messageOf(cause: unknown): string {
+  return isPart(cause) ? String(Reflect.get(cause, "message")) : "";
+}
+
+function settle(value: unknown, drafts = new Drafts(InheritedNames.allKeys())): Json {
   try {
     return drafts.settle(value);
   } catch (cause) {

@@ -85,11 +85,11 @@ export class WorkingCopy {
 
   /**
    * Runs a callback, and applies its change unless it refuses or exceeds a limit. Returns its reply, as plain JSON. Throws what the
-   * callback throws.
+   * callback throws. `input` is the text that the callback gets beside the room.
    */
-  change(callback: (room: UntypedRoom) => unknown): Reply {
+  change(input: readonly string[], callback: (room: UntypedRoom) => unknown): Reply {
     try {
-      return this.#change(callback);
+      return this.#change(input, callback);
     } catch (cause) {
       if (cause instanceof TooDeep)
         return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
@@ -99,11 +99,11 @@ export class WorkingCopy {
     }
   }
 
-  #change(callback: (room: UntypedRoom) => unknown): Reply {
+  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown): Reply {
     const { definition, topic, nowMs } = this.#next;
     const before = this.state === undefined ? this.#firstState() : this.state;
 
-    const { result, settle } = edit(before, (draft) => {
+    const { result, settle } = edit(before, [topic, ...input], (draft) => {
       const room = new RoomChange(definition, topic, draft, nowMs);
       return { room, returned: requireSync("an action or timer", callback(room)) };
     });

@@ -1,0 +1,130 @@
+/**
+ * All objects inherit names such as `constructor`. For `players[name]`, such a name must be missing until it is set. But a library that
+ * compares `a.constructor` with `b.constructor` must find it. A proxy gets the same question from both, so the data decides.
+ */
+
+import type { Json } from "../shared/json.js";
+import { isPart, isPlainObject, type Part } from "./plain-json.js";
+import { DEPTH_MAX } from "./state-errors.js";
+
+const NAMES = Object.getOwnPropertyNames(Object.prototype);
+const NONE: readonly string[] = [];
+
+/** Without case, because programs often turn what a user has typed into lower case. */
+const ANY_NAME = new RegExp(NAMES.join("|"), "i");
+const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
+
+/** The inherited names that are ordinary keys for one run of a callback. */
+export class InheritedNames {
+  /** The callback has read a name as inherited, and then set it. So the name was a key after all. */
+  hasMissedKey = false;
+  readonly #state: Json;
+  readonly #input: readonly string[];
+  #namesOfInput: readonly string[] | undefined = undefined;
+  #shown: Set<string> | undefined = undefined;
+  /** The application's objects that have `prototype` for now, with their own prototypes. */
+  #adopted: { readonly prototype: object; readonly originals: Map<Part, object> } | undefined = undefined;
+
+  /** A name is a key if it occurs in `input`, or if it is a key or a text of the state. */
+  constructor(state: Json, input: readonly string[]) {
+    this.#state = state;
+    this.#input = input;
+  }
+
+  static allKeys(): InheritedNames {
+    return new InheritedNames(null, NAMES);
+  }
+
+  /** For a callback that calls the inherited methods. Only the two names that lead to `Object` itself can be keys. */
+  withoutMethods(): InheritedNames {
+    const inData = [...this.#inInput(), ...namesIn(this.#state)];
+    return new InheritedNames(
+      null,
+      ["__proto__", "constructor"].filter((name) => inData.includes(name)),
+    );
+  }
+
+  /** Whether an object that lacks the key must not give what it inherits. */
+  hides(key: string): boolean {
+    if (!(key in Object.prototype)) return false;
+    if (key === "__proto__" || this.#inInput().includes(key) || namesIn(this.#state).includes(key))
+      return true;
+
+    this.#shown ??= new Set();
+    this.#shown.add(key);
+    return false;
+  }
+
+  /** The callback has added this key to an object. */
+  added(key: string): void {
+    if (this.#shown?.has(key)) this.hasMissedKey = true;
+  }
+
+  /** Hides the names of the input in an object of the application, too, until `restore`. `isOwn` tells such objects from drafts. */
+  adopt(value: Part, isOwn: (part: Part) => boolean): void {
+    const hidden = this.#inInput();
+    if (hidden.length === 0) return;
+
+    this.#adopted ??= { prototype: prototypeWithout(hidden), originals: new Map() };
+    const { prototype, originals } = this.#adopted;
+    const visited = new Set<Part>();
+
+    const visit = (part: unknown, depth: number): void => {
+      if (!isPart(part) || depth > DEPTH_MAX || visited.has(part) || !isOwn(part)) return;
+      visited.add(part);
+
+      const original = Object.getPrototypeOf(part);
+      const inherits = original !== null && isPlainObject(part) && original !== prototype;
+      if (inherits && Reflect.setPrototypeOf(part, prototype)) originals.set(part, original);
+      for (const child of Object.values(part)) visit(child, depth + 1);
+    };
+    visit(value, 0);
+  }
+
+  restore(): void {
+    for (const [part, original] of this.#adopted?.originals ?? []) Reflect.setPrototypeOf(part, original);
+  }
+
+  #inInput(): readonly string[] {
+    this.#namesOfInput ??= this.#input.flatMap(namesInText);
+    return this.#namesOfInput;
+  }
+}
+
+function prototypeWithout(hidden: readonly string[]): object {
+  const prototype = Object.create(null, Object.getOwnPropertyDescriptors(Object.prototype));
+  for (const name of ["__proto__", ...hidden]) delete prototype[name];
+
+  return Object.defineProperty(prototype, Symbol.toPrimitive, { value: objectAsText });
+}
+
+/** Without `toString`, an object could not be turned into text. */
+export function objectAsText(): string {
+  return "[object Object]";
+}
+
+function namesInText(text: string): readonly string[] {
+  if (!ANY_NAME.test(text)) return NONE;
+
+  const lowerCase = text.toLowerCase();
+  return NAMES.filter((name) => lowerCase.includes(name.toLowerCase()));
+}
+
+/** Parts never change, so each one is searched once. */
+const namesByPart = new WeakMap<Part, readonly string[]>();
+
+function namesIn(value: Json): readonly string[] {
+  if (typeof value === "string") return EXACTLY_A_NAME.test(value) ? namesInText(value) : NONE;
+  if (!isPart(value)) return NONE;
+
+  const known = namesByPart.get(value);
+  if (known !== undefined) return known;
+
+  let names = NONE;
+  for (const part of Array.isArray(value) ? [...value] : Object.entries(value).flat()) {
+    const found = namesIn(part);
+    if (found.length > 0) names = [...new Set([...names, ...found])];
+  }
+  namesByPart.set(value, names);
+  return names;
+}
