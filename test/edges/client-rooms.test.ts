@@ -1,7 +1,7 @@
-import { createElement } from "react";
+import { createElement, memo } from "react";
 import { writable } from "svelte/store";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { effectScope, reactive } from "vue";
+import { effectScope, reactive, watch } from "vue";
 import { WebSocket } from "ws";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
@@ -35,7 +35,16 @@ const plain = channel<{ room_state: { seats: number }; room_diff: { seats: numbe
     return {};
   });
 
-const app = socket().channel("list:*", list).channel("plain:*", plain);
+const board = channel()
+  .state(() => ({ cards: Array.from({ length: 200 }, (_, id) => ({ id, text: `card ${id}` })) }))
+  .join(() => {})
+  .action("move", ({ state: { cards } }) => void cards.splice(180, 0, ...cards.splice(20, 1)))
+  .action("replace", ({ state: { cards } }) => {
+    cards.unshift({ id: -1, text: "new" });
+    cards.pop();
+  });
+
+const app = socket().channel("list:*", list).channel("plain:*", plain).channel("board:*", board);
 
 describe("a client in a room", () => {
   const start = useEndpoints();
@@ -262,6 +271,66 @@ describe("a client in a room", () => {
     expect(binding.get().state?.items).toEqual(["a"]);
     // Vue wraps objects in proxies, which must not break on frozen ones.
     expect(reactive({ inVue }).inVue?.state?.items).toEqual(["a"]);
+  });
+
+  it("fires no Vue watcher of a part that is equal after a reconnect", async () => {
+    const { client, room, wire, count } = await open();
+    const scope = effectScope();
+    onTestFinished(() => scope.stop());
+
+    const fired: string[] = [];
+    scope.run(() => {
+      const { state } = useVueChannel(client, "list:1");
+      for (const part of ["settings", "items"] as const) {
+        watch(
+          () => state.value?.[part],
+          () => fired.push(part),
+        );
+      }
+    });
+    await until(() => fired.length === 2, "the first state");
+    fired.length = 0;
+
+    wire.isDeaf = true;
+    await room.call("add", { item: "a" });
+    wire.cut();
+    await until(() => fired.includes("items"), "the state after the rejoin");
+
+    expect(count(wire.received, "room_state")).toBe(2);
+    expect(fired).toEqual(["items"]);
+  });
+
+  it.each([
+    ["no row in React for a moved item", "move", []],
+    ["one row in React for unshift with pop", "replace", ["new"]],
+  ] as const)("renders %s", async (_what, action, expected) => {
+    const { client, wire } = await open();
+    const page = await openReactPage();
+    onTestFinished(() => page.close());
+
+    const rendered: string[] = [];
+    const Row = memo(({ card }: { readonly card: { readonly text: string } }) => {
+      rendered.push(card.text);
+      return card.text;
+    });
+    function Board() {
+      const { state } = useChannel(client, "board:1");
+      return state?.cards.map((card) => createElement(Row, { key: card.id, card }));
+    }
+
+    await page.render(createElement(Board));
+    const handle = client.channel("board:1");
+    await handle.join();
+    await until(() => page.text.endsWith("card 199"), "the board is shown");
+    const before = page.text;
+    rendered.length = 0;
+
+    await handle.push(action);
+    await until(() => page.text !== before, "the change is shown");
+
+    expect(page.text).toBe(handle.state?.cards.map(({ text }) => text).join(""));
+    expect(rendered).toEqual(expected);
+    expect(wire.received.find((frame) => frame.includes('"room_diff"'))?.length).toBeLessThan(300);
   });
 
   it("shows the state in Svelte, and that of the next topic", async () => {
