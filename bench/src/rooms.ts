@@ -139,7 +139,7 @@ async function measureLoad(nodes: Nodes, admin: pg.Client, { rooms, clientsPerRo
   requireAccepted(handBidders, (await admin.query(amounts, [topicsOf("hand")])).rows[0].total);
   requireAccepted(
     roomBidders,
-    await nodes.all[0]?.process.ask({ ask: "amounts", topics: topicsOf("room").join() }),
+    await nodes.all[0]?.process.ask({ ask: "sum", key: "amount", topics: topicsOf("room").join() }),
   );
   for (const bidder of [...handBidders, ...roomBidders]) bidder.close();
 

@@ -3,8 +3,9 @@
 import pg from "pg";
 import { createEndpoint, mesh, socket } from "simurgh";
 import { postgresStore } from "simurgh/postgres";
-import { cpuSeconds, serve, usage } from "../process.js";
+import { usage } from "../process.js";
 import { asRoom, byHand, SCHEMA } from "./auctions.js";
+import { QUIET_LOGGER, serveNode } from "./serve-node.js";
 
 /** Rooms that are created at the same time. */
 const CREATING_MAX = 500;
@@ -21,9 +22,8 @@ const endpoint = createEndpoint({
   sockets: { "/socket": app },
   pubsub,
   store: postgresStore({ url, schema: SCHEMA, prefix, createTables: true }),
-  logger: { debug: () => {}, info: () => {}, warn: () => {}, error: console.error },
+  logger: QUIET_LOGGER,
 });
-const listening = endpoint.listen({ port: 0, host: "127.0.0.1" });
 
 async function createRooms(first: number, count: number): Promise<void> {
   let next = first;
@@ -37,30 +37,8 @@ async function createRooms(first: number, count: number): Promise<void> {
   await Promise.all(Array.from({ length: CREATING_MAX }, create));
 }
 
-async function sumOfAmounts(topics: readonly string[]): Promise<number> {
-  const states = await Promise.all(topics.map((topic) => endpoint.room(topic).state()));
-  return states.reduce<number>((sum, state) => sum + Object(state).amount, 0);
-}
-
-serve(async (request) => {
-  const { port } = await listening;
-
-  switch (request.ask) {
-    case "addresses":
-      return { port, mesh: `${pubsub.address?.host}:${pubsub.address?.port}` };
-    case "peers":
-      return pubsub.nodes().length;
-    case "rooms":
-      return endpoint.stats().rooms;
-    case "cpu":
-      return cpuSeconds();
-    case "usage":
-      return usage();
-    case "create":
-      return createRooms(Number(request.first), Number(request.count));
-    case "amounts":
-      return sumOfAmounts(String(request.topics).split(","));
-    default:
-      throw new Error(`unknown request ${JSON.stringify(request)}`);
-  }
+serveNode(endpoint, pubsub, {
+  rooms: () => endpoint.stats().rooms,
+  usage,
+  create: ({ first, count }) => createRooms(Number(first), Number(count)),
 });

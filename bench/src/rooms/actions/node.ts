@@ -1,11 +1,9 @@
 /** A node with the rooms of the workloads. Arguments: the version's module, the store's name, its URL, a place in it, and the other nodes. */
 
 import type { Store } from "simurgh";
-import { cpuSeconds, serve } from "../../process.js";
-import { sum } from "../../stats.js";
 import { importVersion } from "../../versions.js";
+import { QUIET_LOGGER, serveNode } from "../serve-node.js";
 import { createApp } from "./app.js";
-import { numberAt } from "./model.js";
 
 const [entry = "", storeName, url = "", place = "", ...peers] = process.argv.slice(2);
 const simurgh = await importVersion();
@@ -42,28 +40,7 @@ const endpoint = simurgh.createEndpoint({
   sockets: { "/socket": { socket: createApp(simurgh), limits } },
   pubsub,
   store: await createStore(),
-  logger: { debug: () => {}, info: () => {}, warn: () => {}, error: console.error },
+  logger: QUIET_LOGGER,
 });
-const listening = endpoint.listen({ port: 0, host: "127.0.0.1" });
 
-async function sumOfCounts(topics: readonly string[]): Promise<number> {
-  const states = await Promise.all(topics.map((topic) => endpoint.room(topic).state()));
-  return sum(states.map((state) => numberAt(state, "count")));
-}
-
-serve(async (request) => {
-  const { port } = await listening;
-
-  switch (request.ask) {
-    case "addresses":
-      return { port, mesh: `${pubsub.address?.host}:${pubsub.address?.port}` };
-    case "peers":
-      return pubsub.nodes().length;
-    case "cpu":
-      return cpuSeconds();
-    case "count":
-      return sumOfCounts(String(request.topics).split(","));
-    default:
-      throw new Error(`unknown request ${JSON.stringify(request)}`);
-  }
-});
+serveNode(endpoint, pubsub);

@@ -32,7 +32,7 @@ export function simurghServer(entry: string, store: BenchStore, nodeCount: numbe
       const [node] = nodes.all;
       if (node === undefined) throw new Error("no node runs");
 
-      return node.process.ask<number>({ ask: "count", topics: topics.join() });
+      return node.process.ask<number>({ ask: "sum", key: "count", topics: topics.join() });
     },
 
     async stop() {
