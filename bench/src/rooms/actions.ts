@@ -10,6 +10,9 @@ import { medianRatio, takeTurns } from "./actions/turns.js";
 import { findWorkerd, workerdServer } from "./actions/workerd-server.js";
 import { BOARD, UNDER_WAY, type Workload } from "./actions/workloads.js";
 
+/** The gate must be quick, and its limits leave room for code that is not warm yet. */
+const GUARDED_WARM_UP_MS = 4_000;
+
 /** Prints a row for each workload. */
 export async function benchActions(workloads: readonly Workload[], storeName: StoreName): Promise<void> {
   const workerd = findWorkerd();
@@ -39,7 +42,8 @@ export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[
     const results = [];
 
     for (const workload of [BOARD, UNDER_WAY]) {
-      const [own = [], released = []] = await measureRates(workload, bothVersions(store));
+      const shortened = { ...workload, warmUpMs: GUARDED_WARM_UP_MS };
+      const [own = [], released = []] = await measureRates(shortened, bothVersions(store));
       results.push({ workload, ratio: medianRatio(own, released) });
     }
     return results;

@@ -6,24 +6,24 @@ import { topicsOf, type Workload } from "./workloads.js";
 /** The clients of one workload on one server. */
 export class Crowd {
   readonly server: Server;
+  readonly workload: Workload;
   /** The actions that the server has confirmed so far. */
   accepted = 0;
 
-  readonly #workload: Workload;
   readonly #clients: Client[] = [];
   readonly #below = repeatableRandom();
 
   constructor(server: Server, workload: Workload) {
     this.server = server;
-    this.#workload = workload;
+    this.workload = workload;
   }
 
   /** The clients of each room are spread evenly over the nodes. */
   async join(): Promise<void> {
     const ports = this.server.ports();
 
-    for (const topic of topicsOf(this.#workload)) {
-      for (let seat = 0; seat < this.#workload.clientsPerRoom; seat++) {
+    for (const topic of topicsOf(this.workload)) {
+      for (let seat = 0; seat < this.workload.clientsPerRoom; seat++) {
         const port = ports[this.#clients.length % ports.length];
         if (port === undefined) throw new Error("no node runs");
 
@@ -34,7 +34,7 @@ export class Crowd {
 
   /** Begins actions for `durationMs`, and resolves when all of them are confirmed. */
   async act(durationMs: number): Promise<void> {
-    const { kind, underWay } = this.#workload;
+    const { kind, underWay } = this.workload;
     const endsAtMs = performance.now() + durationMs;
 
     const work = this.#clients.flatMap((client) =>
@@ -51,16 +51,16 @@ export class Crowd {
 
   /** Throws unless the rooms have counted exactly the accepted actions. */
   async requireCounted(): Promise<void> {
-    const counted = await this.server.count(topicsOf(this.#workload));
+    const counted = await this.server.count(topicsOf(this.workload));
     if (counted === this.accepted) return;
 
     throw new Error(
-      `${this.#workload.title}: ${this.accepted} actions were accepted, but ${counted} are stored`,
+      `${this.workload.title}: ${this.accepted} actions were accepted, but ${counted} are stored`,
     );
   }
 
   async #pushUntil(client: Client, endsAtMs: number): Promise<void> {
-    const { items } = this.#workload;
+    const { items } = this.workload;
 
     while (performance.now() < endsAtMs) {
       await client.push("act", items === 0 ? {} : { id: this.#below(items), x: this.#below(1_000) });

@@ -23,6 +23,6 @@ export async function withServers<Result>(
     for (const server of servers) await server.start();
     return await use();
   } finally {
-    await Promise.all(servers.map((server) => server.stop()));
+    for (const server of servers) await server.stop();
   }
 }

@@ -6,7 +6,6 @@ import { Crowd } from "./crowd.js";
 import type { Server } from "./server.js";
 import type { Workload } from "./workloads.js";
 
-const WARM_UP_MS = 4_000;
 const ROUNDS = 5;
 const TURN_MS = 1_000;
 
@@ -23,7 +22,7 @@ export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][
   try {
     for (const crowd of crowds) {
       await crowd.join();
-      await crowd.act(WARM_UP_MS);
+      await crowd.act(crowd.workload.warmUpMs);
     }
 
     for (let round = 0; round < ROUNDS; round++) {

@@ -11,6 +11,8 @@ export interface Workload {
   readonly clientsPerRoom: number;
   /** Actions that each client has sent, and that have no reply yet. */
   readonly underWay: number;
+  /** Long enough for V8 to have compiled the hot code, which takes some thousand commits. */
+  readonly warmUpMs: number;
 }
 
 const ONE_CLIENT: Workload = {
@@ -21,6 +23,7 @@ const ONE_CLIENT: Workload = {
   rooms: 1,
   clientsPerRoom: 1,
   underWay: 1,
+  warmUpMs: 25_000,
 };
 
 const ONE_ROOM: Workload = {
@@ -28,6 +31,7 @@ const ONE_ROOM: Workload = {
   name: "one-room",
   title: "one room, 50 clients",
   clientsPerRoom: 50,
+  warmUpMs: 10_000,
 };
 
 export const MANY_ROOMS: Workload = {
@@ -36,6 +40,7 @@ export const MANY_ROOMS: Workload = {
   title: "200 rooms, 3 clients each",
   rooms: 200,
   clientsPerRoom: 3,
+  warmUpMs: 10_000,
 };
 
 export const BOARD: Workload = {
@@ -45,6 +50,7 @@ export const BOARD: Workload = {
   kind: "list",
   items: 2_000,
   clientsPerRoom: 10,
+  warmUpMs: 4_000,
 };
 
 export const UNDER_WAY: Workload = {
@@ -60,6 +66,7 @@ const STREAMS: Workload = {
   title: "50 rooms, a task appends 100 words a second",
   kind: "text",
   rooms: 50,
+  warmUpMs: 4_000,
 };
 
 export const WORKLOADS = [ONE_CLIENT, ONE_ROOM, MANY_ROOMS, BOARD, UNDER_WAY, STREAMS];
