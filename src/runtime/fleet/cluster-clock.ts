@@ -13,6 +13,7 @@ export class ClusterClock implements Clock {
   readonly #own: Clock;
   /** How far the clocks of other nodes are ahead of this one, by their last messages. */
   readonly #others = new Map<string, readonly number[]>();
+  #aheadMs = 0;
 
   constructor(own: Clock) {
     this.#own = own;
@@ -22,18 +23,24 @@ export class ClusterClock implements Clock {
   report(node: string, clockMs: number): void {
     const reports = [clockMs - this.#own.now(), ...(this.#others.get(node) ?? [])];
     this.#others.set(node, reports.slice(0, REPORTS));
+    this.#compare();
   }
 
   forget(node: string): void {
     this.#others.delete(node);
+    this.#compare();
   }
 
   /** How far the clock of this node is ahead of the others. Negative: behind. */
   get aheadMs(): number {
+    return this.#aheadMs;
+  }
+
+  #compare(): void {
     const others = [...this.#others.values()].map((reports) => Math.max(...reports));
     const all = [0, ...others].sort((a, b) => a - b);
     const middle = all[Math.floor((all.length - 1) / 2)] ?? 0;
-    return Math.abs(middle) < DIFFERENCE_MIN_MS ? 0 : -middle;
+    this.#aheadMs = Math.abs(middle) < DIFFERENCE_MIN_MS ? 0 : -middle;
   }
 
   now(): number {

@@ -10,6 +10,7 @@ import type { RoomRoute } from "../session/room-definition.js";
 import { ClientLimits } from "./client-limits.js";
 import { type Need, Peers } from "./cluster/peers.js";
 import { Inbox, type InboxListener } from "./cluster/wire.js";
+import { CommitGatherer } from "./commit/commit-gatherer.js";
 import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
 import { LOOK_AHEAD_MS, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
@@ -118,11 +119,11 @@ export class NodeRooms implements Watched, InboxListener {
     const format = new StoreFormat(store, context, () => peers.oldNode);
     const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
     const isStopping = (): boolean => this.#isStopping;
-    const hasCostlyCommits = this.#store.name !== "memory";
+    const gatherer = new CommitGatherer(context, this.#store.name !== "memory");
     const host = {
       context,
       store,
-      hasCostlyCommits,
+      gatherer,
       storeHealth,
       format,
       leases,

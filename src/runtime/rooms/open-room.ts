@@ -186,7 +186,7 @@ export class OpenRoom {
   }
 
   async #write(): Promise<void> {
-    const { context, format, peers, hasCostlyCommits } = this.#host;
+    const { context, format, gatherer, peers } = this.#host;
     const { clock, pacer, taskBudget } = context;
     const base = this.#record;
 
@@ -207,7 +207,7 @@ export class OpenRoom {
 
     // Other clients may have sent operations, too, which then share the commit.
     const hasOtherClients = this.members.size > 1 || !peers.isAlone;
-    if (hasOtherClients && hasCostlyCommits) await pacer.nextTurn();
+    if (hasOtherClients) await gatherer.gather();
 
     const proposal = await pacer.run(() => this.#propose(base));
     if (proposal === undefined) {
@@ -243,7 +243,7 @@ export class OpenRoom {
   // 3. To the store, and to the other nodes.
 
   async #commit(base: RoomRecord | undefined, proposal: Proposal): Promise<void> {
-    const { context, leases, peers } = this.#host;
+    const { context, gatherer, leases, peers, pubsub } = this.#host;
     const { clock, counters, memory, pacer } = context;
     const { commit, changes } = proposal;
 
@@ -252,7 +252,7 @@ export class OpenRoom {
     const record = mayUseChanges ? await this.#inStoreFormat(base, proposal) : proposal.record;
 
     const beganAtMs = clock.monotonic();
-    const entryBytes = await this.#stored.write(base, record, commit);
+    const entryBytes = await gatherer.track(this.#stored.write(base, record, commit));
     if (entryBytes === undefined) {
       counters.conflicts_total++;
       this.#markDoubtful();
@@ -260,6 +260,7 @@ export class OpenRoom {
     }
 
     this.#turns.wrote(beganAtMs, clock.monotonic());
+    peers.sawCommit(pubsub.nodeName);
     counters.commits_total++;
     counters.late_timers_total += proposal.lateTimers;
     memory.logged(entryBytes);
@@ -267,7 +268,7 @@ export class OpenRoom {
     await pacer.run(() => {
       if (this.#loop === "closed") return;
 
-      this.#advance({ record, commits: [commit], hasGap: false });
+      this.#advance({ record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } });
       if (!peers.isAlone)
         this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
       this.#historySender.send(record.outbox);
@@ -289,6 +290,8 @@ export class OpenRoom {
 
   /** Undefined: there is a commit that only the store can tell. */
   #hear(notice: Notice | undefined): void {
+    if (notice?.from !== undefined) this.#host.peers.sawCommit(notice.from);
+
     if (notice !== undefined && this.#notices.length < NOTICES_MAX) this.#notices.push(notice);
     else this.#markDoubtful();
 
@@ -302,7 +305,7 @@ export class OpenRoom {
     }
   }
 
-  #follow({ head, changes, snapshot, commit }: Notice): void {
+  #follow({ head, changes, snapshot, commit, from }: Notice): void {
     const base = this.#record;
     const isNext = this.#knowledge !== "unread" && commit.parent === (base?.tag ?? null);
 
@@ -314,7 +317,10 @@ export class OpenRoom {
     const state = applyChanges(base?.state ?? null, changes);
     const derivation = base && snapshot && derive(base, snapshot, changes);
     const record = Object.assign(headOf(head), derivation === undefined ? { state } : { state, derivation });
-    this.#advance({ record, commits: [commit], hasGap: false });
+
+    // A node of 0.3.0 sends the whole state.
+    const diff = from === undefined ? undefined : { from: base?.state, changes };
+    this.#advance({ record, commits: [commit], hasGap: false, diff });
   }
 
   // 4. On every node.

@@ -3,6 +3,7 @@ import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { Peers } from "./cluster/peers.js";
 import type { Inbox } from "./cluster/wire.js";
+import type { CommitGatherer } from "./commit/commit-gatherer.js";
 import type { RoomContext } from "./room-context.js";
 import type { ProcessLeases } from "./store/process-leases.js";
 import type { StoreFormat } from "./store/store-format.js";
@@ -12,8 +13,7 @@ import type { StoreHealth } from "./store/store-health.js";
 export interface RoomHost {
   readonly context: RoomContext;
   readonly store: RoomStore;
-  /** False for the store in memory, where nothing is gained by waiting for more operations. */
-  readonly hasCostlyCommits: boolean;
+  readonly gatherer: CommitGatherer;
   readonly storeHealth: StoreHealth;
   readonly format: StoreFormat;
   readonly leases: ProcessLeases;

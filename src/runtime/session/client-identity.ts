@@ -1,6 +1,6 @@
 /** Names and ids that a client chooses count only for its user. Otherwise one client could act for another by choosing the same. */
 
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Message } from "../../core/protocol/message.js";
 
 /** Who a client is. It is the same for all its connections, on every node. */
@@ -40,5 +40,5 @@ export function pushKeyOf(
 }
 
 function keyOf(fields: readonly unknown[]): string {
-  return createHash("sha256").update(JSON.stringify(fields)).digest("base64url").slice(0, KEY_LENGTH);
+  return hash("sha256", JSON.stringify(fields), "base64url").slice(0, KEY_LENGTH);
 }

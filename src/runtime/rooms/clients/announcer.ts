@@ -2,7 +2,7 @@ import { placeOf } from "../../../core/rooms/history-id.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { Broadcast } from "../../delivery/broadcast.js";
 import type { RoomHost } from "../room-host.js";
-import type { Members } from "./members.js";
+import type { KnownDiff, Members } from "./members.js";
 import { type Audience, Output, type Step } from "./output.js";
 
 /** A step from one known record to a later one. */
@@ -13,6 +13,7 @@ export interface Advance {
   readonly commits: readonly Commit[];
   /** True: they do not follow the record before. The log has dropped some, or the store has lost what it had answered. */
   readonly hasGap: boolean;
+  readonly diff?: KnownDiff | undefined;
 }
 
 /** Tells this node's clients of the commits of a room: first the broadcasts, then the state, then the replies. */
@@ -45,10 +46,10 @@ export class Announcer implements Audience {
     return this.#members.isFollowed;
   }
 
-  announce({ record, commits, hasGap }: Advance, reply: () => void): void {
+  announce({ record, commits, hasGap, diff }: Advance, reply: () => void): void {
     const cause = "the store has lost data, or this node could not reach it for minutes";
     const steps = hasGap ? [() => this.#reportGap(cause)] : this.#broadcastSteps(commits);
-    steps.push(() => this.#showState(record), reply);
+    steps.push(() => this.#showState(record, diff), reply);
 
     this.#version = record?.version ?? 0;
     this.#output.add(steps, this.#version);
@@ -99,7 +100,7 @@ export class Announcer implements Audience {
     logger.warn("clients of a room have missed commits", { topic: this.#topic, cause });
   }
 
-  #showState(record: RoomRecord | undefined): void {
+  #showState(record: RoomRecord | undefined, diff: KnownDiff | undefined): void {
     const members = this.#members;
     if (record === undefined) return;
 
@@ -109,7 +110,7 @@ export class Announcer implements Audience {
     }
 
     // The clients of a room that ends still get its last state.
-    if (record.state !== null || record.status === "open") members.show(record);
+    if (record.state !== null || record.status === "open") members.show(record, diff);
     if (record.status === "ended") members.dismiss("ended");
   }
 }

@@ -1,5 +1,6 @@
 import type { Cancel } from "../../../contracts/clock.js";
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../../core/protocol/room.js";
+import type { Change } from "../../../core/rooms/changes.js";
 import { type CommonParts, diff } from "../../../core/rooms/diff.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
@@ -23,6 +24,12 @@ export interface Member {
   close(): void;
   /** A newer release has written the room, so the client must go to another node. */
   move(): void;
+}
+
+/** The changes of a commit. They serve the clients that have the state before it, and no view. */
+export interface KnownDiff {
+  readonly from: Json | undefined;
+  readonly changes: readonly Change[];
 }
 
 /** What a member has. */
@@ -86,11 +93,11 @@ export class Members {
   }
 
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
-  show(record: RoomRecord): void {
+  show(record: RoomRecord, knownDiff?: KnownDiff): void {
     const known = this.#snapshot?.record;
     if (known?.revision === record.revision && known.epoch === record.epoch) return;
 
-    this.#snapshot = new Snapshot(this.definition, record);
+    this.#snapshot = new Snapshot(this.definition, record, this.size > 0 ? knownDiff : undefined);
     for (const [member, shown] of this.#members) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = record.status === "open" && !shown.hasGap;
@@ -177,6 +184,7 @@ export class Members {
 class Snapshot {
   readonly record: RoomRecord;
   readonly #definition: RoomDefinition;
+  readonly #knownDiff: KnownDiff | undefined;
   #views: Views | undefined = undefined;
   /** By the state that the clients see. */
   readonly #wholes = new Map<Json, object>();
@@ -184,9 +192,10 @@ class Snapshot {
   readonly #changes = new Map<Json, Map<Json, object | undefined>>();
   readonly #commonParts: CommonParts = { has: isConstant, compared: new Map() };
 
-  constructor(definition: RoomDefinition, record: RoomRecord) {
+  constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
     this.#definition = definition;
     this.record = record;
+    this.#knownDiff = knownDiff;
   }
 
   /** Throws what `migrate` or `view` throws. */
@@ -220,7 +229,8 @@ class Snapshot {
   }
 
   #diff(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
-    const changes = diff(before, after, common);
+    const known = after === this.record.state ? this.#knownDiff : undefined;
+    const changes = known?.from === before ? known.changes : diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };
   }
 }

@@ -16,6 +16,9 @@ const FORGET_MS = 3 * ANNOUNCE_MS;
 /** The longest time that a starting node waits for the announcements of the others. Nodes without rooms send none. */
 const INTRODUCTION_MS = 500;
 
+/** A node that has made a commit within this time works, although it may be slow. */
+const WORKING_MS = 400;
+
 /** What a node with rooms tells the others. */
 interface Announcement {
   readonly node: string;
@@ -53,6 +56,8 @@ export class Peers {
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
   readonly #peers = new Map<string, Peer>();
+  /** When this node has last learnt of a commit of each node, itself included. Times are monotonic. */
+  readonly #committedAtMs = new Map<string, number>();
   readonly #cancels: Cancel[] = [];
   #own: Announcement;
   #sinceRepeatedMs = 0;
@@ -145,22 +150,39 @@ export class Peers {
     return rankNodes(topic, candidates);
   }
 
+  /** A node has made a commit. That shows that it reaches both this node and the store. */
+  sawCommit(node: string): void {
+    this.#committedAtMs.set(node, this.#context.clock.monotonic());
+
+    const peer = this.#peers.get(node);
+    if (peer !== undefined) peer.isSuspect = false;
+  }
+
   /** The node that should commit an operation. Undefined: no node has the code for it. */
   chooseWriter(need: Need, silence: Silence | undefined): string | undefined {
     if (silence === undefined) return this.rank(need)[0];
 
-    // It owns no room, as far as this node is concerned, until it announces itself again.
+    // A silent node owns no room, as far as this node is concerned, until it commits or announces itself again.
+    const isWorking = this.#isWorking(silence.node);
     const silent = this.#peers.get(silence.node);
-    if (silent !== undefined) silent.isSuspect = true;
+    if (silent !== undefined && !isWorking) silent.isSuspect = true;
+
+    // Under load, a second writer would cause conflicts, and make further nodes slow.
+    const writers = this.rank(need);
+    if (isWorking && silence.count === 1 && writers.includes(silence.node)) return silence.node;
 
     // The next node in line comes first: it is the standby of a busy room, and all callers choose the same one.
-    const writers = this.rank(need);
     const next = writers.find((node) => node !== silence.node) ?? silence.node;
 
     // If that one is silent too, as in a split, this node commits the operation itself, unless its code is too old.
     // While it is still reading the replies for that, another node gets a further chance.
     const own = this.#own.node;
     return silence.count > 1 && silence.node !== own && writers.includes(own) ? own : next;
+  }
+
+  #isWorking(node: string): boolean {
+    const committedAtMs = this.#committedAtMs.get(node) ?? Number.NEGATIVE_INFINITY;
+    return this.#context.clock.monotonic() - committedAtMs < WORKING_MS;
   }
 
   #introduce(): Promise<void> {
@@ -189,6 +211,9 @@ export class Peers {
     for (const [node, { heardAtMs }] of this.#peers) {
       if (heardAtMs < oldestMs && !linked.includes(node)) this.#peers.delete(node);
     }
+
+    for (const node of this.#committedAtMs.keys())
+      if (!this.#isWorking(node)) this.#committedAtMs.delete(node);
 
     this.#sinceRepeatedMs += ANNOUNCE_MS;
     if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs) return;

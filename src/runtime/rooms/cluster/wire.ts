@@ -25,6 +25,8 @@ export interface Notice {
   /** Set if the store holds the record in format 2. */
   readonly snapshot?: SnapshotName | undefined;
   readonly commit: Commit;
+  /** The node that has made the commit. Nodes of 0.3.0 do not say. */
+  readonly from?: string;
 }
 
 /** A notice as nodes of 0.3.0 send and understand it. */
@@ -57,9 +59,11 @@ export class CommitLink implements Subscriber {
   /** Without `changes`, it sends the whole record, for nodes of 0.3.0. */
   publish(record: RoomRecord, commit: Commit, changes: readonly Change[] | undefined): void {
     const snapshot = record.derivation?.snapshot;
+    const from = this.#pubsub.nodeName;
 
     try {
-      if (changes !== undefined) this.#send("changes", { head: headOf(record), changes, snapshot, commit });
+      if (changes !== undefined)
+        this.#send("changes", { head: headOf(record), changes, snapshot, commit, from });
       else if (snapshot === undefined) this.#send("commit", { record, commit });
       else this.#send("changed");
     } catch {
