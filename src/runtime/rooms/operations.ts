@@ -45,7 +45,7 @@ export interface TaskUpdate extends Identified {
 export interface TaskEnd extends Identified {
   readonly kind: "task-end";
   readonly lease: string;
-  /** `released`: the node stops, and another one should take the task at once. */
+  /** `released`: the attempt has not failed, and a node should take the task again at once. */
   readonly outcome: "done" | "failed" | "released";
 }
 

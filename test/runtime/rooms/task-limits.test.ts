@@ -98,6 +98,32 @@ describe("the state of a task", () => {
     await pass(100);
     expect(states.slice(250).map(Object.isFrozen)).toEqual([false, false]);
   });
+
+  it.each<[string, (state: State) => unknown]>([
+    ["adds an item", (state) => state.list.push(1)],
+    ["sets a key", (state) => Object.assign(state, { text: "" })],
+    ["deletes a key", (state) => delete (state as Partial<State>).list],
+  ])("is a copy again for a task that %s, and no attempt counts as failed", async (_what, change) => {
+    const done = new Set<string>();
+    let atOnce = 0;
+    let atOnceMax = 0;
+    const { room } = roomWithTasks(200_000, async (task) => {
+      change(task.state);
+      atOnceMax = Math.max(atOnceMax, ++atOnce);
+      await delay(1_000);
+      atOnce--;
+      done.add(task.key);
+    });
+    const node = await cluster().start(room, { rooms: { memoryBytesMax: 40_000_000 } });
+    await start(node, 100);
+    await pass(8_000);
+
+    expect(done.size).toBe(100);
+    // The first 19 attempts have copies. Half of the memory holds up to 25 more, of 0.8 MB each.
+    expect(atOnceMax).toBeLessThanOrEqual(19 + 25);
+    expect(node.endpoint.stats().rooms?.crashes_total).toBe(0);
+    expect(node.log.join()).toContain("starts again with a copy");
+  });
 });
 
 describe("the old states that tasks keep", () => {

@@ -5,6 +5,8 @@ const COPIED_BYTES_MAX = 4_000_000;
 export class TaskBudget {
   /** Tasks that run, or that a commit under way would start. */
   count = 0;
+  /** Callbacks that have failed with the frozen state. Their attempts wait until the node has memory for a copy. */
+  readonly needCopies = new WeakSet<object>();
   #copiedBytes = 0;
 
   /** Returns false if the task must share the frozen state. */

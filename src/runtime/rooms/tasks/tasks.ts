@@ -2,16 +2,13 @@ import type { Job, RoomRecord } from "../../../core/rooms/record.js";
 import { SimurghError, stackOf } from "../../errors.js";
 import type { Reply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../session/room-definition.js";
-import { copyOf, isNewerThanCode } from "../commit/state.js";
-import { jsonBytes } from "../commit/state-size.js";
+import { isNewerThanCode } from "../commit/state.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
-import { type HeldState, HeldStates } from "./held-states.js";
+import { HeldStates } from "./held-states.js";
+import { TaskState } from "./task-state.js";
 import { UpdateGatherer } from "./update-gatherer.js";
-
-/** Each task gets its own copy of a state of up to this size. */
-const ALWAYS_COPIED_BYTES = 1_000;
 
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
@@ -71,15 +68,16 @@ export class Tasks {
 
       this.#attempts.delete(lease);
       taskBudget.count--;
-      this.#heldStates.release(attempt.state);
-      attempt.releaseCopy();
+      this.#heldStates.release(attempt.state.held);
+      attempt.state.release();
       attempt.abort("the task was cancelled, or runs on another node");
     }
 
     for (const [lease, job] of own) {
       if (record === undefined || this.#attempts.has(lease)) continue;
 
-      const attempt = new Attempt(this.#host, this.#context, lease, job, this.#heldStates.hold(record));
+      const state = new TaskState(this.#heldStates.hold(record), this.#context);
+      const attempt = new Attempt(this.#host, this.#context, lease, job, state);
       this.#attempts.set(lease, attempt);
       taskBudget.count++;
 
@@ -97,7 +95,7 @@ export class Tasks {
 }
 
 class Attempt {
-  readonly state: HeldState;
+  readonly state: TaskState;
   readonly #host: TaskHost;
   readonly #context: RoomContext;
   readonly #lease: string;
@@ -107,11 +105,8 @@ class Attempt {
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
   readonly #gatherer: UpdateGatherer;
-  /** Undefined until the task reads its state. */
-  #given: { readonly state: unknown } | undefined = undefined;
-  #copiedBytes = 0;
 
-  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: HeldState) {
+  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: TaskState) {
     this.#host = host;
     this.#context = context;
     this.#lease = lease;
@@ -127,7 +122,9 @@ class Attempt {
 
     // The clients hear of the commit that has started the task before they hear of the task.
     await undefined;
-    const stateForTask = () => this.#stateForTask();
+    const { state } = this;
+    const callback = definition.tasks.get(name);
+    const { needCopies } = this.#context.taskBudget;
 
     try {
       const task: UntypedTask = {
@@ -135,37 +132,32 @@ class Attempt {
         key,
         attempt: attempts,
         get state() {
-          return stateForTask();
+          return state.read();
         },
         signal: this.#controller.signal,
         update: (change) => this.#update(change),
       };
-      await this.#context.pacer.run(() => (this.#isOver ? undefined : definition.tasks.get(name)?.(task)));
+      if (callback !== undefined && needCopies.has(callback)) await state.waitForCopy(task.signal);
+      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task)));
       this.#gatherer.end();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
-      this.#fail(cause);
+      if (callback !== undefined && state.isRefusedChange(cause)) this.#restartWithCopy(callback);
+      else this.#fail(cause);
     }
   }
 
-  /** A copy, as long as the node can afford one for each task. Otherwise the frozen state, which all tasks share. */
-  #stateForTask(): unknown {
-    if (this.#given !== undefined) return this.#given.state;
+  #restartWithCopy(callback: object): void {
+    const { logger, taskBudget } = this.#context;
+    taskBudget.needCopies.add(callback);
 
-    const state = this.state.migrated;
-    const bytes = jsonBytes.of(state);
-    const isCopied =
-      bytes <= ALWAYS_COPIED_BYTES || (!this.#isOver && this.#context.taskBudget.takeCopy(bytes));
-
-    if (isCopied && bytes > ALWAYS_COPIED_BYTES) this.#copiedBytes = bytes;
-    this.#given = { state: isCopied ? copyOf(state) : state };
-    return this.#given.state;
-  }
-
-  releaseCopy(): void {
-    this.#context.taskBudget.releaseCopy(this.#copiedBytes);
-    this.#copiedBytes = 0;
+    logger.warn("task has changed the state that it shares, and starts again with a copy", {
+      topic: this.#host.topic,
+      name: this.#job.name,
+      fix: "copy a part of task.state before you change it, as toSorted does",
+    });
+    this.release("the task starts again");
   }
 
   abort(why: string): void {
@@ -176,10 +168,11 @@ class Attempt {
     this.#gatherer.end();
   }
 
-  release(): void {
+  /** Ends the attempt without a failure. The task starts again at once, on any node. */
+  release(why = "the node stops"): void {
     if (this.#isOver) return;
 
-    this.abort("the node stops");
+    this.abort(why);
     this.#submitEnd("released");
   }
 
