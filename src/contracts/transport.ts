@@ -42,6 +42,8 @@ export interface Sink {
   /** Stops reading from the client until `resume`. Frames that were already read MAY still be delivered. */
   pause(): void;
   resume(): void;
+  /** True if `pause` holds the client back, however much it sends. Only then do large frames wait while the node is busy. */
+  readonly hasBackpressure?: boolean;
 }
 
 /** Callbacks of a transport. `onClose` is called exactly once, as the last one. */

@@ -14,6 +14,7 @@ import type { HttpAnswer } from "../runtime/http-answer.js";
 import { NodeMetrics } from "../runtime/metrics/node-metrics.js";
 import { type Mount, mountSocket } from "../runtime/mount.js";
 import { invalid } from "../runtime/options/option-checks.js";
+import { Pacer } from "../runtime/pacer.js";
 import { error, type Sendable } from "../runtime/result.js";
 import { channel } from "../runtime/session/channel-definition.js";
 import { DASHBOARD_PREFIX, isJoinable } from "../runtime/session/joinable-topics.js";
@@ -90,6 +91,7 @@ export class Dashboard {
       counters,
       metrics,
       flusher,
+      pacer: new Pacer(systemClock),
       clock: systemClock,
     };
 

@@ -48,6 +48,7 @@ import { optionTables } from "./options/option-tables.js";
 import { readOptions } from "./options/read-options.js";
 import type { RoomOptions } from "./options/room-options.js";
 import { outboxHost } from "./outbox-host.js";
+import { Pacer } from "./pacer.js";
 import { NodePresence } from "./presence/node-presence.js";
 import { definitionOf, type PresenceDefinition } from "./presence/presence.js";
 import type { TrackerContext } from "./presence/tracker.js";
@@ -192,10 +193,18 @@ export class EndpointCore {
     // Deadlines that nodes share, such as the expiry of a token, use the time of the cluster.
     const clusterClock = new ClusterClock(clock);
 
+    const pacer = new Pacer(clock);
     const roomLimits = readOptions(optionTables.rooms, options.rooms, { logger });
     const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
     const hasOwnStateLimit = options.rooms?.stateBytesMax !== undefined;
-    const roomContext = { clock: clusterClock, random, logger, options: roomOptions, hasOwnStateLimit };
+    const roomContext = {
+      clock: clusterClock,
+      random,
+      logger,
+      pacer,
+      options: roomOptions,
+      hasOwnStateLimit,
+    };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
@@ -222,6 +231,7 @@ export class EndpointCore {
       presences,
       rooms,
       flusher,
+      pacer,
       counters,
       metrics,
       guards,

@@ -18,6 +18,7 @@ import { compilePath, type PathMatcher } from "./mount-path.js";
 import { invalid, requireList } from "./options/option-checks.js";
 import { optionTables } from "./options/option-tables.js";
 import { checkNames, readOptions } from "./options/read-options.js";
+import type { Pacer } from "./pacer.js";
 import { ChannelPresence } from "./presence/channel-presence.js";
 import type { PresenceRegistry } from "./presence/node-presence.js";
 import { ChannelRoom } from "./rooms/channel-room.js";
@@ -37,6 +38,7 @@ export interface NodeParts {
   /** Undefined: no channel has state. */
   readonly rooms?: NodeRooms | undefined;
   readonly flusher: Flusher;
+  readonly pacer: Pacer;
   readonly counters: Counters;
   readonly metrics: NodeMetrics;
   readonly guards: NodeGuards;

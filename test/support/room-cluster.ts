@@ -293,6 +293,7 @@ export interface PushReply {
 export class RoomClient implements Sink {
   readonly queuedBytes = 0;
   readonly incompleteBytes = 0;
+  readonly hasBackpressure = true;
   bytesReceived = 0;
   /** All but the replies. */
   readonly events: { readonly event: string; readonly payload: Record<string, unknown> }[] = [];

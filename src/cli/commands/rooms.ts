@@ -2,7 +2,7 @@ import { Argument, type Command } from "commander";
 import { hostWithoutNode } from "../../edges/servers/host-without-node.js";
 import { systemRandom } from "../../edges/system/random.js";
 import { SimurghError } from "../../runtime/errors.js";
-import { Pacer } from "../../runtime/rooms/limits/pacer.js";
+import { Pacer } from "../../runtime/pacer.js";
 import { Ids } from "../../runtime/rooms/room-context.js";
 import { readFormat } from "../../runtime/rooms/store/store-format.js";
 import { switchFormat } from "../../runtime/rooms/store/switch-format.js";

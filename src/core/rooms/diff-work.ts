@@ -1,5 +1,6 @@
 import type { Json, JsonObject } from "../shared/json.js";
 import { type Container, isContainer, isList, isObject } from "./changes.js";
+import { keysOf } from "./large-objects.js";
 
 /** A step takes about as long as comparing two numbers in a list. All steps together take a few tens of milliseconds. */
 const STEPS_MAX = 1_000_000;
@@ -9,9 +10,6 @@ const STEPS_PER_KEY = 4;
 /** Measuring a smaller list or object again is cheaper than remembering its size. */
 const REMEMBERED_BYTES_MIN = 256;
 
-/** V8 keeps a large object as a hash table, and sorts its keys each time that they are listed. */
-const REMEMBERED_KEYS_MIN = 128;
-
 /**
  * Compares and measures values for one diff, and counts that work. In a nested state, each level may read the same values again. So
  * once the work is spent, a diff stops looking for the shortest changes, and settles for correct ones.
@@ -19,7 +17,6 @@ const REMEMBERED_KEYS_MIN = 128;
 export class DiffWork {
   #stepsLeft = STEPS_MAX;
   readonly #bytes = new Map<Container, number>();
-  readonly #keys = new Map<JsonObject, readonly string[]>();
 
   get isSpent(): boolean {
     return this.#stepsLeft <= 0;
@@ -34,9 +31,7 @@ export class DiffWork {
   }
 
   keysOf(object: JsonObject): readonly string[] {
-    const keys = this.#keys.get(object) ?? Object.keys(object);
-    if (keys.length >= REMEMBERED_KEYS_MIN) this.#keys.set(object, keys);
-
+    const keys = keysOf(object);
     this.#stepsLeft -= keys.length * STEPS_PER_KEY;
     return keys;
   }

@@ -270,6 +270,10 @@ function countInOrder(oldKeys: readonly string[], keys: readonly string[]): numb
   let next = 0;
 
   for (const [index, key] of keys.entries()) {
+    if (key === oldKeys[next]) {
+      next++;
+      continue;
+    }
     if (sortsItself(key)) continue;
 
     next = oldKeys.indexOf(key, next) + 1;

@@ -5,14 +5,17 @@
 
 import type { Json } from "../shared/json.js";
 import { type InheritedNames, objectAsText } from "./inherited-names.js";
-import { depthOf, isPart, isPlainObject, type Part, put, settleLeaf, shallowCopy } from "./plain-json.js";
-import { DEPTH_MAX, NotJson, TooDeep } from "./state-errors.js";
+import { freezeCopy, frozenObjectOf, shallowCopy } from "./large-objects.js";
+import { depthOf, isPart, isPlainObject, type Part, put, settleLeaf } from "./plain-json.js";
+import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
 /** The drafts of one callback. */
 export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
   readonly #seen = new Map<object, Draft | "added">();
   readonly names: InheritedNames;
+  /** For each object that `settle` makes. */
+  keysMax = Number.POSITIVE_INFINITY;
 
   constructor(names: InheritedNames) {
     this.names = names;
@@ -45,7 +48,7 @@ export class Drafts {
 
   /**
    * Returns a value as a frozen state. Objects of the application are copied, and a property that is undefined counts as missing.
-   * Throws `NotJson` if another node would not read the same value, and `TooDeep`.
+   * Throws `NotJson` if another node would not read the same value, `TooDeep`, and `TooManyKeys`.
    */
   settle(value: unknown, depth = 0): Json {
     if (!isPart(value)) return settleLeaf(value);
@@ -64,13 +67,7 @@ export class Drafts {
     if (Array.isArray(value)) {
       return Object.freeze(Array.from(value, (item, index) => this.#settleAt(index, item, depth)));
     }
-    if (!isPlainObject(value)) throw new NotJson(`is a ${value.constructor?.name}`);
-
-    const object: Record<string, Json> = {};
-    for (const [key, part] of Object.entries(value)) {
-      if (part !== undefined) put(object, key, this.#settleAt(key, part, depth));
-    }
-    return Object.freeze(object);
+    return this.#settleObject(value, (key, part) => this.#settleAt(key, part, depth));
   }
 
   #settleDraft(draft: Draft, depth: number): Json {
@@ -85,13 +82,19 @@ export class Drafts {
       return isKept || this.isUntouched(value) ? (value as Json) : this.#settleAt(key, value, depth);
     };
     if (Array.isArray(copy)) return Object.freeze(Array.from(copy, (item, index) => settlePart(index, item)));
-    if (!isPlainObject(copy)) throw new NotJson(`is a ${copy.constructor?.name}`);
+    return this.#settleObject(copy, settlePart);
+  }
 
-    const object: Record<string, Json> = {};
-    for (const [key, part] of Object.entries(copy)) {
-      if (part !== undefined) put(object, key, settlePart(key, part));
-    }
-    return Object.freeze(object);
+  #settleObject(object: Part, settlePart: (key: string, part: unknown) => Json): Json {
+    if (!isPlainObject(object)) throw new NotJson(`is a ${object.constructor?.name}`);
+
+    const keys = Object.keys(object);
+    if (keys.length > this.keysMax) throw new TooManyKeys();
+
+    return frozenObjectOf(keys, (key) => {
+      const part = Reflect.get(object, key);
+      return part === undefined ? undefined : settlePart(key, part);
+    });
   }
 
   /** The usual case, which looks only at the keys that the callback has used. */
@@ -107,7 +110,7 @@ export class Drafts {
       put(next, key, settled);
     }
     // It is a copy of a part of the state, with settled values.
-    return next === undefined ? base : (Object.freeze(next) as Json);
+    return next === undefined ? base : (freezeCopy(next, base) as Json);
   }
 
   #settleAt(key: string | number, value: unknown, parentDepth: number): Json {
@@ -128,6 +131,13 @@ const forInspection: ProxyHandler<Part> = {
     return isNullAtZero ? undefined : Reflect.get(copy, key);
   },
 };
+
+/** Through the proxy, these methods would be slow: most of them would make a draft of each item that they move. */
+type Shortcut = "push" | "splice" | "shift" | "unshift";
+
+function isShortcut(key: string | symbol): key is Shortcut {
+  return key === "push" || key === "splice" || key === "shift" || key === "unshift";
+}
 
 /**
  * One object or list of the state, as the handler of a proxy. The target is a shallow copy, so all that has no trap here behaves as it
@@ -160,7 +170,7 @@ class Draft implements ProxyHandler<Part> {
     if (this.#hides(key)) return undefined;
 
     const isList = Array.isArray(this.copy);
-    if (isList && (key === "splice" || key === "shift" || key === "unshift")) return this.#shortcut(key);
+    if (isList && isShortcut(key)) return this.#shortcut(key);
     if (!isList && key === Symbol.toPrimitive && this.#hides("toString")) return objectAsText;
     return Reflect.get(this.copy, key);
   }
@@ -231,8 +241,7 @@ class Draft implements ProxyHandler<Part> {
     return value;
   }
 
-  /** Through the proxy, these methods would make a draft of each item that they move. */
-  #shortcut(name: "splice" | "shift" | "unshift"): (...values: unknown[]) => unknown {
+  #shortcut(name: Shortcut): (...values: unknown[]) => unknown {
     const method = Array.prototype[name];
     const draft = this;
 

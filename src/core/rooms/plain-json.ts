@@ -14,11 +14,6 @@ export function isPlainObject(part: Part): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-export function shallowCopy(part: Part): Part {
-  // `slice` is a hundred times slower for a frozen list.
-  return Array.isArray(part) ? Array.from(part) : { ...part };
-}
-
 /** Assigns a key, also if it is `__proto__`. */
 export function put(part: Part, key: string, value: unknown): void {
   if (key !== "__proto__") Reflect.set(part, key, value);

@@ -7,6 +7,9 @@ export class TooDeep extends RangeError {
   }
 }
 
+/** An object of the state has more keys than the caller allows. */
+export class TooManyKeys extends RangeError {}
+
 /** A value would not be the same after it was stored as JSON. */
 export class NotJson extends TypeError {
   /** The keys and indexes that lead to the value. Each level adds its own while the error passes. */

@@ -300,6 +300,10 @@ export class NodeSink implements Sink, SocketReader {
     this.socket.destroy();
   }
 
+  get hasBackpressure(): boolean {
+    return true;
+  }
+
   pause(): void {
     (this.ws ?? this.socket).pause();
   }

@@ -99,7 +99,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const collected = this.#collected;
     if (collected === undefined) return this.#callAlone(channel, name, payload);
 
-    const refusal = this.#rooms.clientLimits.admitAction(channel.session);
+    const { clientLimits } = this.#rooms;
+    const refusal = clientLimits.admitAction(channel.session) ?? clientLimits.admitPayload(payload);
     const action = refusal ?? this.#rooms.encode(this.#requestOf(channel, name, payload));
     if (action instanceof Reply) return Promise.resolve(action);
     return new Promise((resolve) => collected.push({ action, resolve }));

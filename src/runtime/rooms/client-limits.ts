@@ -4,6 +4,8 @@ import { Refusal } from "../delivery/refusal.js";
 import type { Reply } from "../result.js";
 import type { AttachedSession } from "../session/attachment.js";
 import { REPLY_BYTES } from "./commit/recent-replies.js";
+import { failures } from "./failures.js";
+import { exceededByPayload } from "./payload-limits.js";
 import type { RoomContext } from "./room-context.js";
 
 /** The share of the rooms' memory that a client can take at once, and again for each time that replies are kept. */
@@ -36,6 +38,16 @@ export class ClientLimits {
     return waitMs > 0
       ? this.#refuse("too many actions", waitMs, "rooms.memoryBytesMax", memory.bytesMax)
       : undefined;
+  }
+
+  /** The refusal, if the payload of a push would keep the node busy for too long. */
+  admitPayload(payload: unknown): Reply | undefined {
+    const exceeded = exceededByPayload(payload);
+    if (exceeded === undefined) return undefined;
+
+    const reply = failures.payloadTooLarge;
+    this.#context.logger.warn("room refused a client", { reason: reply.response.reason, ...exceeded });
+    return reply;
   }
 
   countReply(session: AttachedSession, { response }: Reply): void {

@@ -3,7 +3,6 @@ import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { SessionHost } from "../session/host.js";
 import { RoomMemory } from "./limits/memory.js";
-import { Pacer } from "./limits/pacer.js";
 import { TaskBudget } from "./limits/task-budget.js";
 import { NodeRooms } from "./node-rooms.js";
 import { Ids, type RoomContext, RoomCounters } from "./room-context.js";
@@ -14,7 +13,7 @@ export function createRooms(
   sockets: readonly SessionHost["socket"][],
   store: Store,
   pubsub: PubSub<NodeHistory>,
-  context: Pick<RoomContext, "clock" | "random" | "logger" | "options" | "hasOwnStateLimit">,
+  context: Pick<RoomContext, "clock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit">,
 ): NodeRooms | undefined {
   const routes = new RoomRoutes(sockets);
   if (routes.all.length === 0) return undefined;
@@ -24,7 +23,6 @@ export function createRooms(
     ...context,
     counters: new RoomCounters(),
     ids: new Ids(random),
-    pacer: new Pacer(clock),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
   });

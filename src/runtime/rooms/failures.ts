@@ -10,6 +10,7 @@ export const failures = {
   ended: new Refusal("room ended"),
   crashed: new Refusal("action crashed"),
   unknownAction: new Refusal("unmatched event"),
+  payloadTooLarge: new Refusal("payload too large"),
   stateTooLarge: new Refusal("state too large"),
   stateTooDeep: new Refusal("state too deep"),
   keyTooLong: new Refusal("key too long"),

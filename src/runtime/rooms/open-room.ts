@@ -209,7 +209,8 @@ export class OpenRoom {
     const hasOtherClients = this.members.size > 1 || !peers.isAlone;
     if (hasOtherClients) await gatherer.gather();
 
-    const proposal = await pacer.run(() => this.#propose(base));
+    const next = await pacer.run(() => this.#runOperations(base));
+    const proposal = await pacer.run(() => this.#propose(next));
     if (proposal === undefined) {
       if (base !== undefined && isRemovable(base, clock.now())) await this.#remove(base);
       return;
@@ -222,7 +223,7 @@ export class OpenRoom {
     }
   }
 
-  #propose(base: RoomRecord | undefined): Proposal | undefined {
+  #runOperations(base: RoomRecord | undefined): NextCommit {
     const next = new NextCommit(this.writer, this.#host.context, base);
     next.fireDueTimers();
 
@@ -233,8 +234,11 @@ export class OpenRoom {
       if (earlierReply === undefined) next.run(operation);
       else next.repeat(earlierReply);
     }
+    return next;
+  }
 
-    const proposal = next.finish(this.#storeEpoch);
+  #propose(next: NextCommit): Proposal | undefined {
+    const proposal = next.finish(this.#storeEpoch, this.#freeTasks);
     // Other rooms must not count on the same places while this commit is under way.
     this.#host.context.taskBudget.count += proposal?.newTasks ?? 0;
     return proposal;
@@ -515,13 +519,17 @@ export class OpenRoom {
       stateBytesMax: format.stateBytesMax,
       recordBytesMax: store.recordBytesMax,
       hasMemoryToGrow: context.memory.takesStates,
-      freeTasks: this.#host.isStopping() ? 0 : tasks.free,
+      freeTasks: this.#freeTasks,
       leaseMs: leases.roomLeaseMs,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
       holdsLease: (id) => tasks.holds(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
       isInHistory: (historyId) => this.#historySender.isStored(historyId),
     };
+  }
+
+  get #freeTasks(): number {
+    return this.#host.isStopping() ? 0 : this.tasks.free;
   }
 
   close(): void {

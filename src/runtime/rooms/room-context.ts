@@ -2,8 +2,8 @@ import type { Clock } from "../../contracts/clock.js";
 import type { Logger } from "../../contracts/logger.js";
 import type { Random } from "../../contracts/random.js";
 import type { RoomOptions } from "../options/room-options.js";
+import type { Pacer } from "../pacer.js";
 import type { RoomMemory } from "./limits/memory.js";
-import type { Pacer } from "./limits/pacer.js";
 import type { TaskBudget } from "./limits/task-budget.js";
 
 /** What the rooms of one node have done since its start. */

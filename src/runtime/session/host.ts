@@ -9,6 +9,7 @@ import type { NodeGuards } from "../limits/node-guards.js";
 import type { NodeMetrics } from "../metrics/node-metrics.js";
 import type { RouteMetrics } from "../metrics/route-metrics.js";
 import type { SocketLimits } from "../options/socket-limits.js";
+import type { Pacer } from "../pacer.js";
 import type { ChannelAttachment } from "./attachment.js";
 import type { RouteTarget } from "./channel-definition.js";
 import type { Connection } from "./connection.js";
@@ -43,6 +44,7 @@ export interface SessionHost {
 
   readonly pubsub: PubSub;
   readonly flusher: Flusher;
+  readonly pacer: Pacer;
   readonly guards: NodeGuards;
   readonly counters: Counters;
   readonly metrics: NodeMetrics;

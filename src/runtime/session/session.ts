@@ -29,6 +29,9 @@ import { DISCONNECT_EVENT } from "./reserved-events.js";
 /** Maximum bytes of a `phx_leave` above the rate limits. Clients send none with a payload. */
 const LEAVE_LENGTH_MAX = 4_096;
 
+/** A text frame with this many characters can take milliseconds to parse, so it needs a slice of the node's time. */
+const LARGE_FROM_LENGTH = 32_000;
+
 /** The close code of a connection that has ended without one. */
 const NO_CLOSE_CODE = 1005;
 
@@ -39,7 +42,8 @@ export interface SessionStart extends SocketInfo {
 }
 
 /**
- * The connection of one client. It decodes messages and passes them to its channels. While a join waits, it holds all other messages.
+ * The connection of one client. It decodes messages and passes them to its channels. While a join waits, or a large frame waits for its
+ * turn, the session holds all later messages.
  *
  * A session ends in two steps. First it has `ended`: nothing is read or written any more. Then it has finished: its channels are ended.
  * In between, it handles the messages that it still holds.
@@ -60,7 +64,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   #attachments: readonly SessionAttachment[] = NO_ATTACHMENTS;
   /** The join that waits for its reply. `answered` settles when the frames that were held for it are handled. */
   #pending: { readonly join: Join; readonly answered: Promise<void> } | undefined = undefined;
-  /** Frames that arrived during a join; undefined if there are none. */
+  /** Frames that wait for a join, or for a pause of the node; undefined if there are none. */
   #held: HeldFrames | undefined = undefined;
   /** Whether reading is paused, because too many frames are held. */
   #isPaused = false;
@@ -120,11 +124,26 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   #handle(frame: string | Uint8Array): void {
-    if (this.#pending !== undefined) {
-      this.#hold(frame);
+    const isNext = this.#pending === undefined && this.#held === undefined;
+    if (isNext && !this.#mustWaitForPause(frame)) {
+      this.#handleNow(frame);
       return;
     }
 
+    this.#hold(frame);
+    if (isNext) this.#releaseAfterPause();
+  }
+
+  #mustWaitForPause(frame: string | Uint8Array): boolean {
+    return isLarge(frame) && this.mount.pacer.isSpent && this.#sink.hasBackpressure === true;
+  }
+
+  #handleNow(frame: string | Uint8Array): void {
+    if (isLarge(frame)) this.mount.pacer.count(() => this.#decodeAndRoute(frame));
+    else this.#decodeAndRoute(frame);
+  }
+
+  #decodeAndRoute(frame: string | Uint8Array): void {
     const message = this.#decode(frame);
     if (message === undefined) {
       // Nothing that follows an invalid message is handled.
@@ -278,11 +297,16 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     const running = join.run();
     if (!isPromise(running)) return;
 
-    const answered = running.then(() => this.#releaseHeld()).catch((cause) => this.#closeAfterError(cause));
+    const answered = running
+      .then(() => {
+        this.#pending = undefined;
+        this.#releaseHeld();
+      })
+      .catch((cause) => this.#closeAfterError(cause));
     this.#pending = { join, answered };
   }
 
-  /** Keeps a frame until the join is answered. Reading is paused when too many arrive. */
+  /** Keeps a frame for later. Reading is paused when too many arrive. */
   #hold(frame: string | Uint8Array): void {
     this.#held ??= new HeldFrames();
     this.#held.push(frame);
@@ -292,17 +316,29 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     if (limit === undefined) return;
 
     this.#isPaused = true;
-    this.mount.guards.reports.exceeded(limit, { id: this.id });
+    if (this.#pending !== undefined) this.mount.guards.reports.exceeded(limit, { id: this.id });
     this.#sink.pause();
   }
 
-  /** The join is answered. Handles the held frames, until one of them is another join that has to wait. */
+  #releaseAfterPause(): void {
+    this.mount.pacer
+      .pause()
+      .then(() => this.#releaseHeld())
+      .catch((cause) => this.#closeAfterError(cause));
+  }
+
+  /** Handles the held frames, until one of them is a join that has to wait, or needs a pause. */
   #releaseHeld(): void {
-    this.#pending = undefined;
     while (this.#pending === undefined && this.#held !== undefined) {
-      const frame = this.#held.shift();
+      const frame = this.#held.peek();
+      if (frame !== undefined && this.#mustWaitForPause(frame)) {
+        this.#releaseAfterPause();
+        return;
+      }
+
+      this.#held.shift();
       if (frame === undefined) this.#held = undefined;
-      else this.#handle(frame);
+      else this.#handleNow(frame);
     }
 
     if (this.ended) {
@@ -497,11 +533,11 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   /**
-   * Ends the channels, and abandons a join that waits. But if frames wait for that join, it continues, and `#releaseHeld` calls this
+   * Ends the channels, and abandons a join that waits. But if frames are held, that join continues, and `#releaseHeld` calls this
    * method again: messages that arrived before the disconnect are handled.
    */
   #finishUnlessHolding(): void {
-    const isHolding = this.#pending !== undefined && this.#held !== undefined && this.#held.length > 0;
+    const isHolding = this.#held !== undefined && this.#held.length > 0;
     if (isHolding) return;
 
     this.#pending?.join.abandon();
@@ -511,4 +547,8 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount.connections.delete(this);
     for (const channel of [...this.channels]) channel.end({ kind: "closed" });
   }
+}
+
+function isLarge(frame: string | Uint8Array): boolean {
+  return typeof frame === "string" && frame.length >= LARGE_FROM_LENGTH;
 }

@@ -5,6 +5,8 @@ import fc from "fast-check";
 import { channel } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { applyChanges } from "../../../src/core/rooms/changes.js";
+import { diff } from "../../../src/core/rooms/diff.js";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
 import { edit } from "../../../src/runtime/rooms/commit/state.js";
 import { heapBytes, jsonBytes } from "../../../src/runtime/rooms/commit/state-size.js";
@@ -112,12 +114,19 @@ function storedText(value: unknown): string | undefined {
 }
 
 describe("a draft", () => {
-  it("behaves as a JSON copy of the state does, action after action", () => {
+  it.each([
+    ["a small", 0, 1_000],
+    ["a wide", 500, 100],
+  ])("behaves as a JSON copy of %s state does, action after action", (_size, width, numRuns) => {
+    const further = Array.from({ length: width }, (_, index) => [
+      index === 7 ? "__proto__" : `k${index}`,
+      index,
+    ]);
     const actions = fc.array(fc.array(steps, { maxLength: 6 }), { minLength: 1, maxLength: 3 });
 
     fc.assert(
       fc.property(values, values, actions, (a, b, programs) => {
-        let state = deepFreeze(JSON.parse(JSON.stringify({ a, b: [b, a] })));
+        let state = deepFreeze(JSON.parse(JSON.stringify({ a, b: [b, a], ...Object.fromEntries(further) })));
 
         for (const program of programs) {
           const before = JSON.stringify(state);
@@ -139,10 +148,11 @@ describe("a draft", () => {
           deepStrictEqual(next, JSON.parse(expected));
           expect(jsonBytes.after(state, next)).toBe(Buffer.byteLength(expected));
           expect(heapBytes.after(state, next)).toBe(heapBytes.of(JSON.parse(expected)));
+          expect(JSON.stringify(applyChanges(state, diff(state, next)))).toBe(expected);
           state = next;
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns },
     );
   });
 

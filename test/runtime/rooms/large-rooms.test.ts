@@ -5,7 +5,7 @@ import { LOG_MS } from "../../../src/core/rooms/record.js";
 import { SLOTS, slotKey } from "../../../src/core/rooms/snapshots.js";
 import { systemClock } from "../../../src/edges/system/clock.js";
 import { systemRandom } from "../../../src/edges/system/random.js";
-import { Pacer } from "../../../src/runtime/rooms/limits/pacer.js";
+import { Pacer } from "../../../src/runtime/pacer.js";
 import { Ids } from "../../../src/runtime/rooms/room-context.js";
 import type { RoomFormat } from "../../../src/runtime/rooms/store/store-format.js";
 import { StoredRoom } from "../../../src/runtime/rooms/store/stored-room.js";

@@ -146,3 +146,47 @@ describe("a node", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 });
+
+const objectWith = (count: number, prefix = "k") =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [prefix + index.toString(36), 0]));
+
+const tally = channel()
+  .state(() => ({ votes: {} }))
+  .join(() => {})
+  .action("look", () => {})
+  .action("merge", (room, payload) => void Object.assign(room.state.votes, payload));
+
+describe("the payload of a push", () => {
+  it.each([
+    ["50,000 objects and lists", (more: number) => ({ list: Array(49_998 + more).fill({}) })],
+    ["25,000 different keys", (more: number) => objectWith(25_000 + more)],
+  ])("can have %s", async (_limit, payloadWith) => {
+    const node = await cluster().start(tally);
+    const ada = await node.join("room:1");
+
+    const replies = await settled(Promise.all([1, 0].map((more) => ada.push("look", payloadWith(more)))));
+
+    expect(replies).toEqual([
+      { status: "error", response: { reason: "payload too large" } },
+      { status: "ok", response: {} },
+    ]);
+    expect(node.log.join()).toContain("of a payload");
+  });
+});
+
+describe("an object of the state", () => {
+  async function mergeOneTooMany(options: object) {
+    const room = (await cluster().start(tally, options)).endpoint.room("room:1");
+
+    expect(await settled(room.call("merge", objectWith(50_000)))).toMatchObject({ status: "ok" });
+    return settled(room.call("merge", objectWith(1, "other")));
+  }
+
+  it("can have 50,000 keys", async () => {
+    expect(await mergeOneTooMany({})).toMatchObject({ response: { reason: "state too large" } });
+  });
+
+  it("can have more if the application has set the size of a state", async () => {
+    expect(await mergeOneTooMany({ rooms: { stateBytesMax: 1_000_000 } })).toMatchObject({ status: "ok" });
+  });
+});

@@ -1,23 +1,71 @@
 import { channel } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { SLICE_MS } from "../../../src/runtime/rooms/limits/pacer.js";
-import { pass, type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { SLICE_MS } from "../../../src/runtime/pacer.js";
+import { type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 afterEach(() => void vi.restoreAllMocks());
 
+/** The returned function lets a whole slice of time pass. */
+function withSlices(): () => void {
+  const now = performance.now.bind(performance);
+  let spentMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => now() + spentMs);
+
+  return () => {
+    spentMs += SLICE_MS;
+  };
+}
+
+describe("large frames that each take a slice", () => {
+  const padding = "x".repeat(40_000);
+
+  async function startTwoClients() {
+    const spendSlice = withSlices();
+    const handled: unknown[] = [];
+    const uploads = channel()
+      .join(() => {})
+      .on("upload", (_ch, payload) => {
+        spendSlice();
+        handled.push(Object(payload).name);
+      });
+
+    const node = await cluster().start(uploads);
+    return { handled, ada: await node.join("room:1"), bob: await node.join("room:1", "Bob") };
+  }
+
+  it("wait for a pause, with the later frames of their client, but not those of others", async () => {
+    const { handled, ada, bob } = await startTwoClients();
+
+    void ada.push("upload", { name: "first", padding });
+    void ada.push("upload", { name: "second", padding });
+    void ada.push("upload", { name: "small" });
+    void ada.push("upload", { name: "third", padding });
+    void bob.push("upload", { name: "of Bob" });
+    expect(handled).toEqual(["first", "of Bob"]);
+
+    await vi.waitFor(() => expect(handled).toEqual(["first", "of Bob", "second", "small", "third"]));
+  });
+
+  it("are handled although their client has disconnected meanwhile", async () => {
+    const { handled, ada } = await startTwoClients();
+
+    for (const name of ["first", "second", "third"]) void ada.push("upload", { name, padding });
+    ada.session.onClose();
+
+    await vi.waitFor(() => expect(ada.session.isFinished).toBe(true));
+    expect(handled).toEqual(["first", "second", "third"]);
+  });
+});
+
 describe("a fan-out that pauses", () => {
   it("gives the caller its state before its reply, and the others theirs afterwards", async () => {
-    const now = performance.now.bind(performance);
-    let spentMs = 0;
-    vi.spyOn(performance, "now").mockImplementation(() => now() + spentMs);
-
+    const spendSlice = withSlices();
     const viewers: string[] = [];
     const room = channel<Record<never, never>, { name: string }>()
       .state(() => ({ count: 0 }))
       .view(({ count }, { name }) => {
-        // Each view takes a whole slice.
-        spentMs += SLICE_MS;
+        spendSlice();
         viewers.push(name);
         return { count, name };
       })
@@ -32,7 +80,7 @@ describe("a fan-out that pauses", () => {
     caller.order.length = 0;
 
     await settled(caller.push("add"));
-    await pass(100);
+    await vi.waitFor(() => expect(others.at(-1)?.state).toMatchObject({ count: 1 }));
 
     expect(caller.order).toEqual(["room_state", "phx_reply"]);
     // The caller has joined last, so only a pause lets it overtake the others.

@@ -15,6 +15,7 @@ export const runtimeLevels: readonly (readonly (readonly string[])[])[] = [
       "internal-events.ts",
       "load-package.ts",
       "result.ts",
+      "pacer.ts",
       "settles-within.ts",
       "throttled-logger.ts",
       "tracing.ts",

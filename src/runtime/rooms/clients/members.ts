@@ -5,9 +5,9 @@ import { type CommonParts, diff } from "../../../core/rooms/diff.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { shared } from "../../delivery/payload.js";
+import type { Pacer } from "../../pacer.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { migratedStateOf } from "../commit/state.js";
-import type { Pacer } from "../limits/pacer.js";
 import { isConstant } from "./view-json.js";
 import { Views } from "./views.js";
 

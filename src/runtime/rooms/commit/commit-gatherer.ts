@@ -26,7 +26,7 @@ export class CommitGatherer {
 
     if (this.#writes.size >= BUSY_FROM_WRITES) this.#waiting ??= this.#waitForWrites();
     await this.#waiting;
-    await this.#context.pacer.nextTurn();
+    await this.#context.pacer.endOfTurn();
   }
 
   async track<Result>(write: Promise<Result>): Promise<Result> {

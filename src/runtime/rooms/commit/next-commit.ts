@@ -11,11 +11,11 @@ import {
 } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { stackOf } from "../../errors.js";
+import { SLICE_MS } from "../../pacer.js";
 import { isPromise, onRejection, type Reply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
 import { check } from "../../session/schema.js";
 import { failures } from "../failures.js";
-import { SLICE_MS } from "../limits/pacer.js";
 import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 import {
@@ -150,9 +150,9 @@ export class NextCommit {
     this.#replies.push(reply);
   }
 
-  /** `storeEpoch` is that of the store now. Returns undefined if there is nothing to write. */
-  finish(storeEpoch: string): Proposal | undefined {
-    this.#leaseTasks();
+  /** Both arguments tell how things are now, perhaps after a pause. Returns undefined if there is nothing to write. */
+  finish(storeEpoch: string, freeTasks: number): Proposal | undefined {
+    this.#leaseTasks(freeTasks);
     this.#endIfIdle();
 
     const base = this.#base;
@@ -301,9 +301,9 @@ export class NextCommit {
   }
 
   /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
-  #leaseTasks(): void {
+  #leaseTasks(freeTasks: number): void {
     const { nowMs } = this.#next;
-    const { leaseMs, freeTasks } = this.#writer;
+    const { leaseMs } = this.#writer;
 
     for (const job of [...this.#room.jobs.values()]) {
       if (!this.#writer.definition.tasks.has(job.name)) continue;

@@ -1,6 +1,6 @@
 import { type Commit, LOG_MS, lineageOf, parseCommit, type StoredReply } from "../../../core/rooms/record.js";
 import { Fifo } from "../../../core/shared/fifo.js";
-import type { Pacer } from "../limits/pacer.js";
+import type { Pacer } from "../../pacer.js";
 import type { RoomContext } from "../room-context.js";
 
 /** The memory for a reply beside its text: its id, and its places in a map and a list. */

@@ -1,6 +1,7 @@
 /** Two sizes of a state. Each is measured once, and then follows each change at the cost of that change. */
 
 import { isList, isObject } from "../../../core/rooms/changes.js";
+import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
@@ -46,12 +47,13 @@ class Size {
   }
 
   #growthOfObject(before: JsonObject, after: JsonObject): number {
-    const oldEntries = Object.entries(before);
-    const keys = Object.keys(after);
-    let growth = commasOf(keys.length) - commasOf(oldEntries.length);
+    const oldKeys = keysOf(before);
+    const keys = keysOf(after);
+    let growth = commasOf(keys.length) - commasOf(oldKeys.length);
     let kept = 0;
 
-    for (const [key, old] of oldEntries) {
+    for (const key of oldKeys) {
+      const old = before[key] ?? null;
       const value = Object.hasOwn(after, key) ? after[key] : undefined;
       if (value !== undefined) kept++;
       growth += value === undefined ? -this.#measureEntry(key, old) : this.#growthOf(old, value);
@@ -108,11 +110,15 @@ function weigh(value: Json): number {
   if (typeof value === "string") return HEAP_BYTES.leaf + HEAP_BYTES.character * value.length;
   if (!isPart(value)) return HEAP_BYTES.leaf;
 
-  const parts = Object.values(value);
-  let bytes = HEAP_BYTES.part + commasOf(parts.length);
-  for (const part of parts) bytes += weigh(part);
-  if (!isList(value)) for (const key of Object.keys(value)) bytes += weigh(key) + 1;
-  return bytes;
+  let bytes: number = HEAP_BYTES.part;
+  if (isList(value)) {
+    for (const item of [...value]) bytes += weigh(item);
+    return bytes + commasOf(value.length);
+  }
+
+  const keys = keysOf(value);
+  for (const key of keys) bytes += weigh(key) + ":".length + weigh(value[key] ?? null);
+  return bytes + commasOf(keys.length);
 }
 
 function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {

@@ -15,8 +15,11 @@ type Callback<Result> = (draft: unknown) => Result;
 /** What a callback has made of a state. */
 export interface Edit<Result> {
   readonly result: Result;
-  /** Turns the value that the callback has left into a state. Throws if another node would not read the same, and `TooDeep`. */
-  settle(value: unknown): Json;
+  /**
+   * Turns the value that the callback has left into a state. Throws if another node would not read the same, `TooDeep`, and
+   * `TooManyKeys` if an object would have more than `keysMax`.
+   */
+  settle(value: unknown, keysMax?: number): Json;
 }
 
 /**
@@ -56,7 +59,7 @@ function editDraft<Result>(state: Json, names: InheritedNames, callback: Callbac
     const result = withCloneableDrafts(drafts, () =>
       protectingPrototypes(() => callback(drafts.open(state))),
     );
-    return { result, settle: (value) => settle(value, drafts) };
+    return { result, settle: (value, keysMax) => settle(value, keysMax, drafts) };
   } finally {
     names.restore();
   }
@@ -86,7 +89,13 @@ function messageOf(cause: unknown): string {
   return isPart(cause) ? String(Reflect.get(cause, "message")) : "";
 }
 
-function settle(value: unknown, drafts = new Drafts(InheritedNames.allKeys())): Json {
+function settle(
+  value: unknown,
+  keysMax = Number.POSITIVE_INFINITY,
+  drafts = new Drafts(InheritedNames.allKeys()),
+): Json {
+  drafts.keysMax = keysMax;
+
   try {
     return drafts.settle(value);
   } catch (cause) {

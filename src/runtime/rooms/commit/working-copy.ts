@@ -1,7 +1,7 @@
 import { historyIdOf } from "../../../core/rooms/history-id.js";
 import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { SMALL_STATE_BYTES } from "../../../core/rooms/snapshots.js";
-import { DEPTH_MAX, TooDeep } from "../../../core/rooms/state-errors.js";
+import { DEPTH_MAX, TooDeep, TooManyKeys } from "../../../core/rooms/state-errors.js";
 import type { Json } from "../../../core/shared/json.js";
 import { bytesOf, toJson } from "../../delivery/payload.js";
 import { Reply, requireSync, Stop, toReply } from "../../result.js";
@@ -22,6 +22,9 @@ const JOB_BYTES = 200;
 
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
+
+/** Each action that uses an object copies it, which takes about 100 ms with this many keys. */
+const KEYS_MAX = 50_000;
 
 export interface StateLimits {
   readonly stateBytesMax: number;
@@ -93,6 +96,8 @@ export class WorkingCopy {
     } catch (cause) {
       if (cause instanceof TooDeep)
         return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
+      if (cause instanceof TooManyKeys)
+        return this.#refuse(failures.stateTooLarge, "keys of an object", KEYS_MAX);
       if (cause instanceof KeyTooLong)
         return this.#refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
       throw cause;
@@ -128,7 +133,7 @@ export class WorkingCopy {
       return reply;
     }
 
-    const after = settle(result.room.state);
+    const after = settle(result.room.state, this.#context.hasOwnStateLimit ? undefined : KEYS_MAX);
     const refusal = this.#exceededLimit(before, after, effects);
     if (refusal !== undefined) return refusal;
 

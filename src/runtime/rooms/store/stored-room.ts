@@ -100,7 +100,8 @@ export class StoredRoom {
   /** Returns `record` in format 2 if that is cheaper, and stores a snapshot for it if one is due. */
   async asChanges(base: RoomRecord, record: RoomRecord, changes: readonly Change[]): Promise<RoomRecord> {
     const stateBytes = jsonBytes.of(record.state);
-    if (isTooLong(JSON.stringify(changes).length, stateBytes)) return record;
+    const length = await this.#context.pacer.run(() => JSON.stringify(changes).length);
+    if (isTooLong(length, stateBytes)) return record;
 
     const continued = base.derivation && derive(base, base.derivation.snapshot, changes);
     if (continued !== undefined && !isSnapshotDue(continued, record.version, stateBytes))

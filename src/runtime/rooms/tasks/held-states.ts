@@ -1,4 +1,5 @@
-import { isList, isObject } from "../../../core/rooms/changes.js";
+import { isList, isObject, ownValue } from "../../../core/rooms/changes.js";
+import { keysOf } from "../../../core/rooms/large-objects.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
@@ -108,8 +109,8 @@ function replacedBytes(before: Json, after: Json | undefined): number {
 
   if (isObject(before) && after !== undefined && isObject(after)) {
     let bytes = 0;
-    for (const [key, value] of Object.entries(before))
-      bytes += PLACE_BYTES.object + replacedBytes(value, Object.hasOwn(after, key) ? after[key] : undefined);
+    for (const key of keysOf(before))
+      bytes += PLACE_BYTES.object + replacedBytes(before[key] ?? null, ownValue(after, key));
     return bytes;
   }
 
