@@ -75,6 +75,11 @@ export async function settled<Result>(promise: Promise<Result>, limitMs = 20_000
 /** Resolves after some fake time, which the test must let pass. */
 export const delay = (delayMs: number) => new Promise<void>((resolve) => systemClock.after(delayMs, resolve));
 
+/** A task that never ends. */
+export const forEver = () => new Promise(() => {});
+
+export const runningTasks = ({ endpoint }: RoomNode) => endpoint.stats().rooms?.tasks_running ?? 0;
+
 /** What a node does with one write, in place of passing it on. */
 export type WriteFault = (write: RoomWrite, passOn: () => Promise<boolean>) => Promise<boolean>;
 

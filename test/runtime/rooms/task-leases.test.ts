@@ -2,16 +2,17 @@ import { channel, type Task } from "simurgh";
 import { describe, expect, it } from "vitest";
 import {
   delay,
+  forEver,
   pass,
   passInLeaps,
   type RoomNode,
+  runningTasks,
   settled,
   useRoomCluster,
 } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
-const forEver = () => new Promise(() => {});
 const topics = Array.from({ length: 12 }, (_, index) => `room:${index}`);
 
 /** `attempts` has each one that has begun. */
@@ -32,8 +33,6 @@ function startInAllRooms({ endpoint }: RoomNode): Promise<unknown> {
   return settled(Promise.all(topics.map((topic) => endpoint.room(topic).call("start"))));
 }
 
-const running = ({ endpoint }: RoomNode) => endpoint.stats().rooms?.tasks_running ?? 0;
-
 async function processRecords(): Promise<string[]> {
   const store = await cluster().open();
   const due = await store.due(0, Date.now() + 600_000, 1_000);
@@ -47,9 +46,9 @@ async function startAndForget() {
   await startInAllRooms(nodes[0]);
   await pass(12_000);
 
-  for (const node of nodes) expect(node.endpoint.stats().rooms?.open).toBe(running(node));
-  const victim = nodes.reduce((most, node) => (running(node) > running(most) ? node : most));
-  return { attempts, victim, others: nodes.filter((node) => node !== victim), lost: running(victim) };
+  for (const node of nodes) expect(node.endpoint.stats().rooms?.open).toBe(runningTasks(node));
+  const victim = nodes.reduce((most, node) => (runningTasks(node) > runningTasks(most) ? node : most));
+  return { attempts, victim, others: nodes.filter((node) => node !== victim), lost: runningTasks(victim) };
 }
 
 describe("the lease of a task", () => {
@@ -61,7 +60,7 @@ describe("the lease of a task", () => {
     await pass(16_000);
 
     expect(attempts).toHaveLength(topics.length);
-    expect(running(node)).toBe(0);
+    expect(runningTasks(node)).toBe(0);
     // One for the start of each task, and one for its end.
     expect(node.endpoint.stats().rooms?.commits_total).toBe(2 * topics.length);
     expect(node.writes - writesAtStart - topics.length).toBeLessThanOrEqual(11);
@@ -82,7 +81,7 @@ describe("the lease of a task", () => {
     await pass(7_000);
 
     expect(attempts.slice(topics.length).map(({ attempt }) => attempt)).toEqual(Array(lost).fill(2));
-    expect(others.reduce((sum, node) => sum + running(node), 0)).toBe(topics.length);
+    expect(others.reduce((sum, node) => sum + runningTasks(node), 0)).toBe(topics.length);
   });
 
   it("ends within 7 s after its process has frozen, which aborts its attempts when it thaws", async () => {
@@ -96,7 +95,7 @@ describe("the lease of a task", () => {
     expect(restarts).toBe(lost);
     expect(attempts).toHaveLength(topics.length + lost);
     expect(attempts.filter(({ signal }) => signal.aborted)).toHaveLength(lost);
-    expect(running(victim)).toBe(0);
+    expect(runningTasks(victim)).toBe(0);
   });
 
   it("outlasts an outage of the store", async () => {

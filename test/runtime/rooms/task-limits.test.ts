@@ -1,13 +1,19 @@
 import { channel, type Task } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+import {
+  delay,
+  forEver,
+  pass,
+  type RoomNode,
+  runningTasks,
+  settled,
+  useRoomCluster,
+} from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
 type State = { text: string; list: number[] };
-
-const forEver = () => new Promise(() => {});
 
 /** `states` has what each attempt has read at its start. */
 function roomWithTasks(
@@ -32,8 +38,6 @@ function start({ endpoint }: RoomNode, count: number, topic = "room:1"): Promise
   return settled(endpoint.room(topic).call("start", { count }));
 }
 
-const running = ({ endpoint }: RoomNode) => endpoint.stats().rooms?.tasks_running;
-
 describe("rooms.tasksMax", () => {
   it("lets further tasks of a room wait for a free place", async () => {
     const { room, states } = roomWithTasks(0, () => delay(2_000));
@@ -46,7 +50,7 @@ describe("rooms.tasksMax", () => {
     expect(states).toHaveLength(4);
     await pass(5_000);
     expect(states).toHaveLength(5);
-    expect(running(node)).toBe(0);
+    expect(runningTasks(node)).toBe(0);
   });
 
   it("holds for rooms that commit at the same time, and forgets no room that waits long", async () => {
@@ -67,7 +71,7 @@ describe("rooms.tasksMax", () => {
     await start(nodes[0], 7);
     await pass(5_000);
 
-    expect(nodes.map(running)).toEqual([2, 2, 2]);
+    expect(nodes.map(runningTasks)).toEqual([2, 2, 2]);
     expect(states).toHaveLength(6);
   });
 });
@@ -141,7 +145,7 @@ describe("the old states that tasks keep", () => {
 
     for (let key = 0; key < 100; key++) await settled(node.endpoint.room("room:1").call("enter", { key }));
     await pass(10);
-    return running(node);
+    return runningTasks(node);
   }
 
   it("count only with the parts that have changed since", async () => {

@@ -1,6 +1,6 @@
 import { channel, type Task } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { delay, pass, passInLeaps, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { delay, forEver, pass, passInLeaps, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -29,8 +29,6 @@ const say = (task: Task<State, Sends>, word: string) =>
     room.state.words.push(word);
     room.broadcast("word", { word });
   });
-
-const forEver = () => new Promise(() => {});
 
 /** Three nodes, and a client on one that does not run the task. */
 async function startTask(work: (task: Task<State, Sends>) => Promise<unknown>) {

@@ -10,6 +10,7 @@ import {
   type StoredReply,
 } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
+import { Refusal } from "../../delivery/refusal.js";
 import { stackOf } from "../../errors.js";
 import { SLICE_MS } from "../../pacer.js";
 import { isPromise, onRejection, type Reply } from "../../result.js";
@@ -188,8 +189,8 @@ export class NextCommit {
     this.#room.jobs.delete(idOf(job));
     const reply = this.#guard("timer", job.name, () => this.#room.change([job.key], callback));
 
-    const hasFailed = Object.values<Reply>(failures).includes(reply);
-    if (hasFailed) this.#retryLater({ ...job, attempts: job.attempts + 1 });
+    // An `error(…)` of the timer itself is no refusal.
+    if (reply instanceof Refusal) this.#retryLater({ ...job, attempts: job.attempts + 1 });
   }
 
   #replyTo(operation: Operation): Reply {
