@@ -1,49 +1,61 @@
 import { setImmediate } from "node:timers";
 import type { Clock } from "../contracts/clock.js";
+import { Fifo } from "../core/shared/fifo.js";
 
 /** Heavy work goes on for about this time. Then the node serves its connections before it continues. */
 export const SLICE_MS = 10;
 
 /**
- * Gives the heavy work of a node its pauses: that of rooms, and the parsing of large frames. Promises alone give none: with a store in
+ * Gives the heavy work of a node its pauses: that of rooms, and the handling of large frames. Promises alone give none: with a store in
  * memory, commit follows commit without a turn of the event loop.
  */
 export class Pacer {
   readonly #clock: Clock;
   /** The duration of the work since the last pause. */
   #busyMs = 0;
-  #turn: Promise<void> | undefined = undefined;
-  #pause: Promise<void> | undefined = undefined;
+  /** In the order of arrival, so that no client or room can keep the others waiting. */
+  readonly #waiting = new Fifo<() => void>();
+  #isPausing = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Whether the slice is used up, so that work must wait for `pause`. */
-  get isSpent(): boolean {
-    return this.#busyMs >= SLICE_MS;
+  /** Whether work can run at once. */
+  get isFree(): boolean {
+    return this.#busyMs < SLICE_MS && this.#waiting.length === 0;
   }
 
-  /** Runs synchronous work: at once, or in a later turn of the event loop if the slice is used up. */
+  /** Runs synchronous work: at once, or after a pause and after the work that waits already. */
   async run<Result>(work: () => Result): Promise<Result> {
-    while (this.isSpent) await this.pause();
-    return this.count(work);
+    return this.isFree ? this.count(work) : this.later(work);
   }
 
   /** Runs synchronous work at once, as a part of the slice. */
   count<Result>(work: () => Result): Result {
+    const busyMs = this.#busyMs;
     const beganAtMs = this.#clock.monotonic();
+
     try {
       return work();
     } finally {
-      this.#busyMs += this.#clock.monotonic() - beganAtMs;
+      // Not `+=`, because the work may have counted a part of itself.
+      this.#busyMs = busyMs + this.#clock.monotonic() - beganAtMs;
     }
   }
 
   /** Like `run`, but always after a pause. */
-  async later(work: () => void): Promise<void> {
-    await this.pause();
-    await this.run(work);
+  later<Result>(work: () => Result): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push(() => {
+        try {
+          resolve(this.count(work));
+        } catch (cause) {
+          reject(cause);
+        }
+      });
+      this.#pause();
+    });
   }
 
   /** Handles the items in order, with pauses between them. */
@@ -63,27 +75,21 @@ export class Pacer {
     return true;
   }
 
-  /** Resolves at the end of this turn of the event loop, when the node has handled what it has read from its connections. */
-  endOfTurn(): Promise<void> {
-    this.#turn ??= new Promise((resolve) => {
-      setImmediate(() => {
-        this.#turn = undefined;
-        resolve();
-      });
-    });
-    return this.#turn;
+  /** Two turns, because the first callback can run before the node has read its connections again. */
+  #pause(): void {
+    if (this.#isPausing) return;
+
+    this.#isPausing = true;
+    setImmediate(() => setImmediate(() => this.#runSlice()));
   }
 
-  /** Resolves with a new slice, when the node has run its timers and read its connections again. Neither happens within a turn. */
-  pause(): Promise<void> {
-    this.#pause ??= new Promise((resolve) => {
-      const end = (): void => {
-        this.#pause = undefined;
-        this.#busyMs = 0;
-        resolve();
-      };
-      setImmediate(() => setImmediate(end));
-    });
-    return this.#pause;
+  #runSlice(): void {
+    this.#isPausing = false;
+    this.#busyMs = 0;
+
+    // Work that arrives meanwhile waits for the next slice.
+    for (let left = this.#waiting.length; left > 0 && this.#busyMs < SLICE_MS; left--)
+      this.#waiting.shift()?.();
+    if (this.#waiting.length > 0) this.#pause();
   }
 }

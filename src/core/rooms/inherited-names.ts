@@ -10,8 +10,9 @@ import { DEPTH_MAX } from "./state-errors.js";
 const NAMES = Object.getOwnPropertyNames(Object.prototype);
 const NONE: readonly string[] = [];
 
-/** Without case, because programs often turn what a user has typed into lower case. */
-const ANY_NAME = new RegExp(NAMES.join("|"), "i");
+/** Programs often make a key of what a user has typed: in lower case, and with its letters alone. That can only yield this name. */
+const CONSTRUCTOR = new RegExp([..."constructor"].join("[^a-z]*"), "i");
+const ANY_NAME = new RegExp([...NAMES, CONSTRUCTOR.source].join("|"), "i");
 const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
 
 /** The inherited names that are ordinary keys for one run of a callback. */
@@ -53,6 +54,11 @@ export class InheritedNames {
     this.#shown ??= new Set();
     this.#shown.add(key);
     return false;
+  }
+
+  /** Whether the callback has got something that an object of the state inherits. */
+  get hasShownName(): boolean {
+    return this.#shown !== undefined;
   }
 
   /** The callback has added this key to an object. */
@@ -107,7 +113,9 @@ function namesInText(text: string): readonly string[] {
   if (!ANY_NAME.test(text)) return NONE;
 
   const lowerCase = text.toLowerCase();
-  return NAMES.filter((name) => lowerCase.includes(name.toLowerCase()));
+  return NAMES.filter((name) =>
+    name === "constructor" ? CONSTRUCTOR.test(text) : lowerCase.includes(name.toLowerCase()),
+  );
 }
 
 /** Parts never change, so each one is searched once. */

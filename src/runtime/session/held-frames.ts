@@ -1,7 +1,7 @@
 import { Fifo } from "../../core/shared/fifo.js";
 import type { SocketLimits } from "../options/socket-limits.js";
 
-/** The frames that arrive while a client joins a topic, or while the node pauses. They are handled afterwards, in order. */
+/** The frames that a session cannot handle yet, as during a join. They are handled afterwards, in order. */
 export class HeldFrames extends Fifo<string | Uint8Array> {
   /** Approximate size in characters or bytes. */
   bytes = 0;

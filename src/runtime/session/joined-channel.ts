@@ -63,6 +63,9 @@ const TERMINATE_MS = 5_000;
 /** Maximum pushes of actions that run together. A commit has no room for more. */
 const ACTIONS_MAX = 200;
 
+/** From this share of `inboxMax`, a channel that runs actions holds its client back. The rest is left for the server's own tasks. */
+const HOLD_BACK_FROM_SHARE = 0.9;
+
 const CONNECTION_CLOSED: TerminateReason = { kind: "closed" };
 
 /** A message of the client, or another call of the application. */
@@ -74,12 +77,19 @@ interface Crash {
   readonly cause: unknown;
 }
 
+/** Actions that run together. For the mailbox and for `terminate`, they are one callback. */
+class ActionsCall extends Call {
+  /** Set if the session holds the client's further frames until these actions are done. */
+  releaseFrames: (() => void) | undefined = undefined;
+}
+
 /** What a channel needs of its session. */
 export interface ChannelSession extends AttachedSession {
   readonly mount: SessionHost;
   readonly assigns: object;
   pushRefusal(topic: string, event: string): Reply | undefined;
   mayTrack(topic: string): boolean;
+  holdFrames(): () => void;
   addChannel(channel: JoinedChannel): void;
   removeChannel(channel: JoinedChannel): void;
 }
@@ -249,6 +259,10 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     this.#mailbox.post(task);
     if (this.#mailbox.length > inboxMax && this.#state === "joined") this.#overflow();
+
+    // Unlike a handler, actions end within a known time. So a burst of them can be slowed down instead of failing.
+    if (this.#call instanceof ActionsCall && this.#mailbox.length >= inboxMax * HOLD_BACK_FROM_SHARE)
+      this.#call.releaseFrames ??= this.session.holdFrames();
   }
 
   postFirst(task: Task): void {
@@ -343,9 +357,9 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
   }
 
-  /** Runs an action together with those that wait right behind it. For the mailbox and for `terminate`, they are one callback. */
+  /** Runs an action together with those that wait right behind it. */
   async #runActions(runner: ActionRunner, first: Message): Promise<void> {
-    const together = new Call(undefined);
+    const together = new ActionsCall(undefined);
     this.#call = together;
 
     // The other messages of the same packet reach the mailbox meanwhile.
@@ -362,6 +376,14 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     crash = (await this.#answerInOrder(results)) ?? crash;
     const laterReply = await answered;
     if (laterReply !== undefined) this.#refuseWaitingActions(laterReply);
+
+    const { releaseFrames } = together;
+    if (releaseFrames !== undefined) {
+      // Held actions must not count ahead of those that have just failed.
+      if (laterReply !== undefined) this.#mailbox.post(() => void this.#overflow());
+      // By then the next actions have left the mailbox.
+      void this.session.mount.pacer.later(releaseFrames);
+    }
 
     if (crash === undefined) this.#call = undefined;
     else this.#crash(crash.call, crash.cause);

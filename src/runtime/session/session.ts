@@ -42,8 +42,8 @@ export interface SessionStart extends SocketInfo {
 }
 
 /**
- * The connection of one client. It decodes messages and passes them to its channels. While a join waits, or a large frame waits for its
- * turn, the session holds all later messages.
+ * The connection of one client. It decodes messages and passes them to its channels. It holds all later messages while a join waits,
+ * a large frame waits for its turn, or a channel works off a burst of actions.
  *
  * A session ends in two steps. First it has `ended`: nothing is read or written any more. Then it has finished: its channels are ended.
  * In between, it handles the messages that it still holds.
@@ -64,8 +64,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   #attachments: readonly SessionAttachment[] = NO_ATTACHMENTS;
   /** The join that waits for its reply. `answered` settles when the frames that were held for it are handled. */
   #pending: { readonly join: Join; readonly answered: Promise<void> } | undefined = undefined;
-  /** Frames that wait for a join, or for a pause of the node; undefined if there are none. */
+  /** Frames that wait for a join, or for the end of `holdFrames`; undefined if frames need not wait. */
   #held: HeldFrames | undefined = undefined;
+  #holders = 0;
   /** Whether reading is paused, because too many frames are held. */
   #isPaused = false;
   /** Undefined if the client has sent nothing for some time, to save memory. */
@@ -125,17 +126,17 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
   #handle(frame: string | Uint8Array): void {
     const isNext = this.#pending === undefined && this.#held === undefined;
-    if (isNext && !this.#mustWaitForPause(frame)) {
+    if (isNext && !this.#needsTurn(frame)) {
       this.#handleNow(frame);
       return;
     }
 
     this.#hold(frame);
-    if (isNext) this.#releaseAfterPause();
+    if (isNext) this.#releaseHeld();
   }
 
-  #mustWaitForPause(frame: string | Uint8Array): boolean {
-    return isLarge(frame) && this.mount.pacer.isSpent && this.#sink.hasBackpressure === true;
+  #needsTurn(frame: string | Uint8Array): boolean {
+    return isLarge(frame) && !this.mount.pacer.isFree && this.#sink.hasBackpressure === true;
   }
 
   #handleNow(frame: string | Uint8Array): void {
@@ -320,33 +321,51 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.#sink.pause();
   }
 
-  #releaseAfterPause(): void {
-    this.mount.pacer
-      .pause()
-      .then(() => this.#releaseHeld())
-      .catch((cause) => this.#closeAfterError(cause));
+  /** Holds all further frames, until the returned function is called. */
+  holdFrames(): () => void {
+    this.#held ??= new HeldFrames();
+    this.#holders++;
+
+    return () => {
+      this.#holders--;
+      try {
+        this.#releaseHeld();
+      } catch (cause) {
+        this.#closeAfterError(cause);
+      }
+    };
   }
 
-  /** Handles the held frames, until one of them is a join that has to wait, or needs a pause. */
+  /** Handles the held frames, until the next one has to wait. */
   #releaseHeld(): void {
-    while (this.#pending === undefined && this.#held !== undefined) {
+    while (this.#pending === undefined && this.#holders === 0 && this.#held !== undefined) {
       const frame = this.#held.peek();
-      if (frame !== undefined && this.#mustWaitForPause(frame)) {
-        this.#releaseAfterPause();
-        return;
-      }
 
-      this.#held.shift();
       if (frame === undefined) this.#held = undefined;
-      else this.#handleNow(frame);
+      else if (this.#needsTurn(frame)) this.#handleFirstLater();
+      else this.#handleFirst();
     }
 
     if (this.ended) {
       this.#finishUnlessHolding();
-    } else if (this.#isPaused && this.#pending === undefined) {
+    } else if (this.#isPaused && this.#pending === undefined && this.#holders === 0) {
       this.#isPaused = false;
       this.#sink.resume();
     }
+  }
+
+  #handleFirst(): void {
+    const frame = this.#held?.shift();
+    if (frame !== undefined) this.#handleNow(frame);
+  }
+
+  #handleFirstLater(): void {
+    const release = this.holdFrames();
+
+    void this.mount.pacer
+      .later(() => this.#handleFirst())
+      .catch((cause) => this.#closeAfterError(cause))
+      .then(release);
   }
 
   // Attachments.

@@ -70,6 +70,26 @@ describe("consecutive actions of one client", () => {
     expect(node.writes - writes).toBe(3);
   });
 
+  it("wait for each other beyond inboxMax", async () => {
+    const ada = await (await cluster().start(list)).join("room:1");
+
+    expect(countsOf(await settled(add(ada, range(1, 2_500))))).toEqual(range(1, 2_500));
+  });
+
+  it("end their channel beyond inboxMax if the store is unavailable, so that none overtakes", async () => {
+    const node = await cluster().start(list);
+    const ada = await node.join("room:1");
+
+    node.storeAccess = "fails";
+    const replies = range(1, 1_500).map((item) => ada.push("add", { item }));
+    expect(await settled(Promise.race(replies))).toEqual(UNAVAILABLE);
+    node.storeAccess = "ok";
+
+    const reasons = (await settled(Promise.all(replies))).map(({ response }) => response.reason);
+    expect([...new Set(reasons)]).toEqual(["store unavailable", "unmatched topic"]);
+    expect(ada.order).toContain("phx_error");
+  });
+
   it("travel in groups of at most 100 KB, and a larger one alone", async () => {
     const { owner, ada } = await startThree();
     const { writes } = owner;

@@ -251,6 +251,43 @@ describe("an action", () => {
     expect((await act({ players: {} }, deal, name)).text).toBe(`{"players":{"${name}":{"card":7}}}`);
   });
 
+  it("finds nothing for a key that it has made of the letters of a name", async () => {
+    const look = ({ state }: Loose, name: string) =>
+      typeof state.players[name.toLowerCase().replace(/\W/g, "")];
+
+    expect((await act({ players: {} }, look, "Con-Struc tor")).response).toEqual({ result: "undefined" });
+  });
+
+  it.each<[string, (player: Loose) => unknown, string]>([
+    ["replace Object.entries", (player) => Object.assign(player, { entries: 1 }), '{"cards":[],"entries":1}'],
+    ["fail at Object.name", (player) => Object.assign(player, { name: "" }), '{"cards":[],"name":""}'],
+    ["miss a part", (player) => player.cards.push(7), '{"cards":[7]}'],
+  ])("runs again if a name from elsewhere makes it %s", async (_what, use, player) => {
+    const { entries } = Object;
+    const seat = ({ state }: Loose) => {
+      const name: string = "constructor";
+      state.players[name] ??= { cards: [] };
+      use(state.players[name]);
+    };
+
+    expect((await act({ players: {} }, seat)).text).toBe(`{"players":{"constructor":${player}}}`);
+    expect(Object.entries).toBe(entries);
+  });
+
+  it("gets a fresh payload when it runs again", async () => {
+    const room = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .action("first", z.object({ words: z.array(z.string()) }), ({ state }, { words }) => {
+        const word = words.shift();
+        serialize(state);
+        return { word };
+      });
+    const handle = (await cluster().start(room)).endpoint.room("room:1");
+
+    expect((await settled(handle.call("first", { words: ["a", "b"] }))).response).toEqual({ word: "a" });
+  });
+
   describe.each(["__proto__", "constructor", "toString", "valueOf", "hasOwnProperty"])(
     "with the key %s",
     (name) => {

@@ -47,6 +47,15 @@ describe("large frames that each take a slice", () => {
     await vi.waitFor(() => expect(handled).toEqual(["first", "of Bob", "second", "small", "third"]));
   });
 
+  it("take turns with those of other clients", async () => {
+    const { handled, ada, bob } = await startTwoClients();
+
+    for (const name of ["a1", "a2", "a3", "a4"]) void ada.push("upload", { name, padding });
+    for (const name of ["b1", "b2"]) void bob.push("upload", { name, padding });
+
+    await vi.waitFor(() => expect(handled).toEqual(["a1", "a2", "b1", "a3", "b2", "a4"]));
+  });
+
   it("are handled although their client has disconnected meanwhile", async () => {
     const { handled, ada } = await startTwoClients();
 

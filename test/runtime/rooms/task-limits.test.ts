@@ -128,6 +128,28 @@ describe("the state of a task", () => {
     expect(node.endpoint.stats().rooms?.crashes_total).toBe(0);
     expect(node.log.join()).toContain("starts again with a copy");
   });
+
+  it("is a copy again for a task that changes it within an update", async () => {
+    const { room } = roomWithTasks(200_000, async (task) => {
+      await task.update(({ state }) => void state.list.push(task.state.list.push(0)));
+      if (Number(task.key) < 19) await forEver();
+    });
+    const node = await cluster().start(room);
+    await start(node, 20);
+    await pass(3_000);
+
+    expect(await settled(node.endpoint.room("room:1").state())).toHaveProperty("list.length", 20);
+  });
+
+  it("stays shared for a task whose own error says read-only", async () => {
+    const { room } = roomWithTasks(200_000, () => Promise.reject(new Error("a read-only transaction")));
+    const node = await cluster().start(room);
+    await start(node, 30);
+    await pass(100);
+
+    expect(node.endpoint.stats().rooms?.crashes_total).toBe(30);
+    expect(node.log.join()).not.toContain("with a copy");
+  });
 });
 
 describe("the old states that tasks keep", () => {

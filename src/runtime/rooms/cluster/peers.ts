@@ -169,7 +169,8 @@ export class Peers {
 
     // Under load, a second writer would cause conflicts, and make further nodes slow.
     const writers = this.rank(need);
-    if (isWorking && silence.count === 1 && writers.includes(silence.node)) return silence.node;
+    const silences = isWorking ? silence.count - 1 : silence.count;
+    if (silences === 0 && writers.includes(silence.node)) return silence.node;
 
     // The next node in line comes first: it is the standby of a busy room, and all callers choose the same one.
     const next = writers.find((node) => node !== silence.node) ?? silence.node;
@@ -177,7 +178,7 @@ export class Peers {
     // If that one is silent too, as in a split, this node commits the operation itself, unless its code is too old.
     // While it is still reading the replies for that, another node gets a further chance.
     const own = this.#own.node;
-    return silence.count > 1 && silence.node !== own && writers.includes(own) ? own : next;
+    return silences > 1 && silence.node !== own && writers.includes(own) ? own : next;
   }
 
   #isWorking(node: string): boolean {

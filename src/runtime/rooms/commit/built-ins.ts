@@ -62,28 +62,51 @@ const inherited: readonly object[] = Object.getOwnPropertyNames(Object.prototype
   .map((key) => Reflect.get({}, key))
   .filter((value) => value !== null && value !== undefined);
 
+/** The functions of these objects, such as `Object.entries`. */
+const methods = inherited.flatMap((object) =>
+  Object.entries(Object.getOwnPropertyDescriptors(object))
+    .filter(([, { writable }]) => writable)
+    .map(([key]) => ({ object, key })),
+);
+
 export class BuiltInChanged extends TypeError {}
 
 /**
- * Calls `work`. If it adds a property to something that all objects inherit, removes that property and throws `BuiltInChanged`. That can
+ * Calls `work`. If it sets a property of something that all objects inherit, takes that back and throws `BuiltInChanged`. That can
  * happen through an object that is no part of the state: `const cards = {}; cards[name] ??= {}; cards[name].top = card`.
  */
 export function protectingPrototypes<Result>(work: () => Result): Result {
   const before = inherited.map((object) => Object.keys(object));
+  const methodsBefore = methods.map(({ object, key }) => Reflect.get(object, key));
   let result: Result;
-  let added: string | undefined;
+  let changed: string | undefined;
 
   try {
     result = work();
   } finally {
-    added = removeNewKeys(before);
+    // The methods first, because the second step calls one.
+    const replaced = restoreMethods(methodsBefore);
+    changed = removeNewKeys(before) ?? replaced;
   }
 
-  if (added === undefined) return result;
+  if (changed === undefined) return result;
   throw new BuiltInChanged(
-    `the callback has set ${JSON.stringify(added.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
+    `the callback has set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
       "make the new object with Object.create(null)",
   );
+}
+
+/** Returns one of the restored keys. */
+function restoreMethods(before: readonly unknown[]): string | undefined {
+  let restored: string | undefined;
+
+  for (const [index, { object, key }] of methods.entries()) {
+    if (Reflect.get(object, key) === before[index]) continue;
+
+    Reflect.set(object, key, before[index]);
+    restored = key;
+  }
+  return restored;
 }
 
 /** Returns one of the removed keys. */

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import { settlesWithin } from "../../settles-within.js";
 import type { RoomContext } from "../room-context.js";
 
@@ -13,6 +14,7 @@ export class CommitGatherer {
   readonly #isWorthwhile: boolean;
   readonly #writes = new Set<Promise<unknown>>();
   #waiting: Promise<void> | undefined = undefined;
+  #endOfTurn: Promise<void> | undefined = undefined;
 
   /** `isWorthwhile` is false for a store whose writes cost next to nothing. */
   constructor(context: RoomContext, isWorthwhile: boolean) {
@@ -26,7 +28,14 @@ export class CommitGatherer {
 
     if (this.#writes.size >= BUSY_FROM_WRITES) this.#waiting ??= this.#waitForWrites();
     await this.#waiting;
-    await this.#context.pacer.endOfTurn();
+
+    this.#endOfTurn ??= new Promise<void>((resolve) => {
+      setImmediate(() => {
+        this.#endOfTurn = undefined;
+        resolve();
+      });
+    });
+    await this.#endOfTurn;
   }
 
   async track<Result>(write: Promise<Result>): Promise<Result> {

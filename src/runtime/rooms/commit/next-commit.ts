@@ -238,9 +238,14 @@ export class NextCommit {
       return refusal;
     }
 
-    return this.#room.change([payload, assigns], (room) =>
-      action.run(room, checked.value, JSON.parse(assigns)),
-    );
+    let runs = 0;
+    return this.#room.change([payload, assigns], (room) => {
+      // An earlier run may have changed its payload.
+      const fresh = runs++ === 0 ? checked : check(action.schema, JSON.parse(payload));
+      const value = "value" in fresh ? fresh.value : checked.value;
+
+      return action.run(room, value, JSON.parse(assigns));
+    });
   }
 
   /** Runs a callback of the application. An error is logged, and changes nothing. */

@@ -41,7 +41,9 @@ export function edit<Result>(
     if (!names.hasMissedKey) return edited;
   } catch (cause) {
     if (isFailedClone(cause)) return editCopy(state, names.withoutMethods(), callback);
-    if (!isFailedCall(cause) && !(cause instanceof BuiltInChanged)) throw cause;
+
+    const mayHaveMissedKey = cause instanceof BuiltInChanged || (names.hasShownName && isTypeError(cause));
+    if (!mayHaveMissedKey && !isFailedCall(cause)) throw cause;
   }
 
   try {
@@ -83,6 +85,11 @@ function isFailedClone(cause: unknown): boolean {
 /** The callback has taken an inherited function for its data, or has called one that was hidden. */
 function isFailedCall(cause: unknown): boolean {
   return messageOf(cause).includes("is not a function");
+}
+
+/** By its name, because test runners such as Jest have a `TypeError` of their own. */
+export function isTypeError(cause: unknown): boolean {
+  return isPart(cause) && Reflect.get(cause, "name") === "TypeError";
 }
 
 function messageOf(cause: unknown): string {

@@ -1,4 +1,4 @@
-import { copyOf } from "../commit/state.js";
+import { copyOf, isTypeError } from "../commit/state.js";
 import { heapBytes, jsonBytes } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
 import type { HeldState } from "./held-states.js";
@@ -48,7 +48,7 @@ export class TaskState {
 
   /** Whether the task has thrown this because its state is frozen. */
   isRefusedChange(cause: unknown): boolean {
-    return this.#given?.isShared === true && FROZEN.test(String(Object(cause).message));
+    return this.#given?.isShared === true && isTypeError(cause) && FROZEN.test(String(Object(cause).message));
   }
 
   release(): void {

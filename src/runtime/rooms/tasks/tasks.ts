@@ -143,21 +143,24 @@ class Attempt {
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
-      if (callback !== undefined && state.isRefusedChange(cause)) this.#restartWithCopy(callback);
+      if (this.#noticeRefusedChange(cause)) this.release("the task starts again");
       else this.#fail(cause);
     }
   }
 
-  #restartWithCopy(callback: object): void {
+  /** Returns true if the task has thrown because its state is frozen. Its next attempts then get a copy. */
+  #noticeRefusedChange(cause: unknown): boolean {
     const { logger, taskBudget } = this.#context;
-    taskBudget.needCopies.add(callback);
+    const callback = this.#host.definition.tasks.get(this.#job.name);
+    if (callback === undefined || !this.state.isRefusedChange(cause)) return false;
 
+    taskBudget.needCopies.add(callback);
     logger.warn("task has changed the state that it shares, and starts again with a copy", {
       topic: this.#host.topic,
       name: this.#job.name,
       fix: "copy a part of task.state before you change it, as toSorted does",
     });
-    this.release("the task starts again");
+    return true;
   }
 
   abort(why: string): void {
@@ -198,7 +201,14 @@ class Attempt {
       deadlineMs,
       lease: this.#lease,
       signal,
-      change,
+      change: (room) => {
+        try {
+          return change(room);
+        } catch (cause) {
+          this.#noticeRefusedChange(cause);
+          throw cause;
+        }
+      },
     });
     if (reply.status === "ok") return;
 
