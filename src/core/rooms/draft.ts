@@ -1,26 +1,50 @@
 /**
- * A state is immutable, but an action changes it in place. So the action gets a draft, which copies only the parts that it reads.
- * `settle` then makes the next state, in which all that has not changed is the same object as before.
+ * A state is immutable, but an action changes it in place. So the action gets a plain copy if that is cheap. Otherwise it gets a draft:
+ * a proxy that copies only the parts that the action reads.
  */
 
-import type { Json } from "../shared/json.js";
+import type { Json, JsonObject } from "../shared/json.js";
+import { isList } from "./changes.js";
 import { type InheritedNames, objectAsText } from "./inherited-names.js";
-import { freezeCopy, frozenObjectOf, shallowCopy } from "./large-objects.js";
-import { depthOf, isPart, isPlainObject, type Part, put, settleLeaf } from "./plain-json.js";
-import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
+import { keysOf, shallowCopy } from "./large-objects.js";
+import { isPart, type Part, put } from "./plain-json.js";
 
-/** The drafts of one callback. */
+/** The copies and drafts of one callback. */
 export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
   readonly #seen = new Map<object, Draft | "added">();
+  /** The parts of the state, by their plain copies. */
+  readonly #origins = new Map<object, Json>();
   readonly names: InheritedNames;
-  /** For each object that `settle` makes. */
-  keysMax = Number.POSITIVE_INFINITY;
 
   constructor(names: InheritedNames) {
     this.names = names;
   }
 
+  /** A plain copy, which shares only the texts. */
+  copy(state: Json): unknown {
+    if (!isPart(state)) return state;
+
+    const copy = isList(state) ? [...state].map((item) => this.copy(item)) : this.#copyObject(state);
+    this.#origins.set(copy, state);
+    return copy;
+  }
+
+  #copyObject(object: JsonObject): Part {
+    const copy = shallowCopy(object);
+
+    for (const key of keysOf(object)) {
+      const value = object[key];
+      if (isPart(value)) put(copy, key, this.copy(value));
+    }
+    return copy;
+  }
+
+  originOf(copy: Part): Json | undefined {
+    return this.#origins.get(copy);
+  }
+
+  /** A draft. */
   open(state: Json, depth = 0): unknown {
     if (!isPart(state)) return state;
 
@@ -45,82 +69,6 @@ export class Drafts {
     const seen = isPart(value) ? this.#seen.get(value) : undefined;
     return seen === "added" ? undefined : seen;
   }
-
-  /**
-   * Returns a value as a frozen state. Objects of the application are copied, and a property that is undefined counts as missing.
-   * Throws `NotJson` if another node would not read the same value, `TooDeep`, and `TooManyKeys`.
-   */
-  settle(value: unknown, depth = 0): Json {
-    if (!isPart(value)) return settleLeaf(value);
-    if (depth > DEPTH_MAX) throw new TooDeep();
-
-    const draft = this.draftOf(value);
-    if (draft === undefined) return this.#settleAdded(value, depth);
-
-    const settled = this.#settleDraft(draft, depth);
-    // The parts that it has kept were checked only for the place that it had before.
-    if (depth > draft.depth && depth + depthOf(settled) > DEPTH_MAX) throw new TooDeep();
-    return settled;
-  }
-
-  #settleAdded(value: Part, depth: number): Json {
-    if (Array.isArray(value)) {
-      return Object.freeze(Array.from(value, (item, index) => this.#settleAt(index, item, depth)));
-    }
-    return this.#settleObject(value, (key, part) => this.#settleAt(key, part, depth));
-  }
-
-  #settleDraft(draft: Draft, depth: number): Json {
-    const { base, copy } = draft;
-    if (!draft.isReshaped) return this.#settleTouched(draft, depth);
-
-    // V8 is slow to read a frozen list.
-    const before = Array.isArray(base) ? shallowCopy(base) : base;
-    const settlePart = (key: string | number, value: unknown): Json => {
-      const isKept = value !== undefined && Object.is(value, Reflect.get(before, key));
-      // The state has only JSON.
-      return isKept || this.isUntouched(value) ? (value as Json) : this.#settleAt(key, value, depth);
-    };
-    if (Array.isArray(copy)) return Object.freeze(Array.from(copy, (item, index) => settlePart(index, item)));
-    return this.#settleObject(copy, settlePart);
-  }
-
-  #settleObject(object: Part, settlePart: (key: string, part: unknown) => Json): Json {
-    if (!isPlainObject(object)) throw new NotJson(`is a ${object.constructor?.name}`);
-
-    const keys = Object.keys(object);
-    if (keys.length > this.keysMax) throw new TooManyKeys();
-
-    return frozenObjectOf(keys, (key) => {
-      const part = Reflect.get(object, key);
-      return part === undefined ? undefined : settlePart(key, part);
-    });
-  }
-
-  /** The usual case, which looks only at the keys that the callback has used. */
-  #settleTouched({ base, copy, touched }: Draft, depth: number): Json {
-    let next: Part | undefined;
-
-    for (const key of touched) {
-      const value = Reflect.get(copy, key);
-      const settled = this.#settleAt(Array.isArray(base) ? Number(key) : key, value, depth);
-      if (settled === Reflect.get(base, key)) continue;
-
-      next ??= shallowCopy(base);
-      put(next, key, settled);
-    }
-    // It is a copy of a part of the state, with settled values.
-    return next === undefined ? base : (freezeCopy(next, base) as Json);
-  }
-
-  #settleAt(key: string | number, value: unknown, parentDepth: number): Json {
-    try {
-      return this.settle(value, parentDepth + 1);
-    } catch (cause) {
-      if (cause instanceof NotJson) cause.path.unshift(key);
-      throw cause;
-    }
-  }
 }
 
 /** Node's `console.log` takes a proxy for revoked if its target has `null` at index 0. It shows the items by their descriptors. */
@@ -143,13 +91,13 @@ function isShortcut(key: string | symbol): key is Shortcut {
  * One object or list of the state, as the handler of a proxy. The target is a shallow copy, so all that has no trap here behaves as it
  * does for plain data, and `console.log` shows the right values.
  */
-class Draft implements ProxyHandler<Part> {
+export class Draft implements ProxyHandler<Part> {
   readonly base: Part & Json;
   readonly copy: Part;
   readonly proxy: Part;
   readonly depth: number;
-  /** The keys of `base` that have another value in `copy`. Complete unless `isReshaped`. */
-  readonly touched = new Set<string>();
+  /** The keys of `base` that have another value in `copy`. Complete unless `isReshaped`. Undefined: none. */
+  touched: Set<string> | undefined = undefined;
   /** Whether keys were added, removed or moved. */
   isReshaped = false;
   readonly #drafts: Drafts;
@@ -184,11 +132,10 @@ class Draft implements ProxyHandler<Part> {
     this.#drafts.add(value);
 
     if (isNew || value === undefined || key === "length" || typeof key === "symbol") this.isReshaped = true;
-    else this.touched.add(key);
+    else this.#touch(key);
 
     if (!isNew) return Reflect.set(this.copy, key, value);
 
-    if (typeof key === "string") this.#drafts.names.added(key);
     return Reflect.defineProperty(this.copy, key, {
       value,
       writable: true,
@@ -221,6 +168,11 @@ class Draft implements ProxyHandler<Part> {
     return Reflect.setPrototypeOf(this.copy, prototype);
   }
 
+  #touch(key: string): void {
+    this.touched ??= new Set();
+    this.touched.add(key);
+  }
+
   #hides(key: string | symbol): boolean {
     if (Array.isArray(this.copy)) return key === "__proto__";
     return typeof key === "string" && this.#drafts.names.hides(key);
@@ -232,7 +184,7 @@ class Draft implements ProxyHandler<Part> {
 
     const draft = this.#drafts.open(value, this.depth + 1);
     if (Reflect.set(this.copy, key, draft)) {
-      this.touched.add(String(key));
+      this.#touch(String(key));
       return draft;
     }
 

@@ -8,6 +8,7 @@ import { isPart, isPlainObject, type Part } from "./plain-json.js";
 import { DEPTH_MAX } from "./state-errors.js";
 
 const NAMES = Object.getOwnPropertyNames(Object.prototype);
+const NAME_SET = new Set(NAMES);
 const NONE: readonly string[] = [];
 
 /** Programs often make a key of what a user has typed: in lower case, and with its letters alone. That can only yield this name. */
@@ -17,12 +18,9 @@ const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
 
 /** The inherited names that are ordinary keys for one run of a callback. */
 export class InheritedNames {
-  /** The callback has read a name as inherited, and then set it. So the name was a key after all. */
-  hasMissedKey = false;
   readonly #state: Json;
   readonly #input: readonly string[];
   #namesOfInput: readonly string[] | undefined = undefined;
-  #shown: Set<string> | undefined = undefined;
   /** The application's objects that have `prototype` for now, with their own prototypes. */
   #adopted: { readonly prototype: object; readonly originals: Map<Part, object> } | undefined = undefined;
 
@@ -48,22 +46,16 @@ export class InheritedNames {
   /** Whether an object that lacks the key must not give what it inherits. */
   hides(key: string): boolean {
     if (!(key in Object.prototype)) return false;
-    if (key === "__proto__" || this.#inInput().includes(key) || namesIn(this.#state).includes(key))
-      return true;
-
-    this.#shown ??= new Set();
-    this.#shown.add(key);
-    return false;
+    return key === "__proto__" || this.#inInput().includes(key) || namesIn(this.#state).includes(key);
   }
 
-  /** Whether the callback has got something that an object of the state inherits. */
-  get hasShownName(): boolean {
-    return this.#shown !== undefined;
+  /** Whether an object that lacks the key gives what it inherits. */
+  shows(key: string): boolean {
+    return NAME_SET.has(key) && !this.hides(key);
   }
 
-  /** The callback has added this key to an object. */
-  added(key: string): void {
-    if (this.#shown?.has(key)) this.hasMissedKey = true;
+  get areInInput(): boolean {
+    return this.#inInput().length > 0;
   }
 
   /** Hides the names of the input in an object of the application, too, until `restore`. `isOwn` tells such objects from drafts. */
@@ -92,7 +84,9 @@ export class InheritedNames {
   }
 
   #inInput(): readonly string[] {
-    this.#namesOfInput ??= this.#input.flatMap(namesInText);
+    this.#namesOfInput ??= this.#input.some((text) => ANY_NAME.test(text))
+      ? this.#input.flatMap(namesInText)
+      : NONE;
     return this.#namesOfInput;
   }
 }
@@ -118,11 +112,15 @@ function namesInText(text: string): readonly string[] {
   );
 }
 
+export function isInheritedName(text: string): boolean {
+  return text.length >= "valueOf".length && EXACTLY_A_NAME.test(text);
+}
+
 /** Parts never change, so each one is searched once. */
 const namesByPart = new WeakMap<Part, readonly string[]>();
 
 function namesIn(value: Json): readonly string[] {
-  if (typeof value === "string") return EXACTLY_A_NAME.test(value) ? namesInText(value) : NONE;
+  if (typeof value === "string") return isInheritedName(value) ? namesInText(value) : NONE;
   if (!isPart(value)) return NONE;
 
   const known = namesByPart.get(value);

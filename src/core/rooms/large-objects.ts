@@ -37,31 +37,24 @@ export function freezeCopy(copy: Part, original: Part): Part {
 }
 
 /** A new part of a state. `keys` are in the order of `Object.keys`. Those without a value are left out. */
-export function frozenObjectOf(
-  keys: readonly string[],
-  valueAt: (key: string) => Json | undefined,
-): JsonObject {
-  const kept: string[] = [];
-  const object = objectOf(keys, (key) => {
-    const value = valueAt(key);
-    if (value !== undefined) kept.push(key);
-    return value;
-  });
+export function frozenObjectOf(keys: readonly string[], values: readonly (Json | undefined)[]): JsonObject {
+  const object = objectOf(keys, (_key, index) => values[index]);
 
-  if (kept.length >= LARGE_FROM_KEYS) keysOfLarge.set(object, kept);
+  if (keys.length >= LARGE_FROM_KEYS && !values.includes(undefined)) keysOfLarge.set(object, keys);
   return Object.freeze(object);
 }
 
 function objectOf<Value>(
   keys: readonly string[],
-  valueAt: (key: string) => Value | undefined,
+  valueAt: (key: string, index: number) => Value | undefined,
 ): Record<string, Value> {
   // An object without a prototype is a hash table from the start, which is three times as fast to fill.
   const isLarge = keys.length >= LARGE_FROM_KEYS;
   const object: Record<string, Value> = isLarge ? Object.create(null) : {};
 
-  for (const key of keys) {
-    const value = valueAt(key);
+  for (let index = 0; index < keys.length; index++) {
+    const key = keys[index] ?? "";
+    const value = valueAt(key, index);
     if (value === undefined) continue;
 
     if (isLarge) object[key] = value;

@@ -16,7 +16,8 @@ export function isPlainObject(part: Part): boolean {
 
 /** Assigns a key, also if it is `__proto__`. */
 export function put(part: Part, key: string, value: unknown): void {
-  if (key !== "__proto__") Reflect.set(part, key, value);
+  // Any part takes any key. `Reflect.set` needs no cast, but is several times slower.
+  if (key !== "__proto__") (part as Record<string, unknown>)[key] = value;
   else Object.defineProperty(part, key, { value, writable: true, enumerable: true, configurable: true });
 }
 

@@ -39,6 +39,8 @@ export interface TaskUpdate extends Identified {
   readonly lease: string;
   /** That of the attempt. */
   readonly signal: AbortSignal;
+  /** See `TaskBudget.needCopies`. */
+  readonly needsCopy: boolean;
   readonly change: (room: UntypedRoom) => unknown;
 }
 

@@ -113,20 +113,39 @@ function storedText(value: unknown): string | undefined {
   }
 }
 
-describe("a draft", () => {
-  it.each([
-    ["a small", 0, 1_000],
-    ["a wide", 500, 100],
-  ])("behaves as a JSON copy of %s state does, action after action", (_size, width, numRuns) => {
-    const further = Array.from({ length: width }, (_, index) => [
-      index === 7 ? "__proto__" : `k${index}`,
-      index,
-    ]);
+/** Changes a state in place. Returns the result of the callback, and the next state. */
+function change<Result>(state: Loose, callback: (state: Loose) => Result) {
+  const edited = edit({
+    state,
+    input: [],
+    keysMax: Number.POSITIVE_INFINITY,
+    callback: (given) => ({ result: callback(given), change: { state: given } }),
+  });
+  return { result: edited.result, next: loose(edited.change?.state) };
+}
+
+/** A state with this is too large for a plain copy. */
+const padding = Array(1_001).fill(0);
+const sizes: [string, object][] = [
+  ["small", {}],
+  ["large", { padding }],
+];
+
+describe("the state of a callback", () => {
+  const wide = Array.from({ length: 500 }, (_, index) => [`k${index}`, index]);
+
+  it.each<[string, object, number]>([
+    ["a small state", {}, 1_000],
+    ["a large state", { padding }, 200],
+    ["a state with an inherited name", { name: "isPrototypeOf" }, 1_000],
+    ["a wide state", Object.fromEntries(wide), 50],
+    ["a wide state with __proto__", Object.fromEntries([...wide, ["__proto__", 7]]), 100],
+  ])("behaves as a JSON copy of %s does, action after action", (_size, further, numRuns) => {
     const actions = fc.array(fc.array(steps, { maxLength: 6 }), { minLength: 1, maxLength: 3 });
 
     fc.assert(
       fc.property(values, values, actions, (a, b, programs) => {
-        let state = deepFreeze(JSON.parse(JSON.stringify({ a, b: [b, a], ...Object.fromEntries(further) })));
+        let state = deepFreeze(JSON.parse(JSON.stringify({ a, b: [b, a], ...further })));
 
         for (const program of programs) {
           const before = JSON.stringify(state);
@@ -134,16 +153,15 @@ describe("a draft", () => {
           const seen = run(copy, program);
           const expected = storedText(copy);
 
-          const { result, settle } = edit(state, [], (draft) => ({ draft, seen: run(draft, program) }));
-          expect(result.seen).toEqual(seen);
+          const runs: string[][] = [];
+          const act = () => change(state, (given) => runs.push(run(given, program))).next;
+          const next = expected === undefined ? void expect(act).toThrow() : act();
+
+          expect(runs[0]).toEqual(seen);
           expect(JSON.stringify(state)).toBe(before);
+          if (expected === undefined) continue;
 
-          if (expected === undefined) {
-            expect(() => settle(result.draft)).toThrow();
-            continue;
-          }
-
-          const next = settle(result.draft);
+          expect(runs).toHaveLength(1);
           expect(JSON.stringify(next)).toBe(expected);
           deepStrictEqual(next, JSON.parse(expected));
           expect(jsonBytes.after(state, next)).toBe(Buffer.byteLength(expected));
@@ -156,34 +174,68 @@ describe("a draft", () => {
     );
   });
 
-  it("is logged as plain data is", () => {
+  it.each(sizes)("is logged as plain data is, if it is %s", (_size, further) => {
     const options = [{ depth: null }, { depth: null, customInspect: false }];
-    const change = (state: Loose) => {
+    const log = (state: Loose) => {
       state.board[2] = { by: state.seats[1] };
       return [state, state.board, state.seats].flatMap((part) => options.map((one) => inspect(part, one)));
     };
-    const create = () => ({ board: [null, null, null], seats: { 0: null, 1: { name: "Ada" } }, deck: [[1]] });
-
-    expect(edit(deepFreeze(create()), [], change).result).toEqual(change(create()));
-  });
-
-  it("leaves the parts that have not changed the same objects, and the application's objects unfrozen", () => {
-    const state = deepFreeze({ items: [{ x: 1 }, { x: 2 }, { x: 3 }] });
-    const own = { x: 0 };
-
-    const { result, settle } = edit(state, [], (draft) => {
-      const { items } = loose(draft);
-      items.find(({ x }: Loose) => x === 2).x = 5;
-      items.unshift(own);
-      return draft;
+    const create = () => ({
+      board: [null, null, null],
+      seats: { 0: null, 1: { name: "Ada" } },
+      deck: [[1]],
+      ...further,
     });
-    const { items } = loose(settle(result));
 
-    expect(items).toEqual([{ x: 0 }, { x: 1 }, { x: 5 }, { x: 3 }]);
-    expect(items[1]).toBe(state.items[0]);
-    expect(items[3]).toBe(state.items[2]);
-    expect([Object.isFrozen(own), Object.isFrozen(items[0])]).toEqual([false, true]);
+    expect(change(deepFreeze(create()), log).result).toEqual(log(create()));
   });
+
+  it.each(sizes)(
+    "keeps its unchanged parts, and leaves the application's objects unfrozen, if it is %s",
+    (_size, further) => {
+      const state = deepFreeze({ items: [{ x: 1 }, { x: 2 }, { x: 3 }], ...further });
+      const own = { x: 0 };
+
+      const { items } = change(state, ({ items }) => {
+        items.find(({ x }: Loose) => x === 2).x = 5;
+        items.unshift(own);
+      }).next;
+
+      expect(items).toEqual([{ x: 0 }, { x: 1 }, { x: 5 }, { x: 3 }]);
+      expect(items[1]).toBe(state.items[0]);
+      expect(items[3]).toBe(state.items[2]);
+      expect([Object.isFrozen(own), Object.isFrozen(items[0])]).toEqual([false, true]);
+    },
+  );
+
+  it.each(sizes)(
+    "keeps the parts that the callback has replaced by equal ones, if it is %s",
+    (_size, further) => {
+      const state = deepFreeze({ items: [{ x: 1 }, { x: 2 }], ...further });
+
+      const { items } = change(state, (given) => {
+        given.items = structuredClone(given.items);
+        given.items[1].x = 5;
+      }).next;
+
+      expect(items).toEqual([{ x: 1 }, { x: 5 }]);
+      expect(items[0]).toBe(state.items[0]);
+    },
+  );
+
+  it.each(sizes)(
+    "refuses a Map in place of an empty object, and a huge index, if it is %s",
+    (_size, further) => {
+      const state = deepFreeze({ seats: {}, list: [], ...further });
+
+      expect(() => change(state, (given) => Reflect.set(given, "seats", new Map()))).toThrow(
+        "state.seats is a Map",
+      );
+      expect(() => change(state, ({ list }) => Reflect.set(list, 4_000_000_000, 1))).toThrow(
+        "state.list[0] is undefined",
+      );
+    },
+  );
 });
 
 /** Runs one action with this body, and returns its response and the state afterwards. */
@@ -203,9 +255,9 @@ async function act(state: object, body: (room: Loose, name: string) => unknown, 
 
 describe("an action", () => {
   const cloneAtImport = structuredClone;
-  const cloneOrNothing = (value: unknown) => {
+  const cloneOrNothing = (value: unknown, clone = structuredClone) => {
     try {
-      return structuredClone(value);
+      return clone(value);
     } catch {
       return null;
     }
@@ -217,11 +269,24 @@ describe("an action", () => {
     ["structuredClone by another name", (state) => cloneAtImport(state)],
     ["v8.serialize", (state) => deserialize(serialize(state))],
     ["a method that objects inherit", (state) => state.valueOf()],
-  ])("can use %s on the state", async (_what, clone) => {
-    const state = { list: [{ x: 1 }] };
+  ])("can use %s on a large state", async (_what, clone) => {
+    const state = { list: [{ x: 1 }], padding };
 
     expect((await act(state, (room) => clone(room.state))).response).toEqual({ result: state });
     expect(structuredClone).toBe(cloneAtImport);
+  });
+
+  it("gets plain objects for a state of 1,000 values, which stay its own afterwards", async () => {
+    const state = { list: padding.slice(2) };
+    let kept: Loose;
+
+    const { response } = await act(state, (room) => {
+      kept = room.state;
+      return cloneOrNothing(room.state, cloneAtImport);
+    });
+
+    expect(response).toEqual({ result: state });
+    expect(deserialize(serialize(kept))).toEqual(state);
   });
 
   it("can compare a part of the state as libraries do, and runs once", async () => {
@@ -235,7 +300,7 @@ describe("an action", () => {
       ];
     };
 
-    expect((await act({ seat: { x: 1 } }, compare)).response).toEqual({
+    expect((await act({ seat: { x: 1 }, padding }, compare)).response).toEqual({
       result: [true, "[object Object]", true],
     });
     expect(runs).toBe(1);
@@ -276,7 +341,7 @@ describe("an action", () => {
 
   it("gets a fresh payload when it runs again", async () => {
     const room = channel()
-      .state(() => ({}))
+      .state(() => ({ padding }))
       .join(() => {})
       .action("first", z.object({ words: z.array(z.string()) }), ({ state }, { words }) => {
         const word = words.shift();
@@ -316,7 +381,16 @@ describe("an action", () => {
         expect(text).toBe(`{"players":{"${name}":${value}}}`);
       });
 
-      it.each(uses)("%s for a name from elsewhere", async (_what, use, value) => {
+      it.each(uses)("%s in a large state, for a name from elsewhere", async (_what, use, value) => {
+        const { text } = await act({ players: {}, padding }, ({ state }) => void use(state.players, name));
+
+        expect(text).toContain(`{"players":{"${name}":${value}},`);
+      });
+
+      // A plain object ignores a number under `__proto__`, without a trace. rooms.md says so.
+      const noticed = uses.filter(([what]) => name !== "__proto__" || what !== "counts");
+
+      it.each(noticed)("%s in a small state, for a name from elsewhere", async (_what, use, value) => {
         const { text } = await act({ players: {} }, ({ state }) => void use(state.players, name));
 
         expect(text).toBe(`{"players":{"${name}":${value}}}`);

@@ -141,6 +141,36 @@ describe("the state of a task", () => {
     expect(await settled(node.endpoint.room("room:1").state())).toHaveProperty("list.length", 20);
   });
 
+  it("is a copy in the updates of a task that has cloned a part of a large state after its update", async () => {
+    const lengths: number[] = [];
+    const { room } = roomWithTasks(10, async (task) => {
+      let kept: number[] = [];
+      await task.update(({ state }) => void Object.assign(state, { list: Array(2_000).fill(0) }));
+      await task.update(({ state }) => {
+        kept = state.list;
+      });
+      lengths.push(structuredClone(kept).length);
+    });
+    const node = await cluster().start(room);
+    await start(node, 1);
+    await pass(200);
+
+    expect(lengths).toEqual([2_000]);
+    expect(node.endpoint.stats().rooms?.crashes_total).toBe(0);
+  });
+
+  it("does not keep a task from failing if it cannot clone a value of its own", async () => {
+    const { room } = roomWithTasks(10, async (task) => {
+      await task.update(() => {});
+      structuredClone(() => {});
+    });
+    const node = await cluster().start(room);
+    await start(node, 1);
+    await pass(200);
+
+    expect(node.endpoint.stats().rooms?.crashes_total).toBe(1);
+  });
+
   it("stays shared for a task whose own error says read-only", async () => {
     const { room } = roomWithTasks(200_000, () => Promise.reject(new Error("a read-only transaction")));
     const node = await cluster().start(room);

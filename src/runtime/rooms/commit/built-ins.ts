@@ -69,10 +69,8 @@ const methods = inherited.flatMap((object) =>
     .map(([key]) => ({ object, key })),
 );
 
-export class BuiltInChanged extends TypeError {}
-
 /**
- * Calls `work`. If it sets a property of something that all objects inherit, takes that back and throws `BuiltInChanged`. That can
+ * Calls `work`. If it sets a property of something that all objects inherit, takes that back and throws a TypeError. That can
  * happen through an object that is no part of the state: `const cards = {}; cards[name] ??= {}; cards[name].top = card`.
  */
 export function protectingPrototypes<Result>(work: () => Result): Result {
@@ -90,7 +88,7 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
   }
 
   if (changed === undefined) return result;
-  throw new BuiltInChanged(
+  throw new TypeError(
     `the callback has set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
       "make the new object with Object.create(null)",
   );

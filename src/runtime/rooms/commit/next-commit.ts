@@ -265,11 +265,11 @@ export class NextCommit {
     return undefined;
   }
 
-  #updateByTask({ lease, signal, change }: TaskUpdate): Reply {
+  #updateByTask({ lease, signal, change, needsCopy }: TaskUpdate): Reply {
     const job = this.#jobWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
-    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change));
+    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change, needsCopy));
     if (reply.status === "ok") return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had counted.

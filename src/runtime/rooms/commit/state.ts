@@ -1,84 +1,114 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
+import { isList } from "../../../core/rooms/changes.js";
 import { Drafts } from "../../../core/rooms/draft.js";
-import { InheritedNames } from "../../../core/rooms/inherited-names.js";
+import { InheritedNames, isInheritedName } from "../../../core/rooms/inherited-names.js";
+import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
+import { Settler } from "../../../core/rooms/settle.js";
 import { NotJson } from "../../../core/rooms/state-errors.js";
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
-import { BuiltInChanged, protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 
-type Callback<Result> = (draft: unknown) => Result;
+/** A callback gets a plain copy of a state with up to this many values. Such a copy costs less than a commit. */
+const COPIED_VALUES_MAX = 1_000;
 
 /** What a callback has made of a state. */
-export interface Edit<Result> {
+export interface Edit<Result, State> {
   readonly result: Result;
-  /**
-   * Turns the value that the callback has left into a state. Throws if another node would not read the same, `TooDeep`, and
-   * `TooManyKeys` if an object would have more than `keysMax`.
-   */
-  settle(value: unknown, keysMax?: number): Json;
+  /** Undefined if the change does not count. */
+  readonly change: { readonly state: State } | undefined;
+}
+
+export interface EditRequest<Result> {
+  readonly state: Json;
+  /** The text that the callback gets from outside, such as its payload. */
+  readonly input: readonly string[];
+  /** For each object of the next state. */
+  readonly keysMax: number;
+  /** True: the callback gets a plain copy of a large state, too. */
+  readonly needsCopy?: boolean;
+  callback(state: unknown): Edit<Result, unknown>;
+}
+
+interface Run<Result> extends Edit<Result, Json> {
+  readonly hasMissedKey: boolean;
 }
 
 /**
- * Calls `callback` with a draft of a state. `input` is the text that the callback gets from outside, such as its payload.
+ * Calls the callback with a state that it may change. Throws what the callback throws, and what `Settler` does.
  *
- * In two rare cases the callback runs again. If it has used an inherited name as a key although the data does not have that name, it
- * gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `v8.serialize(room.state)`, it gets
- * a copy of the whole state.
+ * In two rare cases the callback runs again. If it may have used an inherited name as a key although the data does not have that name,
+ * it gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `v8.serialize(room.state)`, it gets
+ * a plain copy.
  */
-export function edit<Result>(
-  state: Json,
-  input: readonly string[],
-  callback: Callback<Result>,
-): Edit<Result> {
-  const names = new InheritedNames(state, input);
+export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
+  const names = new InheritedNames(request.state, request.input);
+  const needsDraft = names.areInInput || !suitsPlainCopy(request);
 
   try {
-    const edited = editDraft(state, names, callback);
-    if (!names.hasMissedKey) return edited;
+    const first = run(request, needsDraft ? onDraft : onCopy, names);
+    if (!first.hasMissedKey) return first;
   } catch (cause) {
-    if (isFailedClone(cause)) return editCopy(state, names.withoutMethods(), callback);
-
-    const mayHaveMissedKey = cause instanceof BuiltInChanged || (names.hasShownName && isTypeError(cause));
-    if (!mayHaveMissedKey && !isFailedCall(cause)) throw cause;
+    if (!isTypeError(cause) && !isFailedClone(cause)) throw cause;
   }
 
   try {
-    return editDraft(state, InheritedNames.allKeys(), callback);
+    return run(request, onDraft, InheritedNames.allKeys());
   } catch (cause) {
     if (!isFailedClone(cause) && !isFailedCall(cause)) throw cause;
-    return editCopy(state, names.withoutMethods(), callback);
   }
+
+  return run(request, onCopy, names.withoutMethods());
 }
 
-function editDraft<Result>(state: Json, names: InheritedNames, callback: Callback<Result>): Edit<Result> {
+/** Whether a state has few values, and no inherited name that a draft would have to hide. */
+function suitsPlainCopy({ state, needsCopy }: EditRequest<unknown>): boolean {
+  let valuesLeft = needsCopy ? Number.POSITIVE_INFINITY : COPIED_VALUES_MAX;
+
+  const suits = (value: Json): boolean => {
+    if (typeof value === "string") return !isInheritedName(value);
+    if (!isPart(value)) return true;
+
+    if (isList(value)) {
+      valuesLeft -= value.length;
+      return valuesLeft >= 0 && [...value].every(suits);
+    }
+
+    const keys = keysOf(value);
+    valuesLeft -= keys.length;
+    return valuesLeft >= 0 && keys.every((key) => !isInheritedName(key) && suits(value[key] ?? null));
+  };
+  return suits(state);
+}
+
+function run<Result>(request: EditRequest<Result>, call: typeof onCopy, names: InheritedNames): Run<Result> {
   const drafts = new Drafts(names);
+  const settler = new Settler(drafts, request.keysMax);
 
   try {
-    const result = withCloneableDrafts(drafts, () =>
-      protectingPrototypes(() => callback(drafts.open(state))),
-    );
-    return { result, settle: (value, keysMax) => settle(value, keysMax, drafts) };
+    const { result, change } = protectingPrototypes(() => call(request, drafts));
+    const settled = change && { state: settle(change.state, request.state, settler) };
+    return { result, change: settled, hasMissedKey: settler.hasMissedKey };
   } finally {
     names.restore();
   }
 }
 
-function editCopy<Result>(state: Json, names: InheritedNames, callback: Callback<Result>): Edit<Result> {
-  const copy = copyOf(state);
-  new Drafts(names).add(copy);
-
-  try {
-    return { result: protectingPrototypes(() => callback(copy)), settle };
-  } finally {
-    names.restore();
-  }
+function onCopy<Result>({ state, callback }: EditRequest<Result>, drafts: Drafts): Edit<Result, unknown> {
+  const copy = drafts.copy(state);
+  drafts.add(copy);
+  return callback(copy);
 }
 
-function isFailedClone(cause: unknown): boolean {
+function onDraft<Result>({ state, callback }: EditRequest<Result>, drafts: Drafts): Edit<Result, unknown> {
+  return withCloneableDrafts(drafts, () => callback(drafts.open(state)));
+}
+
+export function isFailedClone(cause: unknown): boolean {
   return messageOf(cause).includes("not be cloned");
 }
 
@@ -98,13 +128,11 @@ function messageOf(cause: unknown): string {
 
 function settle(
   value: unknown,
-  keysMax = Number.POSITIVE_INFINITY,
-  drafts = new Drafts(InheritedNames.allKeys()),
+  old?: Json,
+  settler = new Settler(new Drafts(InheritedNames.allKeys()), Number.POSITIVE_INFINITY),
 ): Json {
-  drafts.keysMax = keysMax;
-
   try {
-    return drafts.settle(value);
+    return settler.settle(value, old);
   } catch (cause) {
     if (!(cause instanceof NotJson)) throw cause;
 

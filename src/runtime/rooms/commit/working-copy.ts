@@ -88,11 +88,11 @@ export class WorkingCopy {
 
   /**
    * Runs a callback, and applies its change unless it refuses or exceeds a limit. Returns its reply, as plain JSON. Throws what the
-   * callback throws. `input` is the text that the callback gets beside the room.
+   * callback throws. `input` and `needsCopy` are those of `edit`.
    */
-  change(input: readonly string[], callback: (room: UntypedRoom) => unknown): Reply {
+  change(input: readonly string[], callback: (room: UntypedRoom) => unknown, needsCopy = false): Reply {
     try {
-      return this.#change(input, callback);
+      return this.#change(input, callback, needsCopy);
     } catch (cause) {
       if (cause instanceof TooDeep)
         return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
@@ -104,16 +104,25 @@ export class WorkingCopy {
     }
   }
 
-  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown): Reply {
+  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown, needsCopy: boolean): Reply {
     const { definition, topic, nowMs } = this.#next;
     const before = this.state === undefined ? this.#firstState() : this.state;
 
-    const { result, settle } = edit(before, [topic, ...input], (draft) => {
-      const room = new RoomChange(definition, topic, draft, nowMs);
-      return { room, returned: requireSync("an action or timer", callback(room)) };
+    const { result, change } = edit({
+      state: before,
+      input: [topic, ...input],
+      keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
+      needsCopy,
+      callback(state) {
+        const room = new RoomChange(definition, topic, state, nowMs);
+        const returned = requireSync("an action or timer", callback(room));
+        const effects = room.finish();
+        const { reply, bytes: replyBytes } = storableReply(returned);
+
+        return { result: { effects, reply, replyBytes }, change: reply.status === "ok" ? room : undefined };
+      },
     });
-    const effects = result.room.finish();
-    const { reply, bytes: replyBytes } = storableReply(result.returned);
+    const { effects, reply, replyBytes } = result;
 
     const outputBytes = effects.broadcasts.reduce(
       (sum, { payload }) => sum + Buffer.byteLength(payload),
@@ -128,16 +137,15 @@ export class WorkingCopy {
       return failures.busy;
     }
 
-    if (reply.status !== "ok") {
+    if (change === undefined) {
       this.outputBytes += replyBytes;
       return reply;
     }
 
-    const after = settle(result.room.state, this.#context.hasOwnStateLimit ? undefined : KEYS_MAX);
-    const refusal = this.#exceededLimit(before, after, effects);
+    const refusal = this.#exceededLimit(before, change.state, effects);
     if (refusal !== undefined) return refusal;
 
-    this.#apply(after, effects);
+    this.#apply(change.state, effects);
     this.outputBytes += outputBytes;
     return reply;
   }

@@ -5,7 +5,7 @@ const COPIED_BYTES_MAX = 4_000_000;
 export class TaskBudget {
   /** Tasks that run, or that a commit under way would start. */
   count = 0;
-  /** Callbacks that have failed with the frozen state. Their attempts wait until the node has memory for a copy. */
+  /** Tasks that have failed with a frozen state or a draft. They get plain copies, and wait until the node has memory for them. */
   readonly needCopies = new WeakSet<object>();
   #copiedBytes = 0;
 

@@ -2,7 +2,7 @@ import type { Job, RoomRecord } from "../../../core/rooms/record.js";
 import { SimurghError, stackOf } from "../../errors.js";
 import type { Reply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../session/room-definition.js";
-import { isNewerThanCode } from "../commit/state.js";
+import { isFailedClone, isNewerThanCode } from "../commit/state.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
@@ -104,6 +104,7 @@ class Attempt {
   /** Updates are committed in order, so this one settles last. */
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
+  readonly #needsCopies: boolean;
   readonly #gatherer: UpdateGatherer;
 
   constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: TaskState) {
@@ -113,6 +114,9 @@ class Attempt {
     this.#job = job;
     this.state = state;
     this.#gatherer = new UpdateGatherer(context.clock);
+
+    const callback = host.definition.tasks.get(job.name);
+    this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
   }
 
   /** Never rejects. */
@@ -124,7 +128,6 @@ class Attempt {
     await undefined;
     const { state } = this;
     const callback = definition.tasks.get(name);
-    const { needCopies } = this.#context.taskBudget;
 
     try {
       const task: UntypedTask = {
@@ -137,28 +140,33 @@ class Attempt {
         signal: this.#controller.signal,
         update: (change) => this.#update(change),
       };
-      if (callback !== undefined && needCopies.has(callback)) await state.waitForCopy(task.signal);
+      if (this.#needsCopies) await state.waitForCopy(task.signal);
       await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task)));
       this.#gatherer.end();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
-      if (this.#noticeRefusedChange(cause)) this.release("the task starts again");
+      if (this.#noticeNeedForCopies(cause)) this.release("the task starts again");
       else this.#fail(cause);
     }
   }
 
-  /** Returns true if the task has thrown because its state is frozen. Its next attempts then get a copy. */
-  #noticeRefusedChange(cause: unknown): boolean {
+  /** Returns true if the task has thrown because its state is frozen, or because it has kept a draft. Its next attempts get copies. */
+  #noticeNeedForCopies(cause: unknown): boolean {
     const { logger, taskBudget } = this.#context;
     const callback = this.#host.definition.tasks.get(this.#job.name);
-    if (callback === undefined || !this.state.isRefusedChange(cause)) return false;
+    if (callback === undefined || this.#needsCopies) return false;
+
+    const hasClonedDraft = this.#lastUpdate !== undefined && isFailedClone(cause);
+    if (!hasClonedDraft && !this.state.isRefusedChange(cause)) return false;
 
     taskBudget.needCopies.add(callback);
-    logger.warn("task has changed the state that it shares, and starts again with a copy", {
+    logger.warn("task cannot use the state that it shares, and starts again with a copy", {
       topic: this.#host.topic,
       name: this.#job.name,
-      fix: "copy a part of task.state before you change it, as toSorted does",
+      fix: hasClonedDraft
+        ? "to keep a part of room.state, call structuredClone within task.update"
+        : "copy a part of task.state before you change it, as toSorted does",
     });
     return true;
   }
@@ -201,11 +209,13 @@ class Attempt {
       deadlineMs,
       lease: this.#lease,
       signal,
+      needsCopy: this.#needsCopies,
       change: (room) => {
         try {
           return change(room);
         } catch (cause) {
-          this.#noticeRefusedChange(cause);
+          // `edit` deals with a clone that fails within the update.
+          if (!isFailedClone(cause)) this.#noticeNeedForCopies(cause);
           throw cause;
         }
       },
