@@ -207,7 +207,7 @@ export class OpenRoom {
 
     // Other clients may have sent operations, too, which then share the commit.
     const hasOtherClients = this.members.size > 1 || !peers.isAlone;
-    if (hasOtherClients) await gatherer.gather();
+    if (hasOtherClients) await gatherer.gather(this.#queue);
 
     const next = await pacer.run(() => this.#runOperations(base));
     const proposal = await pacer.run(() => this.#propose(next));

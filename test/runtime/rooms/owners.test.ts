@@ -1,5 +1,6 @@
+import { setImmediate as turn } from "node:timers/promises";
 import { memoryStore } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { rankNodes } from "../../../src/core/rooms/ranking.js";
 import { counter } from "../../support/room-apps.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
@@ -116,5 +117,38 @@ describe("a commit on a node with many writes under way", () => {
 
     expect(written).toEqual(["room:busy"]);
     expect(await settled(reply)).toMatchObject({ status: "ok" });
+  });
+});
+
+describe("a commit while actions keep arriving", () => {
+  /** Resolves with the commits for actions of which one arrives in each turn of the event loop. */
+  async function commitsFor(count: number, turnMs: number) {
+    const inner = memoryStore();
+    const node = await cluster().start(counter, {
+      store: { name: "remote", rooms: (host) => inner.rooms(host) },
+    });
+    await node.join("room:1");
+    await node.join("room:1", "Bob");
+
+    const commits = () => node.endpoint.stats().rooms?.commits_total ?? 0;
+    const before = commits();
+    const replies = [];
+
+    for (let action = 0; action < count; action++) {
+      replies.push(node.endpoint.room("room:1").call("add"));
+      await turn();
+      vi.advanceTimersByTime(turnMs);
+    }
+
+    await Promise.all(replies);
+    return commits() - before;
+  }
+
+  it("waits for them", async () => {
+    expect(await commitsFor(20, 0)).toBe(1);
+  });
+
+  it("waits at most 5 ms", async () => {
+    expect(await commitsFor(20, 1)).toBeGreaterThanOrEqual(4);
   });
 });

@@ -58,7 +58,7 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
 }
 
 /** What `object[key]` gives for some key although the object lacks it: `Object.prototype`, `Object`, `toString` and so on. */
-const inherited: readonly object[] = Object.getOwnPropertyNames(Object.prototype)
+const inherited: readonly Record<string, unknown>[] = Object.getOwnPropertyNames(Object.prototype)
   .map((key) => Reflect.get({}, key))
   .filter((value) => value !== null && value !== undefined);
 
@@ -75,7 +75,7 @@ const methods = inherited.flatMap((object) =>
  */
 export function protectingPrototypes<Result>(work: () => Result): Result {
   const before = inherited.map((object) => Object.keys(object));
-  const methodsBefore = methods.map(({ object, key }) => Reflect.get(object, key));
+  const methodsBefore = methods.map(({ object, key }) => object[key]);
   let result: Result;
   let changed: string | undefined;
 
@@ -96,6 +96,7 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
 
 /** Returns one of the restored keys. */
 function restoreMethods(before: readonly unknown[]): string | undefined {
+  if (methods.every(({ object, key }, index) => object[key] === before[index])) return undefined;
   let restored: string | undefined;
 
   for (const [index, { object, key }] of methods.entries()) {
