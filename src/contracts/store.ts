@@ -75,6 +75,8 @@ export interface RoomStore {
   readonly isNew?: boolean | undefined;
   /** Set if the store refuses a record or an entry of more bytes. Actions that would need more are then refused at once. */
   readonly recordBytesMax?: number | undefined;
+  /** Set if the store keeps its records in this process: an estimate of their memory now. At `rooms.memoryBytesMax`, no room can grow. */
+  readonly heapBytes?: number | undefined;
 
   read(room: string): Promise<StoredRoom>;
 

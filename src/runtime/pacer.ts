@@ -13,6 +13,7 @@ export class Pacer {
   readonly #clock: Clock;
   /** The duration of the work since the last pause. */
   #busyMs = 0;
+  #reservedMs = 0;
   /** In the order of arrival, so that no client or room can keep the others waiting. */
   readonly #waiting = new Fifo<() => void>();
   #isPausing = false;
@@ -23,7 +24,11 @@ export class Pacer {
 
   /** Whether work can run at once. */
   get isFree(): boolean {
-    return this.#busyMs < SLICE_MS && this.#waiting.length === 0;
+    return this.#hasTimeLeft && this.#waiting.length === 0;
+  }
+
+  get #hasTimeLeft(): boolean {
+    return this.#busyMs + this.#reservedMs < SLICE_MS;
   }
 
   /** Runs synchronous work: at once, or after a pause and after the work that waits already. */
@@ -42,6 +47,13 @@ export class Pacer {
       // Not `+=`, because the work may have counted a part of itself.
       this.#busyMs = busyMs + this.#clock.monotonic() - beganAtMs;
     }
+  }
+
+  /** Resolves when the slice has time for work that follows, and that the pacer cannot run itself. */
+  reserve(estimatedMs: number): Promise<void> {
+    return this.run(() => {
+      this.#reservedMs += estimatedMs;
+    });
   }
 
   /** Like `run`, but always after a pause. */
@@ -86,10 +98,10 @@ export class Pacer {
   #runSlice(): void {
     this.#isPausing = false;
     this.#busyMs = 0;
+    this.#reservedMs = 0;
 
     // Work that arrives meanwhile waits for the next slice.
-    for (let left = this.#waiting.length; left > 0 && this.#busyMs < SLICE_MS; left--)
-      this.#waiting.shift()?.();
+    for (let left = this.#waiting.length; left > 0 && this.#hasTimeLeft; left--) this.#waiting.shift()?.();
     if (this.#waiting.length > 0) this.#pause();
   }
 }

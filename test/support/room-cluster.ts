@@ -20,7 +20,7 @@ import type { Session } from "../../src/runtime/session/session.js";
 const { setImmediate } = globalThis;
 const never = new Promise<never>(() => {});
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+export const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 /** Runs fake timers one by one, each with all promises that follow from it, until `isDone` or the end of the time. */
 async function advance(durationMs: number, isDone: () => boolean): Promise<void> {
@@ -222,6 +222,9 @@ export class RoomNode {
       identity: store.identity,
       isNew: store.isNew,
       recordBytesMax: store.recordBytesMax,
+      get heapBytes() {
+        return store.heapBytes;
+      },
       read: (room) => request(() => store.read(room)),
       tags: (rooms) => request(() => store.tags(rooms)),
       log: (room, after) => request(() => log(room, after)),

@@ -9,6 +9,9 @@ import { type InheritedNames, objectAsText } from "./inherited-names.js";
 import { keysOf, shallowCopy } from "./large-objects.js";
 import { isPart, type Part, put } from "./plain-json.js";
 
+/** Noting an item of a list costs as much as looking at ten. */
+const TOUCHED_SHARE_MAX = 0.1;
+
 /** The copies and drafts of one callback. */
 export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
@@ -96,10 +99,10 @@ export class Draft implements ProxyHandler<Part> {
   readonly copy: Part;
   readonly proxy: Part;
   readonly depth: number;
-  /** The keys of `base` that have another value in `copy`. Complete unless `isReshaped`. Undefined: none. */
+  /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
   touched: Set<string> | undefined = undefined;
-  /** Whether keys were added, removed or moved. */
-  isReshaped = false;
+  /** Whether keys were added, removed or moved, or so many were used that looking at all is cheaper. */
+  needsFullPass = false;
   readonly #drafts: Drafts;
 
   constructor(drafts: Drafts, base: Part & Json, depth: number) {
@@ -131,7 +134,8 @@ export class Draft implements ProxyHandler<Part> {
     const isNew = !Object.hasOwn(this.copy, key);
     this.#drafts.add(value);
 
-    if (isNew || value === undefined || key === "length" || typeof key === "symbol") this.isReshaped = true;
+    if (isNew || value === undefined || key === "length" || typeof key === "symbol")
+      this.needsFullPass = true;
     else this.#touch(key);
 
     if (!isNew) return Reflect.set(this.copy, key, value);
@@ -145,7 +149,7 @@ export class Draft implements ProxyHandler<Part> {
   }
 
   deleteProperty(_target: Part, key: string | symbol): boolean {
-    this.isReshaped = true;
+    this.needsFullPass = true;
     return Reflect.deleteProperty(this.copy, key);
   }
 
@@ -158,19 +162,23 @@ export class Draft implements ProxyHandler<Part> {
     // A property that is frozen cannot be given a draft later.
     if (Object.hasOwn(this.copy, key)) this.#read(key);
 
-    this.isReshaped = true;
+    this.needsFullPass = true;
     this.#drafts.add(descriptor.value);
     return Reflect.defineProperty(this.copy, key, descriptor);
   }
 
   setPrototypeOf(_target: Part, prototype: object | null): boolean {
-    this.isReshaped = true;
+    this.needsFullPass = true;
     return Reflect.setPrototypeOf(this.copy, prototype);
   }
 
   #touch(key: string): void {
+    if (this.needsFullPass) return;
+
     this.touched ??= new Set();
     this.touched.add(key);
+    if (Array.isArray(this.copy) && this.touched.size > this.copy.length * TOUCHED_SHARE_MAX)
+      this.needsFullPass = true;
   }
 
   #hides(key: string | symbol): boolean {
@@ -207,7 +215,7 @@ export class Draft implements ProxyHandler<Part> {
     const open = (item: unknown): unknown =>
       drafts.isUntouched(item) ? drafts.open(item, this.depth + 1) : item;
 
-    this.isReshaped = true;
+    this.needsFullPass = true;
     for (const value of values) drafts.add(value);
 
     const result = Reflect.apply(method, this.copy, values);

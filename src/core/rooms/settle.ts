@@ -32,7 +32,7 @@ export class Settler {
     const draft = this.#drafts.draftOf(value);
     if (draft === undefined) return this.#settleAll(value, this.#drafts.originOf(value) ?? old, depth);
 
-    const settled = draft.isReshaped
+    const settled = draft.needsFullPass
       ? this.#settleAll(draft.copy, draft.base, depth, draft)
       : this.#settleTouched(draft, depth);
 

@@ -24,6 +24,9 @@ export function memoryStore(): Store {
   return { name: "memory", rooms: async (host) => new MemoryRooms(data, host) };
 }
 
+/** The memory for a record beside its room and its text. */
+const RECORD_BYTES = 300;
+
 interface LogEntry {
   readonly room: string;
   readonly version: number;
@@ -34,7 +37,12 @@ interface LogEntry {
 /** What all endpoints with the same store see. */
 class MemoryData {
   readonly identity = `memory ${randomUUID()}`;
-  readonly records = new Map<string, { readonly tag: string; readonly text: string }>();
+  readonly records = new Map<
+    string,
+    { readonly tag: string; readonly text: string; readonly bytes: number }
+  >();
+  /** Of all records. The nodes count the logs themselves. */
+  bytes = 0;
   readonly dueTimes = new DueTimes();
   readonly logs = new Map<string, Fifo<LogEntry>>();
   /** The entries of all logs, the oldest first. */
@@ -55,6 +63,10 @@ class MemoryRooms implements RoomStore {
     return this.#data.identity;
   }
 
+  get heapBytes(): number {
+    return this.#data.bytes;
+  }
+
   async read(room: string): Promise<StoredRoom> {
     return { record: this.#data.records.get(room)?.text, epoch: this.identity };
   }
@@ -70,9 +82,14 @@ class MemoryRooms implements RoomStore {
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
     const { records, dueTimes } = this.#data;
-    if (records.get(room)?.tag !== expectedTag) return false;
+    const replaced = records.get(room);
+    if (replaced?.tag !== expectedTag) return false;
 
-    records.set(room, { tag, text: record });
+    // One character beyond Latin-1 makes V8 use two bytes for each.
+    const bytes = RECORD_BYTES + 2 * (room.length + record.length);
+    this.#data.bytes += bytes - (replaced?.bytes ?? 0);
+
+    records.set(room, { tag, text: record, bytes });
     dueTimes.set(room, dueAtMs);
 
     const { clock, logMs } = this.#host;
@@ -82,8 +99,10 @@ class MemoryRooms implements RoomStore {
 
   async remove(room: string, tag: string): Promise<void> {
     const { records, dueTimes } = this.#data;
-    if (records.get(room)?.tag !== tag) return;
+    const removed = records.get(room);
+    if (removed?.tag !== tag) return;
 
+    this.#data.bytes -= removed.bytes;
     records.delete(room);
     dueTimes.set(room, undefined);
   }

@@ -16,8 +16,8 @@ export interface RoomOptions {
   /** Maximum rooms that one client can begin in a minute by joining them. Further joins are refused. Default: 300. */
   readonly newRoomsPerMinute?: number;
   /**
-   * Maximum bytes of memory for all rooms of a node. Then joins and actions are refused. Default: 1 GiB, or a sixth of the memory of the
-   * process if that is less.
+   * Maximum bytes of memory for all rooms of a node. Then joins and actions are refused. The memory store can take as much again.
+   * Default: 1 GiB, or a sixth of the memory of the process if that is less.
    */
   readonly memoryBytesMax?: number;
   /** Accepts a store that can forget answered writes when it restarts, such as Redis with its default settings. Default: false. */

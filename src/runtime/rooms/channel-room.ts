@@ -13,6 +13,7 @@ import { failures } from "./failures.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
 import type { OpenRoom } from "./open-room.js";
 import { twoDefinitions } from "./room-routes.js";
+import { WaitingPushes } from "./waiting-pushes.js";
 
 /**
  * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Only then may
@@ -29,6 +30,7 @@ interface PushedAction {
 /** Connects a channel with state to its room. */
 export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
+  readonly #waiting: WaitingPushes;
   /** Undefined until the join has opened the room. */
   #room: OpenRoom | undefined = undefined;
   #unfollow: Cancel | undefined = undefined;
@@ -42,6 +44,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   constructor(rooms: NodeRooms) {
     super();
     this.#rooms = rooms;
+    this.#waiting = new WaitingPushes(rooms.memory);
   }
 
   /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
@@ -62,10 +65,12 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       if (this.#rooms.hasNewerPeer(room)) moveToAnotherNode(channel);
       return failures.outdatedNode;
     }
-    if (room.record?.status === "open") return undefined;
 
-    const reply = await upkeep.use();
-    return reply.status === "ok" ? undefined : reply;
+    const reply = room.record?.status === "open" ? OK : await upkeep.use();
+    if (reply.status !== "ok") return reply;
+
+    await room.members.waitToAdd();
+    return undefined;
   }
 
   /** Reads the room. If it does not exist, this client is about to begin it. Resolves with the refusal, if there is one. */
@@ -93,6 +98,18 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     this.#member.takesDiffs = true;
     if (ref !== null) channel.writer.reply(channel, ref, OK);
     return true;
+  }
+
+  holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
+    return this.#waiting.add(push, frame) ? undefined : failures.busy;
+  }
+
+  releasePush(push: Message): void {
+    this.#waiting.delete(push);
+  }
+
+  releasePushes(): void {
+    this.#waiting.clear();
   }
 
   callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {

@@ -7,6 +7,7 @@ export const failures = {
   noCommonStore: new Refusal("nodes have no common store"),
   outdatedNode: new Refusal("room needs a newer release"),
   busy: new Refusal("room busy"),
+  storeFull: new Refusal("store full"),
   ended: new Refusal("room ended"),
   crashed: new Refusal("action crashed"),
   unknownAction: new Refusal("unmatched event"),

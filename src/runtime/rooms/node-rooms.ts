@@ -14,6 +14,7 @@ import { CommitGatherer } from "./commit/commit-gatherer.js";
 import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
 import { LOOK_AHEAD_MS, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
+import type { RoomMemory } from "./limits/memory.js";
 import type { OpenRoom } from "./open-room.js";
 import type { ActionCall, Forwardable } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
@@ -60,6 +61,7 @@ export interface RoomStats extends Readonly<RoomCounters> {
 export class NodeRooms implements Watched, InboxListener {
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
+  readonly memory: RoomMemory;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
   readonly #context: RoomContext;
@@ -79,6 +81,7 @@ export class NodeRooms implements Watched, InboxListener {
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
     this.clientLimits = new ClientLimits(context);
+    this.memory = context.memory;
     this.#store = store;
     this.#pubsub = pubsub;
     this.#context = context;

@@ -281,7 +281,9 @@ export class OpenRoom {
   }
 
   async #inStoreFormat(base: RoomRecord, { record, changes }: Proposal): Promise<RoomRecord> {
-    const { format } = this.#host;
+    const { context, format, store } = this.#host;
+    // Snapshots would take further memory. A room that has one keeps to its two slots.
+    if (base.derivation === undefined && context.memory.isFull(store)) return record;
 
     await format.refresh(FORMAT_AGE_MS_MAX);
     if (!format.writesChanges) return record;
@@ -519,6 +521,7 @@ export class OpenRoom {
       stateBytesMax: format.stateBytesMax,
       recordBytesMax: store.recordBytesMax,
       hasMemoryToGrow: context.memory.takesStates,
+      isStoreFull: context.memory.isFull(store),
       freeTasks: this.#freeTasks,
       leaseMs: leases.roomLeaseMs,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),

@@ -56,14 +56,18 @@ export function heapBytesOf(operation: Operation): number {
   if (operation.kind !== "action") return OPERATION_BYTES;
 
   const { payload, assigns } = operation;
-  const parts = countOf("{", payload) + countOf("[", payload);
-  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + PART_BYTES * parts;
+  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + PART_BYTES * countPartsIn(payload);
 }
 
 const OPERATION_BYTES = 500;
 
 /** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
 const PART_BYTES = 32;
+
+/** The objects and lists of a JSON text, or more if its strings have brackets. */
+export function countPartsIn(json: string): number {
+  return countOf("{", json) + countOf("[", json);
+}
 
 function countOf(character: string, text: string): number {
   let count = 0;

@@ -1,3 +1,4 @@
+import type { Message } from "../../core/protocol/message.js";
 import type { Reply } from "../result.js";
 import type { AttachedChannel } from "./attachment.js";
 
@@ -13,6 +14,11 @@ export abstract class ActionRunner {
    * wait behind them. Those MUST NOT run: they could count ahead of an action that the client repeats.
    */
   abstract callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined>;
+
+  /** Counts the memory of a push until it is released. Returns the refusal if the node has none left. */
+  abstract holdPush(push: Message, frame: string | Uint8Array): Reply | undefined;
+  abstract releasePush(push: Message): void;
+  abstract releasePushes(): void;
 
   abstract onEnd(): void;
 }

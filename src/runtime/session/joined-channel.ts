@@ -6,6 +6,7 @@ import { Refusal } from "../delivery/refusal.js";
 import type { SessionWriter } from "../delivery/session-writer.js";
 import type { TopicFeed } from "../delivery/topic-feed.js";
 import { notJoined } from "../errors.js";
+import { SLICE_MS } from "../pacer.js";
 import {
   andThen,
   type HandlerResult,
@@ -252,6 +253,11 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     return false;
   }
 
+  postPush(push: Message, frame: string | Uint8Array): void {
+    const refusal = this.#runner?.holdPush(push, frame);
+    this.post(refusal === undefined ? push : this.#refusalOf(push, refusal));
+  }
+
   post(task: Task): void {
     const { inboxMax } = this.session.mount.limits;
     // During the join, one task above the limit stays in the mailbox. It tells `admit` of the overflow.
@@ -283,9 +289,11 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
       return undefined;
     }
 
-    const runner = this.#isAction(task) ? this.attachment(ActionRunner) : undefined;
+    const runner = this.#isAction(task) ? this.#runner : undefined;
     if (isMessage && runner !== undefined)
       return countWaiting(this.session.mount, this.#runActions(runner, task));
+
+    if (isMessage) this.#runner?.releasePush(task);
 
     const call = new Call(isMessage ? task : undefined);
     this.#call = call;
@@ -353,6 +361,10 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
   // Pushes of actions. No code of the application runs between consecutive ones, so they need not wait for each other's commits.
 
+  get #runner(): ActionRunner | undefined {
+    return this.callbacks.room === undefined ? undefined : this.attachment(ActionRunner);
+  }
+
   #isAction(task: Task): task is Message {
     return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
   }
@@ -364,14 +376,17 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     // The other messages of the same packet reach the mailbox meanwhile.
     await undefined;
-    const pushes = [first, ...this.#mailbox.takeWhile((task) => this.#isAction(task), ACTIONS_MAX - 1)];
 
     const results = new Map<Call, MaybePromise<HandlerResult>>();
     let crash: Crash | undefined;
-    const answered = runner.callInOrder(this, () => {
-      crash = this.#startActions(pushes, results);
+    let answered: Promise<Reply | undefined> | undefined;
+
+    await this.session.mount.pacer.run(() => {
+      answered = runner.callInOrder(this, () => {
+        crash = this.#startActions(first, results);
+      });
+      this.#call = together;
     });
-    this.#call = together;
 
     crash = (await this.#answerInOrder(results)) ?? crash;
     const laterReply = await answered;
@@ -381,7 +396,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     if (releaseFrames !== undefined) {
       // Held actions must not count ahead of those that have just failed.
       if (laterReply !== undefined) this.#mailbox.post(() => void this.#overflow());
-      // By then the next actions have left the mailbox.
+      // By then the next actions have begun, and can hold the client back again.
       void this.session.mount.pacer.later(releaseFrames);
     }
 
@@ -389,12 +404,15 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     else this.#crash(crash.call, crash.cause);
   }
 
-  /** Adds the result of each push to `results`. Stops at the first push that throws. */
-  #startActions(
-    pushes: readonly Message[],
-    results: Map<Call, MaybePromise<HandlerResult>>,
-  ): Crash | undefined {
-    for (const push of pushes) {
+  /** Adds the result of each push to `results`. Stops at the first push that throws, or when large payloads have used up the time. */
+  #startActions(first: Message, results: Map<Call, MaybePromise<HandlerResult>>): Crash | undefined {
+    const { clock } = this.session.mount;
+    const untilMs = clock.monotonic() + SLICE_MS;
+    let push: Message | undefined = first;
+
+    while (push !== undefined) {
+      this.#runner?.releasePush(push);
+
       const call = new Call(push);
       this.#call = call;
       try {
@@ -402,6 +420,9 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
       } catch (cause) {
         return { call, cause };
       }
+
+      const takesMore = results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
+      push = takesMore ? this.#mailbox.takeIf((task) => this.#isAction(task)) : undefined;
     }
     return undefined;
   }
@@ -417,11 +438,16 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     return undefined;
   }
 
-  /** Each one gets the reply when it is its turn. */
   #refuseWaitingActions(reply: Reply): void {
-    this.#mailbox.replaceWaiting((task) =>
-      this.#isAction(task) ? () => this.#answer(new Call(task), reply) : task,
-    );
+    this.#mailbox.replaceWaiting((task) => (this.#isAction(task) ? this.#refusalOf(task, reply) : task));
+  }
+
+  /** Frees the payload of a push. The returned task sends the reply when it is the push's turn. */
+  #refusalOf(push: Message, reply: Reply): Task {
+    const call = new Call({ ...push, payload: null });
+    this.#runner?.releasePush(push);
+
+    return () => this.#answer(call, reply);
   }
 
   // Replies, pushes and broadcasts.
@@ -604,6 +630,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   /** Never throws or rejects. */
   #terminate(): MaybePromise<void> {
     this.#transition("terminate");
+    this.#runner?.releasePushes();
     return andThen(callTerminate(this, this.#endReason), () => this.#transition("finish"));
   }
 }

@@ -52,18 +52,13 @@ export class Mailbox<Task extends object> {
     this.#runWaiting();
   }
 
-  /** Removes the next tasks for as long as they match, up to `countMax`. The running task does their work. */
-  takeWhile<Taken extends Task>(matches: (task: Task) => task is Taken, countMax: number): Taken[] {
-    const taken: Taken[] = [];
+  /** Removes the next task if it matches. The running task does its work. */
+  takeIf<Taken extends Task>(matches: (task: Task) => task is Taken): Taken | undefined {
+    const next = this.#waiting?.peek();
+    if (next === undefined || !matches(next)) return undefined;
 
-    while (taken.length < countMax) {
-      const next = this.#waiting?.peek();
-      if (next === undefined || !matches(next)) break;
-
-      taken.push(next);
-      this.#waiting?.shift();
-    }
-    return taken;
+    this.#waiting?.shift();
+    return next;
   }
 
   /** Replaces each task that waits, in its place. */

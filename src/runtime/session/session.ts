@@ -154,7 +154,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
     this.mount.counters.messages_in_total++;
     try {
-      this.#route(message);
+      this.#route(message, frame);
     } catch (cause) {
       this.#closeAfterError(cause);
     }
@@ -176,11 +176,11 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     }
   }
 
-  #route(message: Message): void {
+  #route(message: Message, frame: string | Uint8Array): void {
     const channel = this.writer.channels?.get(message.topic);
     if (message.event === phx.join) this.#join(message, channel);
     else if (channel === undefined) this.#answerWithoutChannel(message);
-    else this.#passToChannel(message, channel);
+    else this.#passToChannel(message, channel, frame);
   }
 
   #answerWithoutChannel(message: Message): void {
@@ -196,7 +196,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     }
   }
 
-  #passToChannel(message: Message, channel: JoinedChannel): void {
+  #passToChannel(message: Message, channel: JoinedChannel, frame: string | Uint8Array): void {
     const { event, joinRef } = message;
 
     // Without a join_ref in the message or in the join, the message belongs to the current channel.
@@ -205,13 +205,14 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     if (isForEarlierJoin) return;
 
     if (event === phx.leave) {
-      channel.post(message);
+      // Nothing reads its payload, which would take memory while the leave waits.
+      channel.post({ ...message, payload: null });
       return;
     }
 
     this.activeAtMs = this.#frameAtMs;
     if (event === HISTORY_REQUEST && this.clientName !== undefined) this.#requestHistory(message, channel);
-    else if (!this.#offer(message, channel) && !channel.offer(message)) channel.post(message);
+    else if (!this.#offer(message, channel) && !channel.offer(message)) channel.postPush(message, frame);
   }
 
   /** The request costs as much as a join, so the same limit applies. It never reaches the application. */

@@ -9,7 +9,7 @@ import { applyChanges } from "../../../src/core/rooms/changes.js";
 import { diff } from "../../../src/core/rooms/diff.js";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
 import { edit } from "../../../src/runtime/rooms/commit/state.js";
-import { heapBytes, jsonBytes } from "../../../src/runtime/rooms/commit/state-size.js";
+import { heapBytes, jsonBytes, partCount } from "../../../src/runtime/rooms/commit/state-size.js";
 import { settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -165,6 +165,7 @@ describe("the state of a callback", () => {
           expect(JSON.stringify(next)).toBe(expected);
           deepStrictEqual(next, JSON.parse(expected));
           expect(jsonBytes.after(state, next)).toBe(Buffer.byteLength(expected));
+          expect(partCount.after(state, next)).toBe(expected.match(/[[{]/g)?.length);
           expect(heapBytes.after(state, next)).toBe(heapBytes.of(JSON.parse(expected)));
           expect(JSON.stringify(applyChanges(state, diff(state, next)))).toBe(expected);
           state = next;

@@ -190,3 +190,17 @@ describe("an object of the state", () => {
     expect(await mergeOneTooMany({ rooms: { stateBytesMax: 1_000_000 } })).toMatchObject({ status: "ok" });
   });
 });
+
+describe("the objects and lists of a state", () => {
+  it.each([
+    ["are limited to 50,000", {}, "error"],
+    ["have no limit if the application has set the size of a state", { stateBytesMax: 1_000_000 }, "ok"],
+  ])("%s", async (_rule, rooms, status) => {
+    const room = (await cluster().start(tally, { rooms })).endpoint.room("room:1");
+
+    expect(await settled(room.call("merge", { list: Array(49_997).fill({}) }))).toMatchObject({
+      status: "ok",
+    });
+    expect(await settled(room.call("merge", { more: [] }))).toMatchObject({ status });
+  });
+});

@@ -23,6 +23,11 @@ const room = channel()
   .task("wait", (task) => delay(1_000 + task.state.count))
   .action("start", (room) => room.start("wait"))
   .action("add", (room) => ({ count: ++room.state.count }))
+  .action("end", (room) => {
+    room.state.text += "over";
+    room.end();
+  })
+  .on("note", () => ({}))
   .action("bid", () => error({ reason: "too low" }))
   .action("echo", sized, (_room, { length }) => ({ text: "x".repeat(length) }))
   .action("write", sized, (room, { length }) => {
@@ -194,5 +199,91 @@ describe("the refusal of an invalid payload", () => {
     expect(JSON.stringify(response).length).toBeLessThan(5_000);
     expect(node.log.join().length).toBeLessThan(1_000);
     expect(await outcomeOf(ada, "add")).toBe("ok");
+  });
+});
+
+describe("the store in memory", () => {
+  /** Each room is closed before the next one begins, so only the store holds them. */
+  async function fillStore() {
+    const node = await cluster().start(room, small);
+
+    for (let index = 0; index < 5; index++) {
+      await settled(node.endpoint.room(`room:${index}`).call("write", { length: 100_000 }));
+      await passInLeaps(12_000);
+    }
+    return node;
+  }
+
+  it("takes no new room, no larger state and no further task when it is full", async () => {
+    const node = await fillStore();
+    const ada = await node.join("room:0");
+
+    expect(await tryJoin(node, "room:new")).toBe("store full");
+    expect(await outcomeOf(ada, "write", { length: 100_001 })).toBe("store full");
+    expect(await outcomeOf(ada, "start")).toBe("store full");
+    expect(node.log.join()).toContain("the store in memory is full");
+  });
+
+  it("takes other changes, and has room again after a state has shrunk", async () => {
+    const node = await fillStore();
+    const ada = await node.join("room:0");
+
+    expect(await outcomeOf(ada, "add")).toBe("ok");
+    expect((await (await cluster().open()).read("phx_snapshot:0:room:0")).record).toBeUndefined();
+    expect(await outcomeOf(ada, "write", { length: 0 })).toBe("ok");
+    expect(await tryJoin(node, "room:new")).toBe("ok");
+  });
+
+  it("has room again after a room has ended", async () => {
+    const node = await fillStore();
+
+    expect(await outcomeOf(await node.join("room:0"), "end")).toBe("ok");
+    await passInLeaps(160_000);
+    expect(await tryJoin(node, "room:new")).toBe("ok");
+  });
+});
+
+describe("pushes that wait behind an action", () => {
+  /** 15 KB as text, and about 300 KB as objects. */
+  const heavy = { list: Array(5_000).fill({}) };
+
+  async function burst(client: RoomClient, event = "note"): Promise<unknown[]> {
+    const outcomes: unknown[] = [];
+    const pushes = [client.push("add"), ...[1, 2, 3].map(() => client.push(event, heavy))];
+
+    await Promise.all(
+      pushes.map((push) => push.then(({ status, response }) => outcomes.push(response.reason ?? status))),
+    );
+    return outcomes;
+  }
+
+  it.each(["add", "note"])(
+    "are refused in order beyond their memory, which returns after each %s",
+    async (event) => {
+      const ada = await (await cluster().start(room, small)).join("room:1");
+
+      expect(await settled(burst(ada, event))).toEqual(["ok", "ok", "ok", "room busy"]);
+      expect(await settled(burst(ada, event))).toEqual(["ok", "ok", "ok", "room busy"]);
+    },
+  );
+
+  it("do not get the small push of another client refused", async () => {
+    const node = await cluster().start(room, small);
+    const [ada, bob] = [await node.join("room:1"), await node.join("room:1", "Bob")];
+
+    void burst(ada);
+    expect(await outcomeOf(bob, "add")).toBe("ok");
+  });
+
+  it("give their memory back if their channel ends first", async () => {
+    const node = await cluster().start(room, small);
+    const ada = await node.join("room:1");
+
+    void ada.push("add");
+    void ada.push("phx_leave");
+    void burst(ada);
+    await pass(100);
+
+    expect(await settled(burst(await node.join("room:1")))).toEqual(["ok", "ok", "ok", "room busy"]);
   });
 });

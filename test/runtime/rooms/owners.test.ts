@@ -1,9 +1,8 @@
-import { setImmediate as turn } from "node:timers/promises";
 import { memoryStore } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { rankNodes } from "../../../src/core/rooms/ranking.js";
 import { counter } from "../../support/room-apps.js";
-import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { delay, pass, type RoomNode, settled, turn, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 

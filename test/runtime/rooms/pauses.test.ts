@@ -98,3 +98,25 @@ describe("a fan-out that pauses", () => {
     for (const { state } of [caller, ...others]) expect(state).toMatchObject({ count: 1 });
   });
 });
+
+describe("joins of a large room", () => {
+  it("get their states in several turns, although one read of the store serves them all", async () => {
+    let inThisTurn = 0;
+    let inOneTurnMax = 0;
+    const room = channel<Record<never, never>, { name: string }>()
+      .state(() => ({ text: "x".repeat(900_000) }))
+      .view((_state, { name }) => {
+        inOneTurnMax = Math.max(inOneTurnMax, ++inThisTurn);
+        setImmediate(() => inThisTurn--);
+        return { name };
+      })
+      .join(() => {});
+
+    const node = await cluster().start(room);
+    const clients = await Promise.all(Array.from({ length: 12 }, () => node.connect("room:1")));
+    await settled(Promise.all(clients.map((client) => client.push("phx_join"))));
+
+    for (const { state } of clients) expect(state).toEqual({ name: "Ada" });
+    expect(inOneTurnMax).toBe(3);
+  });
+});

@@ -6,7 +6,7 @@ import { Crowd } from "./crowd.js";
 import type { Server } from "./server.js";
 import type { Workload } from "./workloads.js";
 
-const ROUNDS = 5;
+const ROUNDS = 15;
 const TURN_MS = 1_000;
 
 interface Entrant {

@@ -8,8 +8,12 @@ import { shared } from "../../delivery/payload.js";
 import type { Pacer } from "../../pacer.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { migratedStateOf } from "../commit/state.js";
+import { jsonBytes } from "../commit/state-size.js";
 import { isConstant } from "./view-json.js";
 import { Views } from "./views.js";
+
+/** A node encodes and sends about this much of a state in a millisecond. */
+const BYTES_PER_MS = 200_000;
 
 /** A client in a room. None of these functions may throw. */
 export interface Member {
@@ -79,6 +83,11 @@ export class Members {
   /** Whether there is a state for a client that joins. */
   get hasState(): boolean {
     return this.#snapshot !== undefined;
+  }
+
+  /** Resolves when the node has time for `add`, which sends the whole state. One read of the store can release hundreds of joins. */
+  waitToAdd(): Promise<void> {
+    return this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
   }
 
   add(member: Member): void {

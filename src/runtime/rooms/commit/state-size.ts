@@ -1,17 +1,22 @@
-/** Two sizes of a state. Each is measured once, and then follows each change at the cost of that change. */
+/** Three sizes of a state. Each is measured once, and then follows each change at the cost of that change. */
 
 import { isList, isObject } from "../../../core/rooms/changes.js";
 import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
-/** A size that adds up as the length of JSON does: from the parts, and one for each comma and colon. */
+/** If more items of a list differ from those at their index, the list is measured anew. */
+const COMPARED_ITEMS_MAX = 20_000;
+
+/** A size that adds up as the length of JSON does: from the parts, and from each comma and colon. */
 class Size {
   readonly #measure: (value: Json) => number;
+  readonly #separatorSize: number;
   readonly #known = new WeakMap<object, number>();
 
-  constructor(measure: (value: Json) => number) {
+  constructor(measure: (value: Json) => number, separatorSize = 0) {
     this.#measure = measure;
+    this.#separatorSize = separatorSize;
   }
 
   of(state: Json): number {
@@ -49,7 +54,7 @@ class Size {
   #growthOfObject(before: JsonObject, after: JsonObject): number {
     const oldKeys = keysOf(before);
     const keys = keysOf(after);
-    let growth = commasOf(keys.length) - commasOf(oldKeys.length);
+    let growth = this.#commasOf(keys.length) - this.#commasOf(oldKeys.length);
     let kept = 0;
 
     for (const key of oldKeys) {
@@ -66,7 +71,7 @@ class Size {
   }
 
   #measureEntry(key: string, value: Json): number {
-    return this.#measure(key) + ":".length + this.#measure(value);
+    return this.#measure(key) + this.#separatorSize + this.#measure(value);
   }
 
   /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read it. */
@@ -84,22 +89,30 @@ class Size {
 
       if (old !== undefined) removed.push(old);
       if (item !== undefined) added.push(item);
+      if (added.length > COMPARED_ITEMS_MAX) return this.#measure(after) - this.#measure(before);
     }
 
     // An item that has only moved is in both lists. The others are mostly changed versions of each other.
     const [gone, come] = withoutCommonParts(removed, added);
 
-    const commas = commasOf(after.length) - commasOf(before.length);
+    const commas = this.#commasOf(after.length) - this.#commasOf(before.length);
     if (gone.length !== come.length) return commas + this.#measureItems(come) - this.#measureItems(gone);
     return gone.reduce<number>((sum, item, index) => sum + this.#growthOf(item, come[index] ?? null), commas);
   }
 
   #measureItems(items: readonly Json[]): number {
-    return this.#measure(items) - this.#measure([]) - commasOf(items.length);
+    return this.#measure(items) - this.#measure([]) - this.#commasOf(items.length);
+  }
+
+  #commasOf(count: number): number {
+    return Math.max(count - 1, 0) * this.#separatorSize;
   }
 }
 
-export const jsonBytes = new Size((value) => Buffer.byteLength(JSON.stringify(value)));
+export const jsonBytes = new Size((value) => Buffer.byteLength(JSON.stringify(value)), ",".length);
+
+/** The objects and lists of a state. */
+export const partCount = new Size(countParts);
 
 /** An estimate of the memory for a state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
 export const heapBytes = new Size(weigh);
@@ -113,12 +126,18 @@ function weigh(value: Json): number {
   let bytes: number = HEAP_BYTES.part;
   if (isList(value)) {
     for (const item of [...value]) bytes += weigh(item);
-    return bytes + commasOf(value.length);
+    return bytes;
   }
 
-  const keys = keysOf(value);
-  for (const key of keys) bytes += weigh(key) + ":".length + weigh(value[key] ?? null);
-  return bytes + commasOf(keys.length);
+  for (const key of keysOf(value)) bytes += weigh(key) + weigh(value[key] ?? null);
+  return bytes;
+}
+
+function countParts(value: Json): number {
+  if (!isPart(value)) return 0;
+
+  const values = isList(value) ? [...value] : keysOf(value).map((key) => value[key] ?? null);
+  return values.reduce<number>((count, part) => count + countParts(part), 1);
 }
 
 function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {
@@ -131,8 +150,4 @@ function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [J
     return !isCommon;
   });
   return [first.filter((item) => !matched.delete(item)), onlySecond];
-}
-
-function commasOf(count: number): number {
-  return Math.max(count - 1, 0);
 }

@@ -11,7 +11,7 @@ import type { RoomContext } from "../room-context.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
 import { edit, initialStateOf, migratedStateOf } from "./state.js";
-import { jsonBytes } from "./state-size.js";
+import { jsonBytes, partCount } from "./state-size.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
@@ -26,12 +26,17 @@ const OUTPUT_SHARE_OF_ENTRY = 0.3;
 /** Each action that uses an object copies it, which takes about 100 ms with this many keys. */
 const KEYS_MAX = 50_000;
 
+/** An action that reads this many objects and lists, as `find` may, takes about as long. */
+const PARTS_MAX = 50_000;
+
 export interface StateLimits {
   readonly stateBytesMax: number;
   /** That of the store, if it has one. */
   readonly recordBytesMax: number | undefined;
   /** False: the node has little memory left, so a large state must not grow. */
   readonly hasMemoryToGrow: boolean;
+  /** True: the store keeps its records in this process, and no record must grow. */
+  readonly isStoreFull: boolean;
 }
 
 /** The commit that a working copy becomes. */
@@ -166,13 +171,24 @@ export class WorkingCopy {
   }
 
   #exceededByState(before: Json, after: Json, effects: Effects): Reply | undefined {
-    const { stateBytesMax, recordBytesMax, hasMemoryToGrow } = this.#next.limits;
+    const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
     const bytes = jsonBytes.after(before, after);
     // After a limit was lowered, a room that is above it can still shrink.
     const hasGrown = this.status === "absent" || bytes > jsonBytes.of(before);
 
     if (hasGrown && bytes > stateBytesMax)
       return this.#refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
+
+    if (this.#addsTooManyParts(before, after, bytes))
+      return this.#refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
+
+    // The end of a room frees its record, even if that grows by a result first.
+    const freesRecord =
+      effects.endsRoom && this.status === "open" && bytes - jsonBytes.of(before) <= RECORD_BYTES;
+    if (isStoreFull && !freesRecord && (hasGrown || this.#countAddedJobs(effects) > 0)) {
+      this.#context.memory.reportFullStore();
+      return failures.storeFull;
+    }
 
     if (hasGrown && bytes > SMALL_STATE_BYTES && !hasMemoryToGrow) {
       this.#context.memory.reportRefusal();
@@ -189,6 +205,12 @@ export class WorkingCopy {
     return this.#refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
   }
 
+  #addsTooManyParts(before: Json, after: Json, bytes: number): boolean {
+    if (this.#context.hasOwnStateLimit || bytes < PARTS_MAX * "[]".length) return false;
+
+    return partCount.after(before, after) > Math.max(PARTS_MAX, partCount.of(before));
+  }
+
   #bytesBesideState({ jobs, broadcasts }: Effects): number {
     let bytes = RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox));
 
@@ -201,18 +223,25 @@ export class WorkingCopy {
     return bytes;
   }
 
-  #exceededByEffects({ jobs, broadcasts }: Effects): Reply | undefined {
+  /** Negative if more are cancelled. */
+  #countAddedJobs({ jobs }: Effects): number {
+    let added = 0;
+
+    for (const [id, job] of jobs) {
+      if (job !== undefined && !this.jobs.has(id)) added++;
+      if (job === undefined && this.jobs.has(id)) added--;
+    }
+    return added;
+  }
+
+  #exceededByEffects(effects: Effects): Reply | undefined {
     const { timersMax } = this.#context.options;
 
-    let addedJobs = 0;
-    for (const [id, job] of jobs) {
-      if (job !== undefined && !this.jobs.has(id)) addedJobs++;
-      if (job === undefined && this.jobs.has(id)) addedJobs--;
-    }
+    const addedJobs = this.#countAddedJobs(effects);
     if (addedJobs > 0 && this.jobs.size + addedJobs > timersMax)
       return this.#refuse(failures.tooManyTimers, "rooms.timersMax", timersMax);
 
-    const addsToOutbox = broadcasts.some(({ event }) => this.#next.hasHistory(event));
+    const addsToOutbox = effects.broadcasts.some(({ event }) => this.#next.hasHistory(event));
     if (addsToOutbox && this.#isOutboxFull) return failures.historyUnavailable;
 
     return undefined;

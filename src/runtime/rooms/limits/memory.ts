@@ -1,5 +1,6 @@
 import type { Clock } from "../../../contracts/clock.js";
 import type { Logger } from "../../../contracts/logger.js";
+import type { RoomStore } from "../../../contracts/store.js";
 import { LOG_MS } from "../../../core/rooms/record.js";
 import { Fifo } from "../../../core/shared/fifo.js";
 
@@ -8,6 +9,9 @@ const FROM_SHARE = { noTasks: 0.5, noStates: 0.75, noActions: 1, noTimers: 1.25 
 
 /** From `noStates` on, a room whose recent replies take more than this share gets no actions, so that the others go on. */
 const HEAVY_ROOM_SHARE = 1 / 64;
+
+/** Pushes that wait in their channels may take this share in addition. Within the limit, they could get the actions before them refused. */
+const PUSHES_SHARE = 0.5;
 
 /** The size of a state is unknown until it is read. This much memory allows one read at a time. */
 const BYTES_FOR_A_READ = 8_000_000;
@@ -22,6 +26,7 @@ export class RoomMemory {
   readonly #clock: Clock;
   readonly #logger: Logger;
   #bytes = 0;
+  #pushBytes = 0;
   readonly #logged = new Fifo<{ bytes: number; readonly sinceMs: number }>();
   #period = { bytes: 0, sinceMs: Number.NEGATIVE_INFINITY };
   #freeReads: number;
@@ -56,14 +61,39 @@ export class RoomMemory {
     return false;
   }
 
+  takesPushes(): boolean {
+    if (this.#pushBytes < this.bytesMax * PUSHES_SHARE) return true;
+
+    this.reportRefusal();
+    return false;
+  }
+
   reportRefusal(): void {
     const fields = { limit: "rooms.memoryBytesMax", max: this.bytesMax, fix: "add memory or nodes" };
     this.#logger.warn("rooms have no memory left", fields);
   }
 
+  /** A store in this process may take as much memory again. It has its own limit, because closing rooms does not free it. */
+  isFull({ heapBytes = 0 }: RoomStore): boolean {
+    return heapBytes >= this.bytesMax;
+  }
+
+  reportFullStore(): void {
+    const fix = "use a store on disk or a database, or let rooms end with idleMs";
+    this.#logger.warn("the store in memory is full", {
+      limit: "rooms.memoryBytesMax",
+      max: this.bytesMax,
+      fix,
+    });
+  }
+
   /** Negative bytes are released. */
   hold(bytes: number): void {
     this.#bytes += bytes;
+  }
+
+  holdPush(bytes: number): void {
+    this.#pushBytes += bytes;
   }
 
   /** Counts an entry for as long as the log keeps it. The store may be in this process, and the next owner reads the whole log. */

@@ -33,6 +33,9 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
     dataLossRisk: store.dataLossRisk,
     isNew: store.isNew,
     recordBytesMax: store.recordBytesMax,
+    get heapBytes() {
+      return store.heapBytes;
+    },
     read: (room) => limited(() => store.read(room)),
     tags: (rooms) => limited(() => store.tags(rooms)),
     log: (room, afterVersion) => limited(() => store.log(room, afterVersion)),
