@@ -69,7 +69,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const reply = room.record?.status === "open" ? OK : await upkeep.use();
     if (reply.status !== "ok") return reply;
 
-    await room.members.waitToAdd();
+    await room.members.prepareToAdd();
     return undefined;
   }
 

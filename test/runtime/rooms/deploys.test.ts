@@ -31,6 +31,28 @@ describe("a new version of the state", () => {
     expect(await stateAt(next)).toEqual({ from: [1] });
   });
 
+  it("fails the join if migrate throws, and leaves the state to a corrected release", async () => {
+    const old = await cluster().start(release(1));
+    await run(old);
+    await settled(old.endpoint.stop());
+
+    const migrate = () => {
+      throw new Error("a bug");
+    };
+    const broken = await cluster().start(
+      channel()
+        .state(() => ({}), { version: 2, migrate })
+        .join(() => {}),
+    );
+    const ada = await broken.connect("room:1");
+
+    expect(await ada.ask("phx_join")).toEqual({ status: "error", response: { reason: "join crashed" } });
+    expect(broken.log.join()).toContain("a bug");
+
+    await settled(broken.endpoint.stop());
+    expect(await stateAt(await cluster().start(release(2)))).toEqual({ from: [1] });
+  });
+
   it("is what a task of the old release finds when it starts again", async () => {
     const states: unknown[] = [];
     const withTask = (version: number) =>

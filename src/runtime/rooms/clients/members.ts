@@ -85,9 +85,13 @@ export class Members {
     return this.#snapshot !== undefined;
   }
 
-  /** Resolves when the node has time for `add`, which sends the whole state. One read of the store can release hundreds of joins. */
-  waitToAdd(): Promise<void> {
-    return this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
+  /**
+   * Resolves when the node has time for `add`, which sends the whole state: one read of the store can release hundreds of joins. Rejects
+   * with what `migrate` throws, so that the join fails with a reason.
+   */
+  async prepareToAdd(): Promise<void> {
+    await this.#pacer.run(() => this.#snapshot?.views());
+    await this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
   }
 
   add(member: Member): void {
@@ -170,7 +174,7 @@ export class Members {
   #send(member: Member, shown: Shown, snapshot: Snapshot): void {
     const { epoch } = snapshot.record;
     const { sent, hasGap } = shown;
-    const state = snapshot.viewOf(member);
+    const state = snapshot.views().of(member.assigns);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
@@ -207,10 +211,10 @@ class Snapshot {
     this.#knownDiff = knownDiff;
   }
 
-  /** Throws what `migrate` or `view` throws. */
-  viewOf({ assigns }: Member): Json {
+  /** Throws what `migrate` throws. */
+  views(): Views {
     this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
-    return this.#views.of(assigns);
+    return this.#views;
   }
 
   whole(state: Json, recovered: boolean): object {
