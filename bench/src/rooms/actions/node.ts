@@ -32,13 +32,15 @@ async function createStore(): Promise<Store> {
   }
 }
 
-// One client sends as fast as the node answers, which can exceed the default rates.
+// One client sends as fast as the node answers, which can exceed the default rates, and its share of the memory.
 const limits = { messagesPerS: Number.POSITIVE_INFINITY, bytesPerS: Number.POSITIVE_INFINITY };
+const rooms = entry === "simurgh" ? { memoryBytesMax: 2 ** 34 } : {};
 const pubsub = simurgh.mesh({ secret: "the secret of a bench", peers });
 
 const endpoint = simurgh.createEndpoint({
   sockets: { "/socket": { socket: createApp(simurgh), limits } },
   pubsub,
+  rooms,
   store: await createStore(),
   logger: QUIET_LOGGER,
 });
