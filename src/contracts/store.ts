@@ -78,6 +78,12 @@ export interface RoomStore {
   /** Set if the store keeps its records in this process: an estimate of their memory now. At `rooms.memoryBytesMax`, no room can grow. */
   readonly heapBytes?: number | undefined;
 
+  /**
+   * The time of the store's server at some moment during this call, in milliseconds since 1970. Timers, leases and `room.now` follow it.
+   * Each node asks about once a second. Without this method, rooms use the time that most nodes agree on.
+   */
+  now?(): Promise<number>;
+
   read(room: string): Promise<StoredRoom>;
 
   /** The tags of the records of up to 250 rooms, in the same order. Undefined for a room without a record. */
