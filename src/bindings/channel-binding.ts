@@ -40,7 +40,7 @@ export interface RoomActions<Types> extends Pick<ClientChannel<Types>, "push"> {
 
 /** A topic at one moment. Without a topic, `topic` is empty and `status` is `closed`. */
 export interface Room<Types>
-  extends Pick<ClientChannel<Types>, "topic" | "status" | "reply" | "error" | "state">,
+  extends Pick<ClientChannel<Types>, "topic" | "status" | "reply" | "error" | "state" | "hasEnded">,
     RoomActions<Types> {
   /** @internal */
   readonly methods: ChannelMethods;
@@ -86,6 +86,7 @@ interface UntypedRoom extends Pick<ChannelMethods, "push" | "rejoin"> {
   readonly reply: unknown;
   readonly error: ChannelError | undefined;
   readonly state: unknown;
+  readonly hasEnded: boolean;
   readonly methods: ChannelMethods;
 }
 
@@ -172,10 +173,10 @@ function roomBinding(initial: UntypedRoom, lease: ChannelLease): Binding<Untyped
   let room = initial;
 
   function get(): UntypedRoom {
-    const { status, reply, error, state } = lease.state === "active" ? channel : initial;
+    const { status, reply, error, state, hasEnded } = lease.state === "active" ? channel : initial;
     const hasChanged =
       status !== room.status || reply !== room.reply || error !== room.error || state !== room.state;
-    if (hasChanged) room = { ...room, status, reply, error, state };
+    if (hasChanged) room = { ...room, status, reply, error, state, hasEnded };
     return room;
   }
 
@@ -211,7 +212,17 @@ function bindingWithoutTopic(): UntypedChannelBinding {
 
 function createRoom(topic: string, status: ChannelStatus, methods: ChannelMethods): UntypedRoom {
   const { push, rejoin } = methods;
-  return { topic, status, reply: undefined, error: undefined, state: undefined, push, rejoin, methods };
+  return {
+    topic,
+    status,
+    reply: undefined,
+    error: undefined,
+    state: undefined,
+    hasEnded: false,
+    push,
+    rejoin,
+    methods,
+  };
 }
 
 /** Like the pushes of a client, the promise is no unhandled rejection if the page does not await it. */

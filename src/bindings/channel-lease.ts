@@ -13,6 +13,7 @@ export interface UntypedChannel {
   readonly reply: unknown;
   readonly error: ChannelError | undefined;
   readonly state: unknown;
+  readonly hasEnded: boolean;
   /** `keepsParams`: these params count only if no other channel has joined the topic. */
   join(params: () => Params, keepsParams: boolean): Promise<unknown>;
   rejoin(params: () => Params): Promise<unknown>;

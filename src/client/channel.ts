@@ -34,6 +34,8 @@ export interface ClientChannel<Types = unknown> {
    * frozen. Each change makes a new object, in which the unchanged parts are the same objects as before.
    */
   readonly state: StateOf<Types> | undefined;
+  /** Whether `status` is `closed` because of `room.end()`. `state` is then the last one, and `rejoin` enters the next room. */
+  readonly hasEnded: boolean;
   /**
    * Joins the topic, and joins it again after each lost connection. A function is called for the params of each join. If other
    * handles of this topic have joined with other params, the latest ones count for all. Resolves with the reply, and waits through
@@ -94,6 +96,9 @@ export function createChannel(socket: Socket, topic: string) {
     },
     get state() {
       return handle.state;
+    },
+    get hasEnded() {
+      return handle.hasEnded;
     },
     /** For `presenceList`. A function, because Vue would wrap a property. */
     presences: () => handle.presences,

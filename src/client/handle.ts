@@ -61,6 +61,10 @@ export class Handle implements Subscriber {
     return this.#visibleTopic?.room.state;
   }
 
+  get hasEnded(): boolean {
+    return this.#visibleTopic?.hasEnded ?? false;
+  }
+
   get presences(): Presences {
     return this.#visibleTopic?.presences ?? noPresences;
   }
@@ -130,7 +134,7 @@ export class Handle implements Subscriber {
 
     const topic = this.#subscribedTopic;
     if (topic === undefined) {
-      const response = { reason: `join ${this.#name} first` };
+      const response = { reason: this.hasEnded ? "room ended" : `join ${this.#name} first` };
       const rejected = Promise.reject(new ChannelError(`push ${event}`, "closed", response));
       rejected.catch(() => {});
       return rejected;

@@ -213,6 +213,18 @@ export class Pushes {
     for (const push of pushes) this.#settle(push, { status: "closed", response });
   }
 
+  /** Settles the pushes of a topic that would be sent later. */
+  refuseWaiting(topic: PushTopic, reply: ServerReply): void {
+    for (const push of this.all(topic)) if (!this.#isSent(push)) this.#settle(push, reply);
+  }
+
+  /** The refs and events of a topic's pushes that may have counted. */
+  unanswered(topic: PushTopic): [ref: string, event: string][] {
+    return this.all(topic)
+      .filter((push) => push.transmissions > 0)
+      .map(({ id, event }) => [refPrefixes.stale + id, event]);
+  }
+
   /** Sends the queued pushes, as fast as the server allows. */
   flush(): void {
     this.#cancelFlush?.();

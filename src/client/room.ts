@@ -36,6 +36,10 @@ export class TopicRoom {
     return this.#snapshot?.state;
   }
 
+  get epoch(): string | undefined {
+    return this.#snapshot?.epoch;
+  }
+
   /** Returns false if the event belongs to the application. In a channel without state, it can have the same name. */
   receive(event: string, payload: unknown): boolean {
     if (event === roomEvents.state && this.#topic.features.hasRooms && isStatePayload(payload)) {

@@ -21,6 +21,8 @@ export interface ServerFeatures {
   readonly knowsStalePushes: boolean;
   /** Whether channels can have state. With other servers, `room_state` is an event of the application. */
   readonly hasRooms: boolean;
+  /** Whether a join can name the room that the client was in. Other servers would pass that param to the application. */
+  readonly knowsRejoins: boolean;
 }
 
 export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures {
@@ -32,6 +34,7 @@ export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures
     sendsCodes: revision >= 1,
     knowsStalePushes: revision >= 1,
     hasRooms: revision >= 1,
+    knowsRejoins: revision >= 2,
   };
 }
 

@@ -26,6 +26,8 @@ export class Socket implements ConnectionOwner {
   error: Error | undefined;
   /** What the server of the current connection can do. */
   features = featuresOf({});
+  /** Whether the server of the current connection has told its features. */
+  isGreeted = false;
   /** Whether the application has made a newer client for this address. This one is then connected only while it has topics. */
   isSuperseded = false;
   /** Undefined during server rendering, where a path has no origin. Such a socket never connects. */
@@ -141,6 +143,7 @@ export class Socket implements ConnectionOwner {
 
   opened(): void {
     this.features = featuresOf({});
+    this.isGreeted = false;
     this.send(JSON.stringify([null, helloRef, phx.topic, phx.heartbeat, { client: this.name }]));
 
     for (const topic of [...this.#topics.values()]) topic.sendJoin();
@@ -200,6 +203,9 @@ export class Socket implements ConnectionOwner {
     const { frame_bytes } = hello;
     this.features = featuresOf(hello);
     if (frame_bytes !== undefined) this.pushes.rate.start({ ...hello, frame_bytes });
+
+    this.isGreeted = true;
+    for (const topic of [...this.#topics.values()]) if (topic.room.epoch) topic.sendJoin();
   }
 
   #setStatus(status: SocketStatus): void {

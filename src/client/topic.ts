@@ -1,5 +1,11 @@
 import { phx } from "../core/protocol/message.js";
-import { roomEvents } from "../core/protocol/room.js";
+import {
+  REJOIN_PARAM,
+  REJOIN_PUSHES_MAX,
+  ROOM_ENDED_CLOSE,
+  type RoomRejoin,
+  roomEvents,
+} from "../core/protocol/room.js";
 import { Backoff } from "./backoff.js";
 import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
@@ -19,6 +25,8 @@ const firstJoinTimeoutMs = 16_000;
 const joinTimeoutMsMax = 64_000;
 /** Minimum milliseconds until such a join is repeated. If the connection is dead, that is noticed first. */
 const afterTimeoutMs = 7_000;
+
+const roomEnded: ServerReply = { status: "error", response: { reason: "room ended" }, code: "room_ended" };
 
 export type TopicStatus = "closed" | "joining" | "joined" | "errored";
 
@@ -57,6 +65,8 @@ export class Topic implements PushTopic {
   reply: unknown;
   /** Why the latest join failed. */
   error: ChannelError | undefined;
+  /** Whether the topic is closed because its room has ended. */
+  hasEnded = false;
   /** The ref of the latest join. */
   joinRef: string | null = null;
   joinTimeoutMs = firstJoinTimeoutMs;
@@ -70,6 +80,8 @@ export class Topic implements PushTopic {
   readonly #calls = new Map<Promise<unknown>, JoinCall>();
   #state: State = { kind: "disconnected" };
   #joinSentAtMs = 0;
+  /** Whether the application has asked for a join that the server has not accepted yet. */
+  #isJoinRequested = false;
   /** The ref of the latest join that the server has accepted. Undefined before the first one. */
   #acceptedJoinRef: string | null | undefined;
 
@@ -123,6 +135,7 @@ export class Topic implements PushTopic {
     if (this.#state.kind === "ended") return;
     this.error = undefined;
     this.status = "joining";
+    this.#isJoinRequested = true;
     this.sendJoin();
     this.#announce();
   }
@@ -142,10 +155,10 @@ export class Topic implements PushTopic {
     return joined;
   }
 
-  /** Without a connection, the join is sent when there is one. */
+  /** Without a connection, the join is sent when there is one. A return to a room also waits for the features of the server. */
   sendJoin(): void {
     if (this.#state.kind === "ended") return;
-    if (!this.#socket.connection.isOpen) {
+    if (!this.#socket.connection.isOpen || (this.room.epoch && !this.#socket.isGreeted)) {
       this.#enter({ kind: "disconnected" });
       return;
     }
@@ -177,7 +190,19 @@ export class Topic implements PushTopic {
     const params = this.makeParams() ?? {};
     const since = this.#history.beginJoin(params, this.#acceptedJoinRef !== undefined);
 
-    return { ...params, since: sinceParam(since, this.#hasHistory, this.#socket) };
+    return {
+      ...params,
+      since: sinceParam(since, this.#hasHistory, this.#socket),
+      [REJOIN_PARAM]: this.#rejoinParam(),
+    };
+  }
+
+  #rejoinParam(): RoomRejoin | undefined {
+    const { epoch } = this.room;
+    if (!epoch || !this.features.knowsRejoins) return undefined;
+
+    const pushes = this.#socket.pushes.unanswered(this).slice(0, REJOIN_PUSHES_MAX);
+    return { epoch, pushes, anew: this.#isJoinRequested };
   }
 
   /** A server that has postponed the latest join still has the channel of the one before. It ignores a leave with another ref. */
@@ -209,6 +234,11 @@ export class Topic implements PushTopic {
     }
     if (event === phx.close) {
       this.end({ status: "closed", response: payload });
+      return;
+    }
+
+    if (joinRef && event === roomEvents.lost) {
+      this.#socket.pushes.refuseWaiting(this, roomEnded);
       return;
     }
 
@@ -263,12 +293,15 @@ export class Topic implements PushTopic {
     this.#enter({ kind: "ended" });
     this.status = "closed";
     this.error = isRefusal ? error : undefined;
+    this.hasEnded =
+      code === roomEnded.code || (!isRefusal && Object(response).room === ROOM_ENDED_CLOSE.room);
     this.subscribers.clear();
     for (const subscriber of subscribers) this.#history.remove(subscriber);
 
     const { pushes } = this.#socket;
-    pushes.reject(pushes.all(this), response);
-    this.#socket.topicEnded(this, isRefusal ? subscribers : []);
+    pushes.reject(pushes.all(this), this.hasEnded ? roomEnded.response : response);
+    // Refused subscribers join again when the user changes, which would begin the next room.
+    this.#socket.topicEnded(this, isRefusal && !this.hasEnded ? subscribers : []);
 
     for (const [joined, { reject }] of this.#calls) {
       // The application itself has left. Only a refusal needs its attention.
@@ -282,6 +315,7 @@ export class Topic implements PushTopic {
   #accepted(reply: unknown): void {
     this.#enter({ kind: "joined" });
     this.#acceptedJoinRef = this.joinRef;
+    this.#isJoinRequested = false;
     this.#backoff.succeeded();
     this.status = "joined";
     this.reply = reply;

@@ -34,6 +34,8 @@ export interface Room<Types> extends RoomActions<Types> {
   readonly error: ComputedRef<ChannelError | undefined>;
   /** In a channel with state: what this client sees of it. Undefined until the first state has arrived. */
   readonly state: ComputedRef<StateOf<Types> | undefined>;
+  /** Whether the topic is closed because its room has ended. */
+  readonly hasEnded: ComputedRef<boolean>;
   /** @internal */
   readonly getBinding: () => UntypedChannelBinding;
 }
@@ -59,6 +61,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
     reply: computed(() => current.value.reply),
     error: computed(() => current.value.error),
     state: computed(() => current.value.state),
+    hasEnded: computed(() => current.value.hasEnded),
     ...actionsOf(getBinding),
     getBinding,
   };

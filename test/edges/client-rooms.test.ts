@@ -25,6 +25,10 @@ const list = channel<{ cleared: object }>()
     room.state.items = [];
     room.broadcast("cleared", {});
   })
+  .action("finish", (room) => {
+    room.end();
+    return { count: room.state.items.push("last") };
+  })
   .internalAction("end", (room) => room.end());
 
 const plain = channel<{ room_state: { seats: number }; room_diff: { seats: number } }>()
@@ -86,7 +90,7 @@ describe("a client in a room", () => {
       await until(() => handle.state !== undefined, "the first state");
     };
     const count = (frames: string[], event: string) =>
-      frames.filter((frame) => frame.includes(`"${event}"`)).length;
+      frames.filter((frame) => JSON.parse(frame)[3] === event).length;
     return {
       client,
       endpoint,
@@ -187,7 +191,48 @@ describe("a client in a room", () => {
     expect(seen).toEqual(["", "a", "", "cleared"]);
   });
 
-  it("is told if the room has begun anew while it was away", async () => {
+  it("tells the end of its room from other closes, without an error", async () => {
+    const { client, handle, join } = await open();
+    await join();
+    handle.leave();
+    expect(handle).toMatchObject({ status: "closed", hasEnded: false });
+
+    const binding = bindChannel(client, "list:1");
+    onTestFinished(binding.subscribe(() => {}));
+    await join();
+    await handle.push("finish");
+    await until(() => handle.status === "closed", "the close");
+
+    for (const view of [handle, binding.get()])
+      expect(view).toMatchObject({ hasEnded: true, error: undefined });
+    await expect(handle.push("clear")).rejects.toMatchObject({ reason: "room ended" });
+  });
+
+  it("stays out of the next room if its own has ended while it was away", async () => {
+    const { handle, room, seen, wire, join } = await open();
+    await join();
+
+    wire.isDeaf = true;
+    const counted = handle.push("finish");
+    await until(async () => (await room.state()) === undefined, "the end");
+    await room.call("add", { item: "next" });
+    wire.cut();
+    const sent = handle.push("add", { item: "sent" });
+    await new Promise<void>((resolve) => handle.onStatus(resolve));
+    const waiting = handle.push("clear");
+
+    await expect(waiting).rejects.toMatchObject({ reason: "room ended" });
+    await expect(sent).rejects.toMatchObject({ reason: "room ended" });
+    expect(await counted).toEqual({ count: 1 });
+    expect(handle).toMatchObject({ status: "closed", hasEnded: true, error: { code: "room_ended" } });
+    expect(seen).toEqual(["", "last"]);
+
+    await handle.rejoin();
+    expect(await handle.push("add", { item: "new" })).toEqual({ count: 2 });
+    expect(handle.hasEnded).toBe(false);
+  });
+
+  it("enters the next room without its waiting pushes, if the page asks for a join", async () => {
     const { handle, room, seen, wire, join } = await open();
     await join();
     await handle.push("add", { item: "a" });
@@ -195,7 +240,11 @@ describe("a client in a room", () => {
     wire.isDeaf = true;
     await room.call("end");
     wire.cut();
+    await new Promise<void>((resolve) => handle.onStatus(resolve));
+    const waiting = handle.push("add", { item: "b" });
+    await handle.rejoin();
 
+    await expect(waiting).rejects.toMatchObject({ reason: "room ended" });
     await until(() => seen.includes("gap"), "the gap");
     expect(seen).toEqual(["", "a", "", "gap"]);
   });

@@ -182,8 +182,8 @@ export class RoomNode {
     return new RoomClient(topic, this, (sink) => openSession(mount, decision, sink));
   }
 
-  async #travel(): Promise<void> {
-    await delay(1);
+  async #travel(delayMs = 0): Promise<void> {
+    await delay(1 + delayMs);
     await this.#thawed;
     if (this.isDead) await never;
   }
@@ -197,12 +197,12 @@ export class RoomNode {
   #faulty(store: RoomStore): RoomStore {
     const request = async <Result>(call: () => Promise<Result>): Promise<Result> => {
       this.requests++;
-      await this.#travel();
+      await this.#travel(this.#cluster.storeDelayMs);
       if (this.storeAccess === "fails") throw new Error("connection refused");
       if (this.storeAccess === "hangs") await never;
 
       const result = await call();
-      await this.#travel();
+      await this.#travel(this.#cluster.storeDelayMs);
       return result;
     };
 
@@ -210,6 +210,11 @@ export class RoomNode {
       this.writes++;
       const passOn = () => this.#cluster.write(store, given);
       return this.writeFault === undefined ? passOn() : this.writeFault(given, passOn);
+    };
+
+    const read = async (room: string) => {
+      const { record, epoch } = await store.read(room);
+      return { record, epoch: this.#cluster.storeEpoch ?? epoch };
     };
 
     const log = async (room: string, afterVersion: number) => {
@@ -225,7 +230,7 @@ export class RoomNode {
       get heapBytes() {
         return store.heapBytes;
       },
-      read: (room) => request(() => store.read(room)),
+      read: (room) => request(() => read(room)),
       tags: (rooms) => request(() => store.tags(rooms)),
       log: (room, after) => request(() => log(room, after)),
       write: (given) => request(() => write(given)),
@@ -386,6 +391,10 @@ export class RoomCluster {
   readonly nodes: RoomNode[] = [];
   /** False lets every write succeed, to show that the tests notice it. */
   checksTags = true;
+  /** Another one stands for a restart of the store. Undefined: that of the store itself. */
+  storeEpoch: string | undefined;
+  /** Further milliseconds of each way to and from the store. */
+  storeDelayMs = 0;
   /** That of the engine, for nodes that start later. */
   idlePeriodMs = 0;
 

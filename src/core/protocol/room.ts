@@ -9,7 +9,25 @@ export const roomEvents = {
   diff: "room_diff",
   /** A client pushes this after a join to get `room_diff` from then on. */
   wantDiffs: "phx_room_diffs",
+  /** The client goes on in another room of the topic. It must drop the pushes that it has not sent yet. */
+  lost: "phx_room_lost",
 } as const;
+
+/** The payload of `phx_close` after `room.end()`. With a `reason`, clients would take the close for an error. */
+export const ROOM_ENDED_CLOSE = { room: "ended" } as const;
+
+export const REJOIN_PARAM = "phx_room";
+export const REJOIN_PUSHES_MAX = 100;
+
+/** The param `phx_room` of a join: the room that the client was in. */
+export type RoomRejoin = {
+  /** That of its last state. */
+  readonly epoch: string;
+  /** Sent pushes without a reply. If the room is no more, they are answered before the join. */
+  readonly pushes?: readonly (readonly [ref: string, event: string])[];
+  /** True: if the room has ended, the client wants the next one. */
+  readonly anew?: boolean;
+};
 
 /** The payload of `room_state`. */
 export type RoomStatePayload = {

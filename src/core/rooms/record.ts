@@ -1,5 +1,4 @@
 import type { Json } from "../shared/json.js";
-import { textHash } from "../shared/text-hash.js";
 import type { Change } from "./changes.js";
 import { deepFreeze } from "./plain-json.js";
 
@@ -14,15 +13,6 @@ export const REPEAT_WINDOW_MS = 120_000;
 
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
 export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
-
-/**
- * A record in the epoch that its store has now. If that is new, the room gets another epoch, which every node derives alike. So it can
- * be shown before the next commit stores it, and clients hear of one loss once.
- */
-export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord {
-  if (record.storeEpoch === storeEpoch) return record;
-  return { ...record, storeEpoch, epoch: textHash(`${record.epoch} ${storeEpoch}`).toString(36) };
-}
 
 /** All that a room is after one commit. It is immutable. Without `derivation`, this is what the store holds in format 1. */
 export interface RoomRecord extends RoomHead {
@@ -60,7 +50,7 @@ export interface RoomHead {
   readonly tag: string;
   /** A room that has ended keeps its record for `LOG_MS`, so that a repeated push still finds its reply. */
   readonly status: "open" | "ended";
-  /** Changes when the room begins anew, and after its store may have lost commits. Revisions are comparable within one epoch. */
+  /** Changes when the room begins anew, and after its store may have lost commits. Revisions are comparable within one epoch. See `lives.ts`. */
   readonly epoch: string;
   /** The epoch of the store at the last change of `epoch`. */
   readonly storeEpoch: string;
@@ -135,6 +125,7 @@ export interface Commit {
   readonly parent: string | null;
   readonly broadcasts: readonly RoomBroadcast[];
   readonly replies: readonly StoredReply[];
+  /** By `room.end()`. */
   readonly endsRoom: boolean;
 }
 

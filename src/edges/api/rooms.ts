@@ -29,7 +29,7 @@ export async function callAction(call: Call): Promise<HttpAnswer> {
   if (!call.caller.allowsEvent(action, topic)) throw forbidden(`the action ${action}`);
 
   const id = idOf(call, action);
-  const reply = await rooms.call(topic, { id, name: action, payload, assigns, from: "server" });
+  const reply = await rooms.call(topic, { id, name: action, payload, assigns });
 
   if (reply === failures.unknownAction) {
     throw new ApiFailure(404, "no_action", `the room has no action ${JSON.stringify(action)}`);

@@ -1,18 +1,17 @@
-import type { Cancel } from "../../contracts/clock.js";
-import { closeCodes } from "../../core/protocol/close-codes.js";
 import type { Message } from "../../core/protocol/message.js";
 import { roomEvents } from "../../core/protocol/room.js";
+import { isAlive } from "../../core/rooms/lives.js";
+import type { Payload } from "../delivery/broadcast.js";
 import { Refusal } from "../delivery/refusal.js";
 import { OK, Reply, stop } from "../result.js";
 import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import type { Call } from "../session/call.js";
-import type { Member } from "./clients/members.js";
-import { isNewerThanCode } from "./commit/state.js";
+import { ChannelMember } from "./channel-member.js";
 import { failures } from "./failures.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
-import type { OpenRoom } from "./open-room.js";
-import { twoDefinitions } from "./room-routes.js";
+import { idOfPushedCall } from "./operations.js";
+import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
 /**
@@ -31,13 +30,10 @@ interface PushedAction {
 export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
   readonly #waiting: WaitingPushes;
-  /** Undefined until the join has opened the room. */
-  #room: OpenRoom | undefined = undefined;
-  #unfollow: Cancel | undefined = undefined;
+  readonly #entry: RoomEntry;
   #member: ChannelMember | undefined = undefined;
   /** The actions that the running handler has called, in order. */
   #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
-  #admitting: Promise<Reply | undefined> | undefined = undefined;
   /** Defined while `callInOrder` collects actions. */
   #collected: PushedAction[] | undefined = undefined;
 
@@ -45,51 +41,31 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     super();
     this.#rooms = rooms;
     this.#waiting = new WaitingPushes(rooms.memory);
+    this.#entry = new RoomEntry(rooms);
   }
 
-  /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
-  async prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
-    const upkeep = this.#rooms.open(channel.topic);
-    if (upkeep instanceof Reply) return upkeep;
-
-    const { room } = upkeep;
-    if (room.definition !== channel.callbacks.room) throw twoDefinitions(channel.topic);
-    this.#room = room;
-    this.#unfollow = upkeep.follow();
-
-    await this.#rooms.openHistory(channel.topic);
-    const refusal = await this.#admit(channel, room);
-    if (refusal !== undefined) return refusal;
-
-    if (isNewerThanCode(room.record, room.definition)) {
-      if (this.#rooms.hasNewerPeer(room)) moveToAnotherNode(channel);
-      return failures.outdatedNode;
-    }
-
-    const reply = room.record?.status === "open" ? OK : await upkeep.use();
-    if (reply.status !== "ok") return reply;
-
-    await room.members.prepareToAdd();
-    return undefined;
+  takeParams(_channel: AttachedChannel, params: Payload): Payload {
+    return this.#entry.takeParams(params);
   }
 
-  /** Reads the room. If it does not exist, this client is about to begin it. Resolves with the refusal, if there is one. */
-  async #admit({ session }: AttachedChannel, room: OpenRoom): Promise<Reply | undefined> {
-    const failure = await room.refresh();
-    if (failure !== undefined || room.record?.status === "open") return failure;
-
-    return this.#rooms.clientLimits.admitNewRoom(session);
+  prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
+    return this.#entry.prepare(channel);
   }
 
   onJoined(channel: AttachedChannel): void {
-    const room = this.#room;
+    const { room, epoch } = this.#entry;
     if (room === undefined || channel.session.ended) return;
 
+    const { record } = room.members;
+    if (record === undefined || !isAlive(record, epoch ?? record.epoch)) {
+      // The room has ended or changed since the join has read it. The client joins again.
+      channel.post(() => stop("room changed"));
+      return;
+    }
+
     channel.session.watchLag();
-    this.#member = new ChannelMember(channel, () => this.#rooms.hasNewerPeer(room));
-    if (room.members.hasState) room.members.add(this.#member);
-    // The room has ended or changed since the join has read it. The client joins again.
-    else channel.post(() => stop("room changed"));
+    this.#member = new ChannelMember(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
+    room.members.add(this.#member);
   }
 
   consume(channel: AttachedChannel, { event, ref }: Message): boolean {
@@ -134,34 +110,30 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   onEnd(): void {
-    if (this.#member !== undefined) this.#room?.members.remove(this.#member);
-    this.#unfollow?.();
+    if (this.#member !== undefined) this.#entry.room?.members.remove(this.#member);
+    this.#entry.close();
   }
 
   async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const request = this.#requestOf(channel, name, payload);
     const refusal =
       this.#rooms.clientLimits.admitAction(channel.session) ??
-      (this.#member === undefined ? await this.#admitFromJoin(channel) : undefined);
+      (this.#member === undefined ? await this.#entry.admitCall(channel) : undefined);
+    if (refusal !== undefined) return refusal;
 
-    return refusal ?? this.#forClient(channel, await this.#rooms.call(channel.topic, request));
+    // The join may have found out meanwhile that the client goes on in another room.
+    const reply = await this.#rooms.call(channel.topic, { ...request, epoch: this.#epoch });
+    return this.#forClient(channel, reply);
   }
 
-  /** A call in `join` can begin the room. Several calls share one check, and keep their order. */
-  #admitFromJoin(channel: AttachedChannel): Promise<Reply | undefined> {
-    const upkeep = this.#rooms.open(channel.topic);
-    if (upkeep instanceof Reply) return Promise.resolve(upkeep);
-
-    this.#admitting ??= this.#admit(channel, upkeep.room).finally(() => {
-      this.#admitting = undefined;
-    });
-    return this.#admitting;
+  get #epoch(): string | undefined {
+    return (this.#member ?? this.#entry).epoch;
   }
 
   /** Counts a reply for the client's limit, and brings the client up to date first. */
   #forClient(channel: AttachedChannel, reply: Reply): Reply {
     this.#rooms.clientLimits.countReply(channel.session, reply);
-    if (this.#member !== undefined) this.#room?.members.catchUpWith(this.#member);
+    if (this.#member !== undefined) this.#entry.room?.members.catchUpWith(this.#member);
 
     return withResponse(channel, reply);
   }
@@ -189,9 +161,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   #requestOf(channel: AttachedChannel, name: string, payload: unknown): ActionRequest {
-    // While `join` runs, the room may not exist yet.
-    const from = this.#member === undefined ? "server" : "channel";
-    return { id: this.#idOf(channel, name), name, payload, assigns: channel.context.assigns, from };
+    return {
+      id: this.#idOf(channel, name),
+      name,
+      payload,
+      assigns: channel.context.assigns,
+      epoch: this.#epoch,
+    };
   }
 
   /** A handler that runs again for a repeated push gives its calls the same ids. */
@@ -201,50 +177,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     if (this.#called?.by !== call) this.#called = { by: call, names: [] };
     const earlierCalls = this.#called.names.filter((called) => called === name).length;
     this.#called.names.push(name);
-    return `push:${pushKey}/${earlierCalls}/${name}`;
-  }
-}
-
-class ChannelMember implements Member {
-  takesDiffs = false;
-  readonly #channel: AttachedChannel;
-  readonly #hasNewerPeer: () => boolean;
-
-  constructor(channel: AttachedChannel, hasNewerPeer: () => boolean) {
-    this.#channel = channel;
-    this.#hasNewerPeer = hasNewerPeer;
-  }
-
-  get assigns(): object {
-    return this.#channel.context.assigns;
-  }
-
-  get isBehind(): boolean {
-    return this.#channel.writer.isBehind;
-  }
-
-  send(event: string, payload: object): void {
-    this.#channel.push(event, payload);
-  }
-
-  crash(cause: unknown): void {
-    this.#channel.post(() => {
-      throw cause;
-    });
-  }
-
-  /** Through the mailbox, so that the action that has ended the room gets its reply first. */
-  close(): void {
-    this.#channel.post(() => stop());
-  }
-
-  move(): void {
-    this.#channel.post(() => {
-      if (!this.#hasNewerPeer()) return stop("room needs a newer release");
-
-      moveToAnotherNode(this.#channel);
-      return undefined;
-    });
+    return idOfPushedCall(pushKey, name, earlierCalls);
   }
 }
 
@@ -252,9 +185,4 @@ class ChannelMember implements Member {
 function withResponse({ session }: AttachedChannel, reply: Reply): Reply {
   const lacksResponse = reply.status === "ok" && reply.response === undefined;
   return lacksResponse && session.clientName === undefined ? OK : reply;
-}
-
-/** As in a drain: the client connects again, and the load balancer chooses its node. */
-function moveToAnotherNode({ session }: AttachedChannel): void {
-  session.close(closeCodes.draining, "room needs a newer release");
 }

@@ -20,6 +20,7 @@ import type { ActionCall, Forwardable } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
+import { EndedRooms } from "./store/ended-rooms.js";
 import { openStore } from "./store/open-store.js";
 import { ProcessLeases } from "./store/process-leases.js";
 import { StoreFormat } from "./store/store-format.js";
@@ -41,7 +42,7 @@ const STEPS_WITHOUT_TIME = 500;
 const SEARCHING_NODES = 3;
 
 /** An action, as a channel or the server calls it. */
-export interface ActionRequest extends Pick<ActionCall, "name" | "from"> {
+export interface ActionRequest extends Pick<ActionCall, "name" | "epoch"> {
   /** Undefined: the call is not repeated. */
   readonly id: string | undefined;
   readonly payload: unknown;
@@ -49,7 +50,7 @@ export interface ActionRequest extends Pick<ActionCall, "name" | "from"> {
 }
 
 /** An action that is ready to be sent. Its time begins when it is sent. */
-export type EncodedAction = Omit<ActionCall, "deadlineMs">;
+export type EncodedAction = Omit<ActionCall, "deadlineMs" | "from">;
 
 export interface RoomStats extends Readonly<RoomCounters> {
   /** Rooms that this node has in memory. */
@@ -130,6 +131,7 @@ export class NodeRooms implements Watched, InboxListener {
       storeHealth,
       format,
       leases,
+      endedRooms: new EndedRooms(store, context),
       pubsub,
       peers,
       inbox,
@@ -260,7 +262,7 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
-  encode({ id, name, payload, assigns, from }: ActionRequest): EncodedAction | Reply {
+  encode({ id, name, payload, assigns, epoch }: ActionRequest): EncodedAction | Reply {
     if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
 
     return {
@@ -270,7 +272,7 @@ export class NodeRooms implements Watched, InboxListener {
       // As from a client that sends no payload.
       payload: toJson(payload ?? {}),
       assigns: toJson(assigns),
-      from,
+      epoch,
     };
   }
 
@@ -400,10 +402,11 @@ export class NodeRooms implements Watched, InboxListener {
 
 /** Without a spread, which V8 is slow to extend. */
 function withDeadline(
-  { kind, id, name, payload, assigns, from }: EncodedAction,
+  { kind, id, name, payload, assigns, epoch }: EncodedAction,
   deadlineMs: number,
 ): ActionCall {
-  return { kind, id, deadlineMs, name, payload, assigns, from };
+  const from = epoch === undefined ? "server" : "channel";
+  return { kind, id, deadlineMs, name, payload, assigns, epoch, from };
 }
 
 function unreadable(topic: string, { response }: Reply): SimurghError {

@@ -1,4 +1,5 @@
 import { applyChanges } from "../../core/rooms/changes.js";
+import { isAlive, isLastRecord, isSameLife } from "../../core/rooms/lives.js";
 import { headOf, type RoomRecord } from "../../core/rooms/record.js";
 import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
 import { Fifo } from "../../core/shared/fifo.js";
@@ -19,6 +20,7 @@ import { heapBytes, jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
 import { type ActionCall, isForwardable, type Operation } from "./operations.js";
 import type { RoomHost } from "./room-host.js";
+import type { EndedRoom } from "./store/ended-rooms.js";
 import { Readers } from "./store/readers.js";
 import { FORMAT_AGE_MS_MAX } from "./store/store-format.js";
 import { StoredRoom } from "./store/stored-room.js";
@@ -116,14 +118,29 @@ export class OpenRoom {
 
     const actions = operations.filter((operation) => operation.kind === "action");
     const writer = peers.chooseWriter(this.need(actions.map(({ name }) => name)), silence);
-    if (writer === undefined) return failures.outdatedNode;
+    if (writer === undefined) return this.refuseAsOutdated();
     if (writer === pubsub.nodeName) return submitHere();
+
+    // A node of 0.3.0 would run such an action in the next room.
+    const isForEarlierRoom = ({ epoch }: ActionCall) => epoch !== undefined && !isAlive(this.#record, epoch);
+    if (peers.oldNode !== undefined && actions.some(isForEarlierRoom)) return submitHere();
 
     // The reply comes with a commit, which this node must not miss.
     const send = (): void => inbox.send(writer, this.topic, operations);
     if (this.#knowledge !== "unread" && this.#link.isAnnounced) send();
     else void Promise.all([this.#readers.first, this.#link.announced]).then(send);
     return writer;
+  }
+
+  /** The reply if no linked node has the code for the stored state. */
+  refuseAsOutdated(): Reply {
+    this.#host.context.logger.error("room needs a newer release", {
+      topic: this.topic,
+      storedVersion: this.#record?.stateVersion,
+      version: this.definition.stateVersion,
+      fix: "deploy code with the stored version of the state, or with a higher one whose migrate converts it back",
+    });
+    return failures.outdatedNode;
   }
 
   /** The owner has no memory for these operations. */
@@ -247,11 +264,12 @@ export class OpenRoom {
   // 3. To the store, and to the other nodes.
 
   async #commit(base: RoomRecord | undefined, proposal: Proposal): Promise<void> {
-    const { context, gatherer, leases, peers, pubsub } = this.#host;
+    const { context, endedRooms, gatherer, leases, peers, pubsub } = this.#host;
     const { clock, counters, memory, pacer } = context;
     const { commit, changes } = proposal;
 
     if (proposal.hasLeases) await leases.hold();
+    if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.topic, base);
     const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
     const record = mayUseChanges ? await this.#inStoreFormat(base, proposal) : proposal.record;
 
@@ -411,11 +429,35 @@ export class OpenRoom {
     const { record, storeEpoch } = await this.#stored.read(known);
     if (record?.tag !== known?.tag) {
       const steps = await this.#stored.stepsBetween(known, record);
-      await this.#host.context.pacer.run(() => this.#advance({ record, ...steps }));
+      const missedEnd = await this.#findMissedEnd(known, record);
+      await this.#host.context.pacer.run(() => this.#advance({ record, ...steps, missedEnd }));
     }
 
     this.#storeEpoch = storeEpoch;
     return true;
+  }
+
+  async #findMissedEnd(
+    known: RoomRecord | undefined,
+    record: RoomRecord | undefined,
+  ): Promise<EndedRoom | undefined> {
+    if (known?.status !== "open" || (record !== undefined && isSameLife(record, known.epoch)))
+      return undefined;
+
+    return this.#host.endedRooms.find(this.topic, known.epoch);
+  }
+
+  /** The room of an epoch, if `room.end()` has ended it. Resolves with the reason if the store does not tell. */
+  async findEnded(epoch: string): Promise<EndedRoom | Reply | undefined> {
+    const last = this.#record;
+    if (last !== undefined && isLastRecord(last) && isSameLife(last, epoch)) return { last };
+
+    try {
+      return await this.#host.endedRooms.find(this.topic, epoch);
+    } catch (cause) {
+      this.#host.storeHealth.failed(cause);
+      return failures.timeout;
+    }
   }
 
   /** Loads the recent replies, beside the loop: that can take seconds, in which the clients must still get the commits of others. */
@@ -464,6 +506,7 @@ export class OpenRoom {
   }
 
   async #remove(record: RoomRecord): Promise<void> {
+    if (isLastRecord(record)) await this.#host.endedRooms.keep(this.topic, record);
     await this.#stored.remove(record);
     this.#markDoubtful();
   }

@@ -25,13 +25,21 @@ export interface ActionCall extends Identified {
   /** JSON text, so that an action that runs again gets a fresh copy. */
   readonly payload: string;
   readonly assigns: string;
-  /** The server may begin a room that has ended anew. A client that was in it may not. */
+  /** The action counts only in the room that has had this epoch. Undefined: in any room of the topic, which it may begin. */
+  readonly epoch?: string | undefined;
+  /** For nodes of 0.3.0, in place of `epoch`. An action of a channel begins no room. */
   readonly from: "channel" | "server";
 }
 
-/** A client is in the room: creates the room, or postpones its idle end. */
+/** The id of an action that a push calls, after so many earlier calls of the same action. */
+export function idOfPushedCall(pushKey: string, name: string, earlierCalls: number): string {
+  return `push:${pushKey}/${earlierCalls}/${name}`;
+}
+
+/** A client is in the room. With `epoch`, it postpones the idle end. Without, it also creates the room. */
 export interface Use extends Identified {
   readonly kind: "use";
+  readonly epoch?: string | undefined;
 }
 
 export interface TaskUpdate extends Identified {

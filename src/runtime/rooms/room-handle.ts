@@ -16,7 +16,7 @@ export function roomHandle(rooms: NodeRooms | undefined, topic: string): RoomHan
       }
 
       const ownId = id === undefined ? undefined : `call:${id}/${name}`;
-      return rooms.call(topic, { id: ownId, name, payload, assigns, from: "server" });
+      return rooms.call(topic, { id: ownId, name, payload, assigns });
     },
 
     state: () => rooms.state(topic),

@@ -5,6 +5,7 @@ import type { Peers } from "./cluster/peers.js";
 import type { Inbox } from "./cluster/wire.js";
 import type { CommitGatherer } from "./commit/commit-gatherer.js";
 import type { RoomContext } from "./room-context.js";
+import type { EndedRooms } from "./store/ended-rooms.js";
 import type { ProcessLeases } from "./store/process-leases.js";
 import type { StoreFormat } from "./store/store-format.js";
 import type { StoreHealth } from "./store/store-health.js";
@@ -17,6 +18,7 @@ export interface RoomHost {
   readonly storeHealth: StoreHealth;
   readonly format: StoreFormat;
   readonly leases: ProcessLeases;
+  readonly endedRooms: EndedRooms;
   readonly pubsub: PubSub<NodeHistory>;
   readonly peers: Peers;
   readonly inbox: Inbox;

@@ -5,6 +5,7 @@ import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { LOOK_AHEAD_MS } from "./due-work.js";
 import type { RoomContext } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
+import type { EndedRooms } from "./store/ended-rooms.js";
 import type { ProcessLeases } from "./store/process-leases.js";
 import type { StoreFormat } from "./store/store-format.js";
 import type { StoreHealth } from "./store/store-health.js";
@@ -46,6 +47,7 @@ export class StoreWatch {
   readonly #node: Watched;
   readonly #format: StoreFormat;
   readonly #leases: ProcessLeases;
+  readonly #endedRooms: EndedRooms;
   /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
   #searchFromMs: number | undefined = undefined;
   #commitsAtRefresh: number | undefined = undefined;
@@ -58,13 +60,14 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor({ store, storeHealth, context, pubsub, format, leases }: RoomHost, node: Watched) {
+  constructor({ store, storeHealth, context, pubsub, format, leases, endedRooms }: RoomHost, node: Watched) {
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
     this.#pubsub = pubsub;
     this.#format = format;
     this.#leases = leases;
+    this.#endedRooms = endedRooms;
     this.#node = node;
   }
 
@@ -87,6 +90,7 @@ export class StoreWatch {
       await this.#compareQuietRooms();
       await this.#refreshFormat();
       this.#health.answered();
+      await this.#endedRooms.removeExpired(due);
     } catch (cause) {
       this.#health.failed(cause);
     } finally {

@@ -39,9 +39,9 @@ export class Upkeep {
     this.checkedAtMs = this.#usedAtMs;
     memory.hold(ROOM_BYTES);
 
-    this.room = new OpenRoom(topic, route, host, ({ hasGap }) => {
+    this.room = new OpenRoom(topic, route, host, ({ record }) => {
       this.checkedAtMs = clock.monotonic();
-      if (hasGap) this.#keepForClients();
+      if (record?.status !== "open") this.#keepForClients();
       this.#setAlarm();
     });
     this.#alarm = new Alarm(clock, () => {
@@ -83,12 +83,24 @@ export class Upkeep {
   use(): Promise<Reply> {
     const { ids, clock, options } = this.#host.context;
     const deadlineMs = clock.now() + options.timeoutMs;
+    const { record } = this.room;
+    const epoch = record?.status === "open" ? record.epoch : undefined;
     this.markUsed();
 
-    this.#using ??= this.room.call({ kind: "use", id: ids.next(), deadlineMs }).finally(() => {
+    this.#using ??= this.room.call({ kind: "use", id: ids.next(), deadlineMs, epoch }).finally(() => {
       this.#using = undefined;
     });
     return this.#using;
+  }
+
+  /** Makes sure that an open room stays for `idleMs` from now. Resolves with the reason if that fails. */
+  async postponeEnd(): Promise<Reply | undefined> {
+    const { record, definition } = this.room;
+    if (record?.status !== "open" || record.expiresAtMs === null) return undefined;
+    if (record.expiresAtMs - this.#host.context.clock.now() >= (definition.idleMs ?? 0)) return undefined;
+
+    const reply = await this.use();
+    return reply.status === "ok" ? undefined : reply;
   }
 
   /** The store has this tag for the room. */
@@ -126,14 +138,14 @@ export class Upkeep {
     this.#host.context.memory.hold(-ROOM_BYTES);
   }
 
-  /** Postpones the idle end of a room with clients, and creates the room again if the store has lost it. */
+  /** Postpones the idle end of a room with clients. If that has come too late, or the store has lost the room, it begins the next. */
   #keepForClients(): void {
-    const { record, definition, members } = this.room;
+    const { record, members, hasUnsentOutput } = this.room;
     if (members.size === 0) return;
 
-    const leftMs = (record?.expiresAtMs ?? Number.POSITIVE_INFINITY) - this.#host.context.clock.now();
-    const endsSoon = record?.status === "open" && leftMs < (definition.idleMs ?? 0);
-    if (endsSoon || record === undefined) void this.use();
+    if (record?.status === "open") void this.postponeEnd();
+    // Unsent output may close the channels.
+    else if (!hasUnsentOutput) void this.use();
   }
 
   /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */

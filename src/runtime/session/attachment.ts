@@ -114,6 +114,8 @@ export interface AttachedChannel extends FeedReader, Address {
   mayTrack(topic: string): boolean;
   /** Calls `onPermissionsChanged` of the attachments. */
   applyPermissions(): void;
+  /** Ends the broadcasts to the client now. After the callbacks that run or wait, the channel closes with this payload of `phx_close`. */
+  closeAfterCallbacks(payload: object): void;
   /** Not before `onJoined`: `prepareJoin` refuses a join. */
   end(reason: TerminateReason): void;
 }
@@ -134,6 +136,8 @@ export interface AttachedSession extends SocketInfo {
   detach(attachment: SessionAttachment): void;
   /** The attachment of a class, if the session has one. */
   attachment<Found extends SessionAttachment>(type: ClassOf<Found>): Found | undefined;
+  /** The error reply if the client may not join a topic now. */
+  joinRefusal(topic: string): Reply | undefined;
   /** Makes `writer.isBehind` notice a slow link long before the socket is full. It costs pings. */
   watchLag(): void;
   /** Closes the connection after all pending messages were sent. */

@@ -19,7 +19,6 @@ export interface JoiningSession extends ChannelSession {
   readonly rateLimiter: ClientRateLimiter;
   /** Whether the connection is closed, and its channels have ended. */
   readonly isFinished: boolean;
-  joinRefusal(topic: string): Reply | undefined;
   refuseForRate(message: Message, reason: string, retryAfterMs: number): void;
 }
 

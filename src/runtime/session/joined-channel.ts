@@ -565,12 +565,19 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   // The end.
 
   /** Ends the channel: it gets no more messages or broadcasts. `terminate` follows when no callback runs or waits. */
-  end(reason: TerminateReason): void {
+  end(reason: TerminateReason, notice = endNoticeOf(reason)): void {
     if (!this.alive) return;
 
     this.#endReason = reason;
-    if (this.#state === "joined") this.#endJoined(endNoticeOf(reason));
+    if (this.#state === "joined") this.#endJoined(notice);
     else this.#endJoining();
+  }
+
+  closeAfterCallbacks(payload: object): void {
+    const notice: EndNotice = { event: phx.close, json: JSON.stringify(payload) };
+
+    this.session.mount.feeds.leave(this);
+    this.post(() => this.end({ kind: "stopped", reason: "normal" }, notice));
   }
 
   /** The client gets no reply `ok` to its join. */

@@ -1,4 +1,5 @@
 import { placeOf } from "../../../core/rooms/history-id.js";
+import { isLastRecord } from "../../../core/rooms/lives.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { Broadcast } from "../../delivery/broadcast.js";
 import type { RoomHost } from "../room-host.js";
@@ -13,6 +14,8 @@ export interface Advance {
   readonly commits: readonly Commit[];
   /** True: they do not follow the record before. The log has dropped some, or the store has lost what it had answered. */
   readonly hasGap: boolean;
+  /** Set if the room of the record before has ended on the way. */
+  readonly missedEnd?: { readonly last?: RoomRecord } | undefined;
   readonly diff?: KnownDiff | undefined;
 }
 
@@ -46,9 +49,9 @@ export class Announcer implements Audience {
     return this.#members.isFollowed;
   }
 
-  announce({ record, commits, hasGap, diff }: Advance, reply: () => void): void {
-    const cause = "the store has lost data, or this node could not reach it for minutes";
-    const steps = hasGap ? [() => this.#reportGap(cause)] : this.#broadcastSteps(commits);
+  announce(advance: Advance, reply: () => void): void {
+    const { record, hasGap, diff } = advance;
+    const steps = hasGap ? this.#gapSteps(advance) : this.#broadcastSteps(advance);
     steps.push(() => this.#showState(record, diff), reply);
 
     this.#version = record?.version ?? 0;
@@ -69,14 +72,20 @@ export class Announcer implements Audience {
     this.#host.pubsub.history?.gates.delete(this.#topic);
   }
 
-  #broadcastSteps(commits: readonly Commit[]): Step[] {
+  #gapSteps({ missedEnd }: Advance): Step[] {
+    const report = () =>
+      this.#reportGap("the store has lost data, or this node could not reach it for minutes");
+    return missedEnd === undefined ? [report] : [report, () => this.#showEnd(missedEnd.last)];
+  }
+
+  #broadcastSteps({ commits, missedEnd }: Advance): Step[] {
     const steps: Step[] = [];
 
     for (const commit of commits) {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
 
-      // The room has begun anew since. After the newest commit, `#showState` does this.
-      if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#members.dismiss("ended"));
+      // After the newest commit, `#showState` does this.
+      if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#showEnd(missedEnd?.last));
     }
     return steps;
   }
@@ -102,15 +111,17 @@ export class Announcer implements Audience {
 
   #showState(record: RoomRecord | undefined, diff: KnownDiff | undefined): void {
     const members = this.#members;
-    if (record === undefined) return;
 
-    if (record.stateVersion > members.definition.stateVersion) {
-      members.dismiss(record.status === "open" ? "outdated" : "ended");
-      return;
-    }
+    if (record !== undefined && isLastRecord(record)) this.#showEnd(record, diff);
+    else if (record?.status !== "open") members.reportGap();
+    else if (record.stateVersion > members.definition.stateVersion) members.dismiss("outdated");
+    else members.show(record, diff);
+  }
 
-    // The clients of a room that ends still get its last state.
-    if (record.state !== null || record.status === "open") members.show(record, diff);
-    if (record.status === "ended") members.dismiss("ended");
+  #showEnd(last: RoomRecord | undefined, diff?: KnownDiff): void {
+    const members = this.#members;
+
+    if (last !== undefined && last.stateVersion <= members.definition.stateVersion) members.show(last, diff);
+    members.dismiss("ended");
   }
 }

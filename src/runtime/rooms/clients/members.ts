@@ -2,6 +2,7 @@ import type { Cancel } from "../../../contracts/clock.js";
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../../core/protocol/room.js";
 import type { Change } from "../../../core/rooms/changes.js";
 import { type CommonParts, diff } from "../../../core/rooms/diff.js";
+import { isSameLife } from "../../../core/rooms/lives.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { shared } from "../../delivery/payload.js";
@@ -22,6 +23,8 @@ export interface Member {
   /** Whether the client has not read what it was sent before. */
   readonly isBehind: boolean;
   send(event: string, payload: object): void;
+  /** The next state has another epoch. */
+  changeEpoch(epoch: string, isNewLife: boolean): void;
   /** `view` or `migrate` has thrown. */
   crash(cause: unknown): void;
   /** The room has ended. */
@@ -80,9 +83,18 @@ export class Members {
     return this.#members.size;
   }
 
-  /** Whether there is a state for a client that joins. */
-  get hasState(): boolean {
-    return this.#snapshot !== undefined;
+  /** The record whose state a client gets if it joins now. */
+  get record(): RoomRecord | undefined {
+    return this.#snapshot?.record;
+  }
+
+  /** The payload of `room_state` for a client that has missed the end of its room. Rejects with what `view` or `migrate` throws. */
+  async lastStateFor(assigns: object, last: RoomRecord, recovered: boolean): Promise<object | undefined> {
+    if (last.stateVersion > this.definition.stateVersion) return undefined;
+
+    await this.#pacer.reserve(jsonBytes.of(last.state) / BYTES_PER_MS);
+    const snapshot = new Snapshot(this.definition, last, undefined);
+    return snapshot.whole(snapshot.views().of(assigns), recovered);
   }
 
   /**
@@ -108,12 +120,14 @@ export class Members {
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
   show(record: RoomRecord, knownDiff?: KnownDiff): void {
     const known = this.#snapshot?.record;
-    if (known?.revision === record.revision && known.epoch === record.epoch) return;
+    // The end of a room and a new epoch reach all clients at once.
+    const continues = record.status === "open" && known?.epoch === record.epoch;
+    if (continues && known.revision === record.revision) return;
 
     this.#snapshot = new Snapshot(this.definition, record, this.size > 0 ? knownDiff : undefined);
     for (const [member, shown] of this.#members) {
       // The news of a gap must precede the broadcasts that follow the gap.
-      const maySkip = record.status === "open" && !shown.hasGap;
+      const maySkip = continues && !shown.hasGap;
       if (maySkip) this.#behind.add(member);
       else this.#update(member, shown);
     }
@@ -179,7 +193,14 @@ export class Members {
     shown.sent = { state, epoch };
     shown.hasGap = false;
 
-    if (sent === undefined || hasGap || sent.epoch !== epoch) {
+    if (sent !== undefined && sent.epoch !== epoch) {
+      const isNewLife = !isSameLife(snapshot.record, sent.epoch);
+      member.changeEpoch(epoch, isNewLife);
+      member.send(roomEvents.state, snapshot.whole(state, !hasGap && !isNewLife));
+      return;
+    }
+
+    if (sent === undefined || hasGap) {
       member.send(roomEvents.state, snapshot.whole(state, !hasGap));
       return;
     }

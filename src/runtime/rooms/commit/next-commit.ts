@@ -1,8 +1,8 @@
 import type { Change } from "../../../core/rooms/changes.js";
 import { diff } from "../../../core/rooms/diff.js";
+import { inStoreEpoch, isAlive } from "../../../core/rooms/lives.js";
 import {
   type Commit,
-  inStoreEpoch,
   type Job,
   LOG_MS,
   ROOM_FORMAT,
@@ -199,7 +199,7 @@ export class NextCommit {
         return this.#guard("action", operation.name, () => this.#runAction(operation));
 
       case "use":
-        if (this.#room.status === "open") return DONE;
+        if (this.#room.status === "open" || operation.epoch !== undefined) return DONE;
         return this.#guard("state", "", () => this.#room.change([], () => {}));
 
       case "task-update":
@@ -211,9 +211,10 @@ export class NextCommit {
     }
   }
 
-  #runAction({ name, payload, assigns, from }: ActionCall): Reply {
+  #runAction({ name, payload, assigns, epoch, from }: ActionCall): Reply {
     const action = this.#writer.definition.actions.get(name);
     if (action === undefined) return failures.unknownAction;
+    if (epoch !== undefined && !isAlive(this.#base, epoch)) return failures.ended;
     if (from === "channel" && this.#room.status !== "open") return failures.ended;
 
     // Checked here, and not where the push arrived: the output of a schema need not be JSON, and that node may run another release.
@@ -379,12 +380,18 @@ export class NextCommit {
 
     // A step also postpones the end: this node has clients, or its release has no `idleMs`.
     this.#steps++;
-    if (!this.#writer.hasClients && this.#writer.definition.idleMs !== undefined) this.#room.end();
+    if (!this.#writer.hasClients && this.#writer.definition.idleMs !== undefined)
+      this.#room.status = "absent";
+  }
+
+  /** The record before, if this commit belongs to the same room. An idle room leaves nothing behind. */
+  get #continued(): RoomRecord | undefined {
+    return this.#base?.status === "open" && this.#room.status !== "absent" ? this.#base : undefined;
   }
 
   #stateAndChanges(): { readonly state: Json; readonly changes: readonly Change[] } {
     const before = this.#base?.state ?? null;
-    const kept = this.#base?.status === "open" ? before : null;
+    const kept = this.#continued?.state ?? null;
     const state = this.#room.state === undefined ? kept : this.#room.state;
 
     const changes = diff(before, state);
@@ -394,7 +401,7 @@ export class NextCommit {
   #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
     const { version, tag, nowMs, definition } = this.#next;
     const { status, jobs, outbox } = this.#room;
-    const continued = this.#base?.status === "open" ? this.#base : undefined;
+    const continued = this.#continued;
     const isMigrated = continued === undefined || this.#room.state !== undefined;
 
     return {

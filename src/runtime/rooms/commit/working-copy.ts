@@ -59,7 +59,7 @@ export class WorkingCopy {
   outputBytes = 0;
   /** For one action. */
   readonly outputBytesMax: number;
-  /** `absent`: the room does not exist, or an earlier commit has ended it. `ending`: this commit ends it. */
+  /** `absent`: the room does not exist, has ended before, or is idle. `ending`: a callback of this commit ends it. */
   status: "absent" | "open" | "ending";
   /** Undefined until a change has been applied. */
   state: Json | undefined = undefined;
@@ -155,7 +155,7 @@ export class WorkingCopy {
     return reply;
   }
 
-  end(): void {
+  #end(): void {
     this.status = "ending";
     this.jobs.clear();
   }
@@ -264,7 +264,7 @@ export class WorkingCopy {
     for (const { event, payload } of effects.broadcasts)
       this.#addBroadcast({ event, payload: JSON.parse(payload) });
 
-    if (effects.endsRoom) this.end();
+    if (effects.endsRoom) this.#end();
   }
 
   #addBroadcast(broadcast: RoomBroadcast): void {

@@ -1,5 +1,6 @@
 import type { RoomStore } from "../../../contracts/store.js";
 import { applyChanges, type Change } from "../../../core/rooms/changes.js";
+import { inStoreEpoch } from "../../../core/rooms/lives.js";
 import { deepFreeze } from "../../../core/rooms/plain-json.js";
 import {
   CHANGES_FORMAT,
@@ -8,7 +9,6 @@ import {
   dueAtOf,
   EMPTY_ENTRY,
   headOf,
-  inStoreEpoch,
   lineageOf,
   parseCommit,
   parseRecord,

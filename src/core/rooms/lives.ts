@@ -1,0 +1,41 @@
+/** A topic has one room after another. Each is a life. An epoch begins with the name of its life: the tag of the first commit. */
+
+import { textHash } from "../shared/text-hash.js";
+import type { RoomHead, RoomRecord } from "./record.js";
+
+export function lifeOf(epoch: string): string {
+  const end = epoch.indexOf(".");
+  return end < 0 ? epoch : epoch.slice(0, end);
+}
+
+/**
+ * A record in the epoch that its store has now. If that is new, the room gets another epoch, which every node derives alike. So it can
+ * be shown before the next commit stores it, and clients hear of one loss once.
+ */
+export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord {
+  if (record.storeEpoch === storeEpoch) return record;
+  return { ...record, storeEpoch, epoch: `${lifeOf(record.epoch)}.${suffixAfter(record.epoch, storeEpoch)}` };
+}
+
+function suffixAfter(epoch: string, storeEpoch: string): string {
+  return textHash(`${epoch} ${storeEpoch}`).toString(36);
+}
+
+/** Whether a record belongs to the room that once had this epoch. */
+export function isSameLife(record: RoomHead, epoch: string): boolean {
+  const life = lifeOf(record.epoch);
+  if (life === lifeOf(epoch)) return true;
+
+  // After a restart of the store, a node of 0.3.0 makes the suffix the whole epoch.
+  return epoch.endsWith(`.${life}`) || life === suffixAfter(epoch, record.storeEpoch);
+}
+
+/** Whether the room that once had this epoch goes on. */
+export function isAlive(record: RoomHead | undefined, epoch: string): boolean {
+  return record?.status === "open" && isSameLife(record, epoch);
+}
+
+/** Whether `room.end()` has made this record. Other records without an open room continue no life, and only keep replies. */
+export function isLastRecord({ status, epoch, tag }: RoomHead): boolean {
+  return status === "ended" && lifeOf(epoch) !== tag;
+}

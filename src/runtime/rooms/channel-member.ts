@@ -1,0 +1,66 @@
+import { closeCodes } from "../../core/protocol/close-codes.js";
+import { ROOM_ENDED_CLOSE, roomEvents } from "../../core/protocol/room.js";
+import { stop } from "../result.js";
+import type { AttachedChannel } from "../session/attachment.js";
+import type { Member } from "./clients/members.js";
+
+/** A joined channel, as its room sees it. */
+export class ChannelMember implements Member {
+  takesDiffs = false;
+  /** That of the room for which the channel's running callback is meant. */
+  epoch: string;
+  readonly #channel: AttachedChannel;
+  readonly #hasNewerPeer: () => boolean;
+
+  constructor(channel: AttachedChannel, epoch: string, hasNewerPeer: () => boolean) {
+    this.#channel = channel;
+    this.epoch = epoch;
+    this.#hasNewerPeer = hasNewerPeer;
+  }
+
+  get assigns(): object {
+    return this.#channel.context.assigns;
+  }
+
+  get isBehind(): boolean {
+    return this.#channel.writer.isBehind;
+  }
+
+  send(event: string, payload: object): void {
+    this.#channel.push(event, payload);
+  }
+
+  /** Through the mailbox, because the pushes that run or wait are meant for the room before. */
+  changeEpoch(epoch: string, isNewLife: boolean): void {
+    // Only `simurgh/client` holds pushes back while it is joined.
+    if (isNewLife && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});
+
+    this.#channel.post(() => {
+      this.epoch = epoch;
+    });
+  }
+
+  crash(cause: unknown): void {
+    this.#channel.post(() => {
+      throw cause;
+    });
+  }
+
+  close(): void {
+    this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
+  }
+
+  move(): void {
+    this.#channel.post(() => {
+      if (!this.#hasNewerPeer()) return stop("room needs a newer release");
+
+      moveToAnotherNode(this.#channel);
+      return undefined;
+    });
+  }
+}
+
+/** As in a drain: the client connects again, and the load balancer chooses its node. */
+export function moveToAnotherNode({ session }: AttachedChannel): void {
+  session.close(closeCodes.draining, "room needs a newer release");
+}

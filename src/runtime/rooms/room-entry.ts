@@ -1,0 +1,183 @@
+import type { Cancel } from "../../contracts/clock.js";
+import { REJOIN_PARAM, type RoomRejoin, roomEvents } from "../../core/protocol/room.js";
+import { isAlive } from "../../core/rooms/lives.js";
+import type { Payload } from "../delivery/broadcast.js";
+import { Refusal } from "../delivery/refusal.js";
+import { OK, Reply } from "../result.js";
+import type { AttachedChannel } from "../session/attachment.js";
+import { pushIdOf } from "../session/call.js";
+import { pushKeyOf } from "../session/client-identity.js";
+import { moveToAnotherNode } from "./channel-member.js";
+import { isNewerThanCode } from "./commit/state.js";
+import { failures } from "./failures.js";
+import type { NodeRooms } from "./node-rooms.js";
+import type { OpenRoom } from "./open-room.js";
+import { idOfPushedCall } from "./operations.js";
+import { takeRejoin } from "./rejoin-param.js";
+import { twoDefinitions } from "./room-routes.js";
+import type { EndedRoom } from "./store/ended-rooms.js";
+import type { Upkeep } from "./upkeep.js";
+
+const INVALID_REJOIN = new Refusal("invalid payload", {
+  issues: [{ message: "expected { epoch }, with the epoch of the last room_state", path: [REJOIN_PARAM] }],
+});
+
+/** No room has this epoch, so an action with it never runs. */
+const NO_EPOCH = "";
+
+/** What has become of the room that a client was in before this join. */
+type Fate =
+  | { readonly kind: "none" | "invalid" }
+  /** `alive`: as far as the join knows yet. `gone`: the client goes on in the next room. */
+  | { readonly kind: "alive" | "gone"; readonly rejoin: Required<RoomRejoin> }
+  | { readonly kind: "ended"; readonly rejoin: Required<RoomRejoin>; readonly ended: EndedRoom };
+
+/** The join of a channel with state: which of the topic's rooms the client enters, if any. */
+export class RoomEntry {
+  /** Undefined until `prepare`. */
+  room: OpenRoom | undefined = undefined;
+  readonly #rooms: NodeRooms;
+  #fate: Fate = { kind: "none" };
+  #unfollow: Cancel | undefined = undefined;
+  #admitting: Promise<Reply | undefined> | undefined = undefined;
+
+  constructor(rooms: NodeRooms) {
+    this.#rooms = rooms;
+  }
+
+  /** Set if the join is meant only for the room of this epoch. */
+  get epoch(): string | undefined {
+    const fate = this.#fate;
+    return fate.kind === "alive" || fate.kind === "ended" ? fate.rejoin.epoch : undefined;
+  }
+
+  takeParams(given: Payload): Payload {
+    const { rejoin, params } = takeRejoin(given);
+    if (rejoin === "invalid") this.#fate = { kind: "invalid" };
+    else if (rejoin !== undefined) this.#fate = { kind: "alive", rejoin };
+
+    return params;
+  }
+
+  /** A call in `join` can begin the room. Several calls share one check, and keep their order. */
+  admitCall(channel: AttachedChannel): Promise<Reply | undefined> {
+    const upkeep = this.#rooms.open(channel.topic);
+    if (upkeep instanceof Reply) return Promise.resolve(upkeep);
+
+    this.#admitting ??= this.#admit(channel, upkeep).finally(() => {
+      this.#admitting = undefined;
+    });
+    return this.#admitting;
+  }
+
+  /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
+  async prepare(channel: AttachedChannel): Promise<Reply | undefined> {
+    const upkeep = this.#rooms.open(channel.topic);
+    if (upkeep instanceof Reply) return upkeep;
+
+    const { room } = upkeep;
+    if (room.definition !== channel.callbacks.room) throw twoDefinitions(channel.topic);
+    this.room = room;
+    this.#unfollow = upkeep.follow();
+
+    await this.#rooms.openHistory(channel.topic);
+    const refusal = (await this.#admit(channel, upkeep)) ?? (await this.#tellFate(channel, room));
+    if (refusal !== undefined) return refusal;
+
+    if (isNewerThanCode(room.record, room.definition)) {
+      if (!this.#rooms.hasNewerPeer(room)) return room.refuseAsOutdated();
+
+      moveToAnotherNode(channel);
+      return failures.outdatedNode;
+    }
+
+    const beginsRoom = room.record?.status !== "open" && this.epoch === undefined;
+    const reply = beginsRoom ? await upkeep.use() : OK;
+    if (reply.status !== "ok") return reply;
+
+    await room.members.prepareToAdd();
+    if (this.#fate.kind !== "alive") return undefined;
+
+    // The room may have ended while the join waited for its turn.
+    return (await this.#findFate(room)) ?? this.#tellFate(channel, room);
+  }
+
+  close(): void {
+    this.#unfollow?.();
+  }
+
+  /** Reads the room. If it does not exist, this client may be about to begin it. Resolves with the refusal, if there is one. */
+  async #admit({ session }: AttachedChannel, upkeep: Upkeep): Promise<Reply | undefined> {
+    if (this.#fate.kind === "invalid") return INVALID_REJOIN;
+
+    const { room } = upkeep;
+    const failure = (await room.refresh()) ?? (await upkeep.postponeEnd()) ?? (await this.#findFate(room));
+    if (failure !== undefined || room.record?.status === "open" || this.epoch !== undefined) return failure;
+
+    return this.#rooms.clientLimits.admitNewRoom(session);
+  }
+
+  async #findFate(room: OpenRoom): Promise<Reply | undefined> {
+    if (this.#fate.kind !== "alive") return undefined;
+
+    const { rejoin } = this.#fate;
+    if (isAlive(room.record, rejoin.epoch)) return undefined;
+
+    const ended = rejoin.anew ? undefined : await room.findEnded(rejoin.epoch);
+    if (ended instanceof Reply) return ended;
+
+    this.#fate = ended === undefined ? { kind: "gone", rejoin } : { kind: "ended", rejoin, ended };
+    return undefined;
+  }
+
+  /** Before the reply to the join, upon which clients send their waiting pushes. Resolves with the refusal, if there is one. */
+  async #tellFate(channel: AttachedChannel, room: OpenRoom): Promise<Reply | undefined> {
+    const fate = this.#fate;
+    if (fate.kind !== "gone" && fate.kind !== "ended") return undefined;
+
+    const { topic, writer, context } = channel;
+    const replies = await Promise.all(
+      fate.rejoin.pushes.map(async ([ref, event]) => {
+        return { ref, reply: await this.#firstReplyTo(channel, ref, event) };
+      }),
+    );
+    if (replies.some(({ reply }) => reply === failures.timeout)) return failures.timeout;
+
+    const last = fate.kind === "ended" ? fate.ended.last : undefined;
+    // A refused join gets no messages of the history.
+    const recovered = channel.callbacks.history === undefined;
+    const lastState = last && (await room.members.lastStateFor(context.assigns, last, recovered));
+
+    const denial = channel.session.joinRefusal(topic);
+    if (denial !== undefined) return denial;
+
+    if (lastState !== undefined) writer.push(channel, roomEvents.state, lastState);
+    for (const { ref, reply } of replies) writer.reply(channel, ref, reply);
+    if (fate.kind === "ended") return failures.ended;
+
+    writer.push(channel, roomEvents.lost, {});
+    return undefined;
+  }
+
+  /** The action cannot run any more, so it needs no payload. If it has counted, its repetition gets the first reply. */
+  async #firstReplyTo(channel: AttachedChannel, ref: string, event: string): Promise<Reply> {
+    const { topic, client, session, callbacks } = channel;
+    const { clientLimits } = this.#rooms;
+    const pushId = pushIdOf(ref);
+    if (pushId === undefined || callbacks.room?.actions.get(event)?.isPublic !== true) return failures.ended;
+    if (clientLimits.admitAction(session) !== undefined) return failures.ended;
+
+    const pushKey = pushKeyOf(client, pushId, { joinRef: null, ref, topic, event, payload: null });
+    const id = idOfPushedCall(pushKey, event, 0);
+    const reply = await this.#rooms.call(topic, {
+      id,
+      name: event,
+      payload: {},
+      assigns: {},
+      epoch: NO_EPOCH,
+    });
+
+    clientLimits.countReply(session, reply);
+    return reply;
+  }
+}
