@@ -419,7 +419,7 @@ export class EndpointCore {
 
   /**
    * Closes all connections with 1012 after `noticeMs`, no faster than the other nodes can accept them. Resolves when
-   * all are closed or the drain was cancelled.
+   * all are closed and the tasks of rooms have had their time, or the drain was cancelled.
    */
   drain(): Promise<void> {
     if (this.#state === "stopped") return this.#draining?.done ?? Promise.resolve();
@@ -433,6 +433,7 @@ export class EndpointCore {
       clock: this.#clock,
       logger: this.logger,
       connections: () => this.#connections(),
+      hasTasks: () => this.rooms?.hasTasks === true,
     });
     this.statuses?.publish();
     return this.#draining.done;

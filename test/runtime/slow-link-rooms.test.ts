@@ -25,3 +25,14 @@ it("a client whose pongs are late skips states, although its socket has room", a
   await pass(1_000);
   expect(slow.payloads("room_state")).toMatchObject([{ state: { count: 0 } }, { state: { count: 5 } }]);
 });
+
+it("a client whose pongs are late gets its own change before the reply", async () => {
+  const slow = await (await cluster().start(board)).join("room:1");
+  await pass(100);
+  slow.session.onPong(1);
+  await pass(1_000);
+
+  await slow.ask("add");
+  expect(slow.order.slice(-2)).toEqual(["room_state", "phx_reply"]);
+  expect(slow.state).toMatchObject({ count: 1 });
+});

@@ -108,6 +108,8 @@ export interface Job {
   readonly lostAttempts?: number;
   /** The running attempt of a task. Only this attempt may commit. */
   readonly lease?: Lease;
+  /** The node that may take a task before it is due, because a stopping node has left it the task. */
+  readonly heir?: string | undefined;
 }
 
 export interface Lease {
@@ -125,6 +127,8 @@ export interface Commit {
   readonly parent: string | null;
   readonly broadcasts: readonly RoomBroadcast[];
   readonly replies: readonly StoredReply[];
+  /** The ids of those replies that an earlier commit has given. Their time runs from that one. */
+  readonly repeated?: readonly string[] | undefined;
   /** By `room.end()`. */
   readonly endsRoom: boolean;
 }

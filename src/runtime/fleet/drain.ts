@@ -25,6 +25,8 @@ interface DrainContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connections: () => Iterable<Connection>;
+  /** Whether tasks of rooms run on this node. */
+  readonly hasTasks: () => boolean;
 }
 
 /**
@@ -33,9 +35,11 @@ interface DrainContext {
  *
  * Clients return if this node is the only one, or if the load balancer ignores `/ready`. The node would close them again and again, so
  * it then refuses new connections, and ends the drain soon.
+ *
+ * Running tasks get the rest of `timeoutMs` to finish.
  */
 export class Drain {
-  /** Resolves when all connections are closed, or the drain was cancelled. */
+  /** Resolves when all connections are closed and the tasks have had their time, or the drain was cancelled. */
   readonly done: Promise<void>;
   readonly #context: DrainContext;
   #deadlineMs: number;
@@ -99,7 +103,7 @@ export class Drain {
 
     for (const connection of batch) connection.close(closeCodes.draining, "draining");
     if (batch.length === open.length) {
-      this.#finish();
+      this.#awaitTasks();
       return;
     }
 
@@ -108,6 +112,19 @@ export class Drain {
     this.#batches++;
     if (this.#batches % batchesPerSecond === 0) this.#adaptRate();
     this.#cancelNextBatch = clock.after(batchMs, () => this.#closeBatch());
+  }
+
+  /** Clients that return meanwhile stay until the end. */
+  #awaitTasks(): void {
+    const { clock, hasTasks } = this.#context;
+
+    if (hasTasks() && clock.monotonic() < this.#deadlineMs) {
+      this.#cancelNextBatch = clock.after(batchMs, () => this.#awaitTasks());
+      return;
+    }
+
+    for (const connection of this.#openConnections()) connection.close(closeCodes.draining, "draining");
+    this.#finish();
   }
 
   #noticeReturningClients(open: number): void {

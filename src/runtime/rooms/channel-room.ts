@@ -20,8 +20,15 @@ import { WaitingPushes } from "./waiting-pushes.js";
  */
 const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
 
+/** A push with an id, which its client may also have sent to another node. */
+interface Repeatable {
+  readonly arrivedAtMs: number;
+  readonly isRepetition: boolean;
+}
+
 /** An action that a client has pushed, until its reply. */
 interface PushedAction {
+  readonly push: Repeatable | undefined;
   readonly action: EncodedAction;
   readonly resolve: (reply: Reply) => void;
 }
@@ -31,6 +38,9 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
   readonly #waiting: WaitingPushes;
   readonly #entry: RoomEntry;
+  readonly #createdAtMs: number;
+  /** When the push arrived that is being handled. */
+  #arrivedAtMs = 0;
   #member: ChannelMember | undefined = undefined;
   /** The actions that the running handler has called, in order. */
   #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
@@ -42,6 +52,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     this.#rooms = rooms;
     this.#waiting = new WaitingPushes(rooms.memory);
     this.#entry = new RoomEntry(rooms);
+    this.#createdAtMs = rooms.staleCalls.now();
   }
 
   takeParams(_channel: AttachedChannel, params: Payload): Payload {
@@ -77,11 +88,11 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
-    return this.#waiting.add(push, frame) ? undefined : failures.busy;
+    return this.#waiting.add(push, frame, this.#rooms.staleCalls.now()) ? undefined : failures.busy;
   }
 
   releasePush(push: Message): void {
-    this.#waiting.delete(push);
+    this.#arrivedAtMs = this.#waiting.delete(push) ?? this.#arrivedAtMs;
   }
 
   releasePushes(): void {
@@ -96,7 +107,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const refusal = clientLimits.admitAction(channel.session) ?? clientLimits.admitPayload(payload);
     const action = refusal ?? this.#rooms.encode(this.#requestOf(channel, name, payload));
     if (action instanceof Reply) return Promise.resolve(action);
-    return new Promise((resolve) => collected.push({ action, resolve }));
+    return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
   }
 
   callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined> {
@@ -116,6 +127,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const request = this.#requestOf(channel, name, payload);
+    if (this.#isStale(channel, this.#runningPush(channel))) return failures.timeout;
+
     const refusal =
       this.#rooms.clientLimits.admitAction(channel.session) ??
       (this.#member === undefined ? await this.#entry.admitCall(channel) : undefined);
@@ -124,6 +137,23 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     // The join may have found out meanwhile that the client goes on in another room.
     const reply = await this.#rooms.call(channel.topic, { ...request, epoch: this.#epoch });
     return this.#forClient(channel, reply);
+  }
+
+  #runningPush({ call }: AttachedChannel): Repeatable | undefined {
+    return call?.pushId === undefined
+      ? undefined
+      : { arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
+  }
+
+  #isStale(channel: AttachedChannel, push: Repeatable | undefined): boolean {
+    const { staleCalls } = this.#rooms;
+    if (push === undefined) return false;
+    if (!staleCalls.mayPredateFreeze(this.#createdAtMs))
+      return staleCalls.isTooOld(push.arrivedAtMs, push.isRepetition, channel.alive);
+
+    // Old pushes may still be on their way. Only a new join tells later ones from them.
+    channel.end({ kind: "stopped", reason: "node was frozen" });
+    return true;
   }
 
   get #epoch(): string | undefined {
@@ -145,8 +175,12 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
     while (unanswered.length > 0 && laterReply === undefined) {
       const actions = unanswered.map(({ action }) => action);
+      const oldest = unanswered.find(({ push }) => push !== undefined)?.push;
+      const replies = this.#isStale(channel, oldest)
+        ? [failures.timeout]
+        : this.#rooms.callGroup(channel.topic, actions);
 
-      for (const replied of this.#rooms.callGroup(channel.topic, actions)) {
+      for (const replied of replies) {
         const reply = await replied;
         const isUnavailable = reply === failures.timeout;
 

@@ -1,3 +1,4 @@
+import type { Clock } from "../../contracts/clock.js";
 import type { Store } from "../../contracts/store.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
@@ -7,13 +8,20 @@ import { TaskBudget } from "./limits/task-budget.js";
 import { NodeRooms } from "./node-rooms.js";
 import { Ids, type RoomContext, RoomCounters } from "./room-context.js";
 import { RoomRoutes } from "./room-routes.js";
+import { StoreClock } from "./store-clock.js";
+
+interface NodeParts
+  extends Pick<RoomContext, "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit"> {
+  /** Its `now` is the time that most nodes agree on. */
+  readonly clock: Clock;
+}
 
 /** The rooms of a node, if one of its channels has state. */
 export function createRooms(
   sockets: readonly SessionHost["socket"][],
   store: Store,
   pubsub: PubSub<NodeHistory>,
-  context: Pick<RoomContext, "clock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit">,
+  context: NodeParts,
 ): NodeRooms | undefined {
   const routes = new RoomRoutes(sockets);
   if (routes.all.length === 0) return undefined;
@@ -21,6 +29,7 @@ export function createRooms(
   const { clock, random, logger, options } = context;
   return new NodeRooms(routes, store, pubsub, {
     ...context,
+    clock: new StoreClock(clock, logger),
     counters: new RoomCounters(),
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),

@@ -20,7 +20,7 @@ const TURNS_MAX = 5;
 
 /** When a node has work in a room, although no operation waits. `Infinity`: never. */
 export interface DueWork {
-  /** The node must renew the lease of a task that it runs. */
+  /** The node must renew the lease of a task that it runs, or take a task that it inherits. */
   readonly ownAtMs: number;
   /** A timer, a task, the outbox or the end of the room is due. Any node with the code can do this. */
   readonly sharedAtMs: number;
@@ -34,11 +34,12 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
   const { timers, tasks } = writer.definition;
   for (const job of record.jobs) {
     const { name, lease } = job;
+    const canStart = tasks.has(name) && writer.freeTasks > 0;
 
     if (lease !== undefined && writer.holdsLease(lease.id))
       ownAtMs = Math.min(ownAtMs, renewalAtMs(job, writer.leaseMs));
-    else if (timers.has(name) || (tasks.has(name) && writer.freeTasks > 0))
-      sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
+    else if (canStart && writer.inherits(job)) ownAtMs = 0;
+    else if (canStart || timers.has(name)) sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
   const hasOtherWork = record.outbox.length > 0 || record.jobs.length === 0;

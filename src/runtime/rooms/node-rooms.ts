@@ -20,6 +20,7 @@ import type { ActionCall, Forwardable } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
+import { StaleCalls } from "./stale-calls.js";
 import { EndedRooms } from "./store/ended-rooms.js";
 import { openStore } from "./store/open-store.js";
 import { ProcessLeases } from "./store/process-leases.js";
@@ -62,6 +63,7 @@ export interface RoomStats extends Readonly<RoomCounters> {
 export class NodeRooms implements Watched, InboxListener {
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
+  readonly staleCalls: StaleCalls;
   readonly memory: RoomMemory;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
@@ -82,6 +84,7 @@ export class NodeRooms implements Watched, InboxListener {
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
     this.clientLimits = new ClientLimits(context);
+    this.staleCalls = new StaleCalls(context);
     this.memory = context.memory;
     this.#store = store;
     this.#pubsub = pubsub;
@@ -138,6 +141,11 @@ export class NodeRooms implements Watched, InboxListener {
       isStopping,
     };
     this.#host = host;
+
+    context.clock.follow(store);
+    // Nothing is written until the store has told its time.
+    await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
+    this.staleCalls.now();
 
     await inbox.open();
     await peers.start();
@@ -206,6 +214,10 @@ export class NodeRooms implements Watched, InboxListener {
     }
   }
 
+  get hasTasks(): boolean {
+    return this.#context.taskBudget.count > 0;
+  }
+
   stats(): RoomStats {
     let tasks = 0;
     for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
@@ -246,6 +258,9 @@ export class NodeRooms implements Watched, InboxListener {
 
     const { room } = opened;
     if (!room.definition.actions.has(request.name)) return failures.unknownAction;
+
+    const { staleCalls } = this;
+    if (request.id !== undefined && staleCalls.mayPredateFreeze(staleCalls.now())) return failures.timeout;
 
     const action = this.encode(request);
     return action instanceof Reply ? action : room.call(withDeadline(action, this.#nextDeadlineMs()));
@@ -323,8 +338,9 @@ export class NodeRooms implements Watched, InboxListener {
     return (this.#host?.peers.rank(room.need()).length ?? 0) > 0;
   }
 
-  #tick({ leases, storeHealth }: RoomHost, watch: StoreWatch): void {
+  #tick({ leases, peers, storeHealth }: RoomHost, watch: StoreWatch): void {
     this.#busyRooms = 0;
+    this.staleCalls.now();
 
     for (const [topic, upkeep] of this.#rooms) {
       if (upkeep.isUnused) {
@@ -340,7 +356,9 @@ export class NodeRooms implements Watched, InboxListener {
     const { memory, taskBudget } = this.#context;
     memory.forgetExpired();
     this.clientLimits.forgetRested();
-    leases.keep(taskBudget.count > 0).catch((cause: unknown) => storeHealth.failed(cause));
+    leases
+      .keep(taskBudget.count > 0 || peers.haveOtherVersions)
+      .catch((cause: unknown) => storeHealth.failed(cause));
     void watch.round();
   }
 
@@ -392,7 +410,9 @@ export class NodeRooms implements Watched, InboxListener {
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
 
-    if (!isOwnTurn(host, { topic, pattern: route.pattern, stateVersion: 0 })) return true;
+    // The list does not tell whether the room is migrated.
+    const { pattern, definition } = route;
+    if (!isOwnTurn(host, { topic, pattern, stateVersion: definition.stateVersion })) return true;
     if (this.#busyRooms >= BUSY_ROOMS_MAX) return false;
 
     this.#openAt(topic, route, host).compareDueTime(dueAtMs);

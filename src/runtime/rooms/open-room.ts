@@ -10,6 +10,7 @@ import { type Advance, Announcer } from "./clients/announcer.js";
 import { HistorySender } from "./clients/history-sender.js";
 import { Members } from "./clients/members.js";
 import { Calls, type Silence } from "./cluster/calls.js";
+import { Claims } from "./cluster/claims.js";
 import type { Need } from "./cluster/peers.js";
 import { CommitLink, type Notice } from "./cluster/wire.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
@@ -29,6 +30,12 @@ import { Tasks } from "./tasks/tasks.js";
 
 /** The pause after the store has failed. */
 const RETRY_MS = 200;
+
+/** While another node has its turn, the loop looks for news this often. */
+const TURN_LOOK_MS = 5;
+
+/** A commit asks the store for its time if the last answer is older. */
+const CLOCK_AGE_MS_MAX = 3_000;
 
 /** A node that is further behind reads the store instead. */
 const NOTICES_MAX = 1_000;
@@ -63,6 +70,7 @@ export class OpenRoom {
   readonly #historySender: HistorySender;
   readonly #notices = new Fifo<Notice>();
   readonly #turns = new WriteTurns();
+  readonly #claims = new Claims((claim) => this.#link.claim(claim));
 
   #record: RoomRecord | undefined = undefined;
   #storeEpoch = "";
@@ -91,7 +99,10 @@ export class OpenRoom {
     this.#replies = new RecentReplies(context);
     this.#readers = new Readers(context);
     this.#stored = new StoredRoom(store, topic, context);
-    this.#link = new CommitLink(pubsub, topic, (notice) => this.#hear(notice));
+    this.#link = new CommitLink(pubsub, topic, {
+      onNotice: (notice) => this.#hear(notice),
+      onClaim: (node, claim) => this.#claims.hear(node, claim, context.clock.monotonic()),
+    });
     this.#announcer = new Announcer(topic, this.members, host);
     this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
 
@@ -179,6 +190,7 @@ export class OpenRoom {
     while (this.#loop === "running") {
       if (this.#notices.length === 0 && !this.#wantsToRead && !this.#wantsToWrite) {
         this.#loop = "idle";
+        this.#claims.withdraw();
         return;
       }
 
@@ -207,8 +219,8 @@ export class OpenRoom {
     const { clock, pacer, taskBudget } = context;
     const base = this.#record;
 
-    if (isNewerThanCode(base, this.definition)) {
-      // Their callers send them to a node with newer code.
+    if (isNewerThanCode(base, this.definition) || this.#leavesRoomToOlderCode) {
+      // Their callers send them to another node.
       this.#queue.clear();
       this.#hasDueWork = false;
       return;
@@ -216,6 +228,7 @@ export class OpenRoom {
 
     this.prepareToWrite();
     if (this.#replies.status !== "complete") return;
+    if (this.#claims.mustWait(clock.monotonic())) return this.#pause(TURN_LOOK_MS);
 
     this.#hasDueWork = false;
     const breakMs = this.#turns.breakBefore(clock.monotonic());
@@ -225,6 +238,10 @@ export class OpenRoom {
     // Other clients may have sent operations, too, which then share the commit.
     const hasOtherClients = this.members.size > 1 || !peers.isAlone;
     if (hasOtherClients) await gatherer.gather(this.#queue);
+
+    // A paused virtual machine stops both of its clocks, so that only the commits of others show the pause.
+    const isBehind = base !== undefined && base.committedAtMs > clock.now() + CLOCK_AGE_MS_MAX;
+    if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
 
     const next = await pacer.run(() => this.#runOperations(base));
     const proposal = await pacer.run(() => this.#propose(next));
@@ -238,6 +255,16 @@ export class OpenRoom {
     } finally {
       taskBudget.count -= proposal.newTasks;
     }
+  }
+
+  /** Checked by the writer, because a caller may not know all nodes. */
+  get #leavesRoomToOlderCode(): boolean {
+    const { peers, pubsub } = this.#host;
+    if (!peers.haveOtherVersions) return false;
+
+    const actions = [...this.#queue.unexpired()].filter((operation) => operation.kind === "action");
+    const known = actions.map(({ name }) => name).filter((name) => this.definition.actions.has(name));
+    return !peers.rank(this.need(known)).includes(pubsub.nodeName);
   }
 
   #runOperations(base: RoomRecord | undefined): NextCommit {
@@ -276,7 +303,10 @@ export class OpenRoom {
     const beganAtMs = clock.monotonic();
     const entryBytes = await gatherer.track(this.#stored.write(base, record, commit));
     if (entryBytes === undefined) {
+      // Without an operation in the queue, the loop would withdraw its claim before the alarm asks again.
+      this.#hasDueWork ||= proposal.hasLeases;
       counters.conflicts_total++;
+      this.#claims.lost(clock.monotonic() - beganAtMs);
       this.#markDoubtful();
       return;
     }
@@ -293,6 +323,7 @@ export class OpenRoom {
       this.#advance({ record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } });
       if (!peers.isAlone)
         this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
+      this.#claims.withdraw();
       this.#historySender.send(record.outbox);
     });
     if (base !== undefined && isLarge(base) && !isLarge(record)) await this.#stored.removeSnapshots(record);
@@ -417,6 +448,9 @@ export class OpenRoom {
         this.#knowledge = "current";
         this.#advance({ record, commits: [], hasGap: false });
         this.#storeEpoch = storeEpoch;
+        // The waiting calls have chosen their writer without knowing the version of the state.
+        if (isNewerThanCode(record, this.definition) || this.#host.peers.haveOtherVersions)
+          this.#calls.chooseAgain();
       });
     });
   }
@@ -548,12 +582,12 @@ export class OpenRoom {
   /** What a node must have to write this room. */
   need(actions?: readonly string[]): Need {
     const stateVersion = this.#record?.status === "open" ? this.#record.stateVersion : 0;
-    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions };
+    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions, jobs: this.#record?.jobs };
   }
 
   /** This node as the writer of the next commit. */
   get writer(): Writer {
-    const { context, format, leases, pubsub, store, storeHealth } = this.#host;
+    const { context, format, leases, peers, pubsub, store, storeHealth } = this.#host;
     const { topic, definition, tasks } = this;
 
     return {
@@ -568,6 +602,9 @@ export class OpenRoom {
       freeTasks: this.#freeTasks,
       leaseMs: leases.roomLeaseMs,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
+      inherits: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
+      chooseHeir: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),
+      hasOlderCode: (process) => peers.hasOlderCode(process, this.#pattern),
       holdsLease: (id) => tasks.holds(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
       isInHistory: (historyId) => this.#historySender.isStored(historyId),

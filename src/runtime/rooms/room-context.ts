@@ -1,10 +1,10 @@
-import type { Clock } from "../../contracts/clock.js";
 import type { Logger } from "../../contracts/logger.js";
 import type { Random } from "../../contracts/random.js";
 import type { RoomOptions } from "../options/room-options.js";
 import type { Pacer } from "../pacer.js";
 import type { RoomMemory } from "./limits/memory.js";
 import type { TaskBudget } from "./limits/task-budget.js";
+import type { StoreClock } from "./store-clock.js";
 
 /** What the rooms of one node have done since its start. */
 export class RoomCounters {
@@ -22,8 +22,7 @@ export class RoomCounters {
 
 /** What all rooms of a node share. */
 export interface RoomContext {
-  /** Its `now` is the time that most nodes agree on. */
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   readonly random: Random;
   readonly logger: Logger;
   readonly options: Required<RoomOptions>;

@@ -1,6 +1,7 @@
 import type { DueRoom, RoomStore } from "../../contracts/store.js";
 import { dueAtOf } from "../../core/rooms/record.js";
 import type { PubSub } from "../delivery/pubsub.js";
+import type { Peers } from "./cluster/peers.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { LOOK_AHEAD_MS } from "./due-work.js";
 import type { RoomContext } from "./room-context.js";
@@ -24,6 +25,10 @@ const COMPARED_MAX = 250;
 /** After the store has returned, the other processes get this time to renew their leases. */
 const RENEWAL_GRACE_MS = 1_500;
 
+/** How often the store is asked for its time. Where requests cost money, only the drift of the node's clock is corrected. */
+const CLOCK_MS = 1_000;
+const RESTING_CLOCK_MS = 600_000;
+
 /** What the watch needs of its node. */
 export interface Watched {
   openRooms(): Iterable<Upkeep>;
@@ -44,6 +49,7 @@ export class StoreWatch {
   readonly #health: StoreHealth;
   readonly #context: RoomContext;
   readonly #pubsub: PubSub;
+  readonly #peers: Peers;
   readonly #node: Watched;
   readonly #format: StoreFormat;
   readonly #leases: ProcessLeases;
@@ -60,11 +66,15 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor({ store, storeHealth, context, pubsub, format, leases, endedRooms }: RoomHost, node: Watched) {
+  constructor(
+    { store, storeHealth, context, pubsub, peers, format, leases, endedRooms }: RoomHost,
+    node: Watched,
+  ) {
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
     this.#pubsub = pubsub;
+    this.#peers = peers;
     this.#format = format;
     this.#leases = leases;
     this.#endedRooms = endedRooms;
@@ -80,13 +90,17 @@ export class StoreWatch {
   /** Does nothing while the round before runs, or the watch rests. Never rejects. */
   async round(): Promise<void> {
     const { idlePeriodMs } = this.#pubsub;
-    if (this.#isAsking || (idlePeriodMs > 0 && this.#mayRest())) return;
+    const { clock } = this.#context;
+    const needsTime = clock.needsRefresh(idlePeriodMs > 0 ? RESTING_CLOCK_MS : CLOCK_MS);
+    if (this.#isAsking || (idlePeriodMs > 0 && !needsTime && this.#mayRest())) return;
 
     this.#isAsking = true;
-    this.#restUntilMs = this.#context.clock.monotonic() + idlePeriodMs;
+    this.#restUntilMs = clock.monotonic() + idlePeriodMs;
     try {
+      if (needsTime) await clock.refresh();
       const due = await this.#findDueRooms(idlePeriodMs + LOOK_AHEAD_MS);
       await this.#findLostTasks(due);
+      await this.#forgetDeadPeers();
       await this.#compareQuietRooms();
       await this.#refreshFormat();
       this.#health.answered();
@@ -168,6 +182,15 @@ export class StoreWatch {
       this.#searchFromMs = postponed?.dueAtMs ?? (last && Math.max(last.dueAtMs, fromMs + 1));
       if (postponed !== undefined) return;
     }
+  }
+
+  async #forgetDeadPeers(): Promise<void> {
+    const unlinked = this.#peers.unlinkedProcesses;
+    if (unlinked.length > 0) this.wake();
+
+    // After an outage, the other processes may need longer than this one to connect again.
+    const watched = this.#health.upSinceMs === undefined ? [] : unlinked;
+    for (const process of await this.#leases.findDead(watched)) this.#peers.forgetDead(process);
   }
 
   async #compareQuietRooms(): Promise<void> {

@@ -42,6 +42,7 @@ export class Upkeep {
     this.room = new OpenRoom(topic, route, host, ({ record }) => {
       this.checkedAtMs = clock.monotonic();
       if (record?.status !== "open") this.#keepForClients();
+      if (host.isStopping()) this.#tellHeirs();
       this.#setAlarm();
     });
     this.#alarm = new Alarm(clock, () => {
@@ -159,6 +160,14 @@ export class Upkeep {
 
     this.markUsed();
     if (standby !== undefined) inbox.askToStandBy(standby, room.topic);
+  }
+
+  /** The store lists an inherited task only when any node may take it. */
+  #tellHeirs(): void {
+    const { topic, record } = this.room;
+    const heirs = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
+
+    for (const heir of heirs) this.#host.inbox.askToStandBy(heir, topic);
   }
 
   /** Only for work that is due soon. A later tick sets the alarm for the rest. */

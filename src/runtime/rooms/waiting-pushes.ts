@@ -11,30 +11,34 @@ const SMALL_PUSH_BYTES = 4_000;
 /** The pushes of one channel that wait for their turn, as while earlier actions wait for the store. */
 export class WaitingPushes {
   readonly #memory: RoomMemory;
-  readonly #bytes = new Map<Message, number>();
+  readonly #pushes = new Map<Message, { readonly bytes: number; readonly arrivedAtMs: number }>();
 
   constructor(memory: RoomMemory) {
     this.#memory = memory;
   }
 
   /** Returns false if the node has no memory for the push. */
-  add(push: Message, frame: string | Uint8Array): boolean {
+  add(push: Message, frame: string | Uint8Array, arrivedAtMs: number): boolean {
     const bytes = heapBytesOfPush(frame);
-    const isModest = bytes <= SMALL_PUSH_BYTES && this.#bytes.size === 0;
+    const isModest = bytes <= SMALL_PUSH_BYTES && this.#pushes.size === 0;
     if (!isModest && !this.#memory.takesPushes()) return false;
 
-    this.#bytes.set(push, bytes);
+    this.#pushes.set(push, { bytes, arrivedAtMs });
     this.#memory.holdPush(bytes);
     return true;
   }
 
-  delete(push: Message): void {
-    this.#memory.holdPush(-(this.#bytes.get(push) ?? 0));
-    this.#bytes.delete(push);
+  /** Returns when the push arrived, if it was waiting. */
+  delete(push: Message): number | undefined {
+    const waiting = this.#pushes.get(push);
+
+    this.#memory.holdPush(-(waiting?.bytes ?? 0));
+    this.#pushes.delete(push);
+    return waiting?.arrivedAtMs;
   }
 
   clear(): void {
-    for (const push of this.#bytes.keys()) this.delete(push);
+    for (const push of this.#pushes.keys()) this.delete(push);
   }
 }
 

@@ -1,4 +1,4 @@
-import { channel, memoryStore, socket } from "simurgh";
+import { channel, memoryStore, type Store, socket } from "simurgh";
 import { expect, it, onTestFinished } from "vitest";
 import { FakeClock } from "../../support/fake-clock.js";
 import { FakeCluster } from "../../support/fake-cluster.js";
@@ -50,5 +50,50 @@ it.each([300_000, -300_000])(
     expect(timesMs).toHaveLength(topics.length);
     expect(Math.min(...timesMs)).toBeGreaterThanOrEqual(pushedAtMs);
     expect(Math.max(...timesMs)).toBeLessThanOrEqual(clock.now());
+  },
+);
+
+it.each([
+  ["is 5 minutes ahead", 300_000, 300_000],
+  ["jumps ahead", 0, 300_000],
+  ["is behind, and then corrected", -300_000, 0],
+  ["jumps back", 0, -300_000],
+])(
+  "fires a timer by the store's time on a node without links whose clock %s",
+  async (_what, firstMs, laterMs) => {
+    const clock = new FakeClock();
+    const fired: { nowMs: number; storeMs: number }[] = [];
+    const room = channel<Record<string, object>>()
+      .state((): object => ({}))
+      .join(() => {})
+      .timer("close", ({ now }) => void fired.push({ nowMs: now, storeMs: clock.now() }))
+      .action("bid", (auction) => auction.after(10_000, "close"));
+
+    const inner = memoryStore();
+    const store: Store = {
+      name: "with a clock",
+      rooms: async (host) => Object.assign(await inner.rooms(host), { now: async () => clock.now() }),
+    };
+    let aheadMs = firstMs;
+    const options = { store, checkOrigin: false, aheadMs: () => aheadMs };
+    const node = await startNodeOn(
+      new FakeCluster(clock).createAdapter(),
+      socket().channel("room:*", room),
+      options,
+      clock,
+    );
+    onTestFinished(() => node.core.stop());
+
+    const dueAtMs = clock.now() + 10_000;
+    const client = await node.connect();
+    client.send(["1", "1", "room:1", "phx_join", {}]);
+    client.send(["1", "2", "room:1", "bid", {}]);
+    await clock.advance(3_000, turn);
+    aheadMs = laterMs;
+    await clock.advance(8_000, turn);
+
+    expect(fired).toHaveLength(1);
+    expect(fired[0]?.storeMs).toBeGreaterThanOrEqual(dueAtMs);
+    expect(fired[0]?.nowMs).toBe(fired[0]?.storeMs);
   },
 );

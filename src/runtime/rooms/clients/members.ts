@@ -144,7 +144,9 @@ export class Members {
   catchUp(): void {
     if (this.#behind.size === 0) return;
 
-    const isDone = this.#pacer.forOneSlice(this.#behind.values(), (member) => this.catchUpWith(member));
+    const isDone = this.#pacer.forOneSlice(this.#behind.values(), (member) => {
+      if (!member.isBehind) this.catchUpWith(member);
+    });
     if (isDone || this.#isCatchingUp) return;
 
     this.#isCatchingUp = true;
@@ -154,9 +156,10 @@ export class Members {
     });
   }
 
+  /** Also if the client reads slowly: a reply must not precede the state that has its change. */
   catchUpWith(member: Member): void {
     const shown = this.#behind.has(member) ? this.#members.get(member) : undefined;
-    if (shown !== undefined && !member.isBehind) this.#update(member, shown);
+    if (shown !== undefined) this.#update(member, shown);
   }
 
   /** Removes all members, and the state. */

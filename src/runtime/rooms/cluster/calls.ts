@@ -105,6 +105,15 @@ export class Calls {
     }
   }
 
+  /** Chooses the writers anew. Call it only before any operation has run, because it fails those that no node has the code for. */
+  chooseAgain(): void {
+    for (const group of new Set([...this.#calls.values()].map((call) => call.group))) {
+      if (this.#send(operationsOf(group), undefined) !== failures.outdatedNode) continue;
+
+      for (const call of group.unanswered) this.#settle(call, failures.outdatedNode);
+    }
+  }
+
   /** The node stops. */
   abandon(): void {
     for (const call of this.#calls.values()) this.#settle(call, failures.timeout);
@@ -165,8 +174,7 @@ export class Calls {
   #sendAgain(group: Group, silent: string): void {
     group.timeouts++;
 
-    const operations = [...group.unanswered].map(({ operation }) => operation);
-    const writer = this.#send(operations, { node: silent, count: group.timeouts });
+    const writer = this.#send(operationsOf(group), { node: silent, count: group.timeouts });
 
     // A refusal is no answer now, because the silent node may still commit the group.
     this.#awaitReplies(group, typeof writer === "string" ? writer : silent);
@@ -193,4 +201,8 @@ export class Calls {
     logger.warn("room refused an action", { limit: "rooms.waitingMax", max: options.waitingMax });
     return failures.busy;
   }
+}
+
+function operationsOf({ unanswered }: Group): Operation[] {
+  return [...unanswered].map(({ operation }) => operation);
 }

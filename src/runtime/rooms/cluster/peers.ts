@@ -1,5 +1,6 @@
 import type { Cancel } from "../../../contracts/clock.js";
 import { type Candidate, rankNodes } from "../../../core/rooms/ranking.js";
+import type { Job } from "../../../core/rooms/record.js";
 import type { PubSub } from "../../delivery/pubsub.js";
 import type { RoomRoute } from "../../session/room-definition.js";
 import type { RoomContext } from "../room-context.js";
@@ -32,11 +33,15 @@ interface Announcement {
   >;
   /** Nodes of 0.3.0 do not send it. They know neither groups of actions, notices with changes, leases of processes, nor format 2. */
   readonly protocol?: 2;
+  /** Nodes of 0.3.0 do not send it. */
+  readonly startedAtMs?: number;
 }
 
 interface Peer {
   readonly announcement: Announcement;
   readonly heardAtMs: number;
+  /** Whether the state of one of its channels has another version than on this node. */
+  readonly hasOtherVersion: boolean;
   /** It has not answered an operation in time, and has not been heard of since. */
   isSuspect: boolean;
 }
@@ -49,6 +54,7 @@ export interface Need {
   readonly stateVersion: number;
   /** The names of the actions that it must know. */
   readonly actions?: readonly string[] | undefined;
+  readonly jobs?: readonly Job[] | undefined;
 }
 
 /** The other nodes that serve rooms: their stores, and the code that they have. */
@@ -56,6 +62,8 @@ export class Peers {
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
   readonly #peers = new Map<string, Peer>();
+  /** Nodes with another version that have vanished without a drain. They count until the store shows that they are dead. */
+  readonly #unlinked = new Map<string, Peer>();
   /** When this node has last learnt of a commit of each node, itself included. Times are monotonic. */
   readonly #committedAtMs = new Map<string, number>();
   readonly #cancels: Cancel[] = [];
@@ -84,6 +92,8 @@ export class Peers {
 
   /** Resolves when the linked nodes have answered, so that this node serves no room from a store that they do not share. */
   async start(): Promise<void> {
+    this.#own = { ...this.#own, startedAtMs: this.#context.clock.now() };
+
     const pubsub = this.#pubsub;
     const subscriber = {
       // Only nodes can publish on this topic.
@@ -91,9 +101,7 @@ export class Peers {
     };
     this.#cancels.push(
       () => pubsub.unsubscribe(TOPIC, subscriber),
-      pubsub.watch((event) =>
-        event.type === "node_down" ? this.#peers.delete(event.node) : this.#announce(),
-      ),
+      pubsub.watch((event) => (event.type === "node_down" ? this.#unlink(event.node) : this.#announce())),
       this.#context.clock.every(ANNOUNCE_MS, () => this.#repeat()),
     );
 
@@ -131,23 +139,62 @@ export class Peers {
     return undefined;
   }
 
-  /** The nodes that can write a room, its owner first. This node is among them if it has the code. */
-  rank({ topic, pattern, stateVersion, actions = [] }: Need): string[] {
+  /** Whether a deploy that changes the version of a state is under way. */
+  get haveOtherVersions(): boolean {
+    for (const { hasOtherVersion } of this.#peers.values()) if (hasOtherVersion) return true;
+    return this.#unlinked.size > 0;
+  }
+
+  get unlinkedProcesses(): string[] {
+    return [...this.#unlinked.values()].map(({ announcement }) => announcement.process);
+  }
+
+  forgetDead(process: string): void {
+    for (const [node, { announcement }] of this.#unlinked) {
+      if (announcement.process === process) this.#unlinked.delete(node);
+    }
+  }
+
+  hasOlderCode(process: string, pattern: string): boolean {
+    return [...this.#peers.values(), ...this.#unlinked.values()].some(
+      ({ announcement }) => announcement.process === process && this.#isOlder(announcement, pattern),
+    );
+  }
+
+  #isOlder({ code }: Announcement, pattern: string): boolean {
+    const [other, own] = [code[pattern], this.#own.code[pattern]];
+    return other !== undefined && own !== undefined && other.stateVersion < own.stateVersion;
+  }
+
+  /** The nodes that may write a room, its owner first. */
+  rank(need: Need): string[] {
+    const { topic, pattern, jobs = [] } = need;
+    const nodes = [{ announcement: this.#own, isSuspect: false }, ...this.#peers.values()];
+    for (const peer of this.#unlinked.values())
+      if (this.#isOlder(peer.announcement, pattern)) nodes.push(peer);
+
     const candidates: Candidate[] = [];
+    for (const { announcement, isSuspect } of nodes) {
+      const stateVersion = versionFor(need, announcement);
+      if (stateVersion === undefined) continue;
 
-    for (const { announcement, isSuspect } of [
-      { announcement: this.#own, isSuspect: false },
-      ...this.#peers.values(),
-    ]) {
-      const code = announcement.code[pattern];
-      if (code === undefined || code.stateVersion < stateVersion) continue;
-      if (!actions.every((action) => code.names.includes(action))) continue;
-
-      const isAvailable = announcement.stage === "ready" && !isSuspect;
-      candidates.push({ node: announcement.node, stateVersion: code.stateVersion, isAvailable });
+      const { node, process, stage } = announcement;
+      const hasTask = () => jobs.some(({ lease, heir }) => lease?.holder === process || heir === node);
+      candidates.push({ node, stateVersion, isLeaving: stage !== "ready", isSuspect, hasTask });
     }
 
     return rankNodes(topic, candidates);
+  }
+
+  /** The ready node that has started last, if that was after this one. In a deploy, it is a new node. */
+  youngest(need: Need): string | undefined {
+    let youngest = this.#own;
+
+    for (const { announcement } of this.#peers.values()) {
+      const isFit = announcement.stage === "ready" && versionFor(need, announcement) !== undefined;
+      if (isFit && (announcement.startedAtMs ?? 0) > (youngest.startedAtMs ?? 0)) youngest = announcement;
+    }
+    return youngest === this.#own ? undefined : youngest.node;
   }
 
   /** A node has made a commit. That shows that it reaches both this node and the store. */
@@ -210,7 +257,7 @@ export class Peers {
     const linked = this.#pubsub.nodes();
 
     for (const [node, { heardAtMs }] of this.#peers) {
-      if (heardAtMs < oldestMs && !linked.includes(node)) this.#peers.delete(node);
+      if (heardAtMs < oldestMs && !linked.includes(node)) this.#unlink(node);
     }
 
     for (const node of this.#committedAtMs.keys())
@@ -223,17 +270,31 @@ export class Peers {
     this.#announce();
   }
 
+  #unlink(node: string): void {
+    const peer = this.#peers.get(node);
+    this.#peers.delete(node);
+
+    if (peer?.hasOtherVersion && peer.announcement.stage === "ready")
+      this.#unlinked.set(node, { ...peer, isSuspect: true });
+  }
+
   #hear(announcement: Announcement): void {
     const { node, process, store, stage } = announcement;
     if (process === this.#own.process) return;
 
+    this.#unlinked.delete(node);
     if (stage === "stopped") {
       this.#peers.delete(node);
       return;
     }
 
     const isNew = this.#peers.get(node)?.announcement.process !== process;
-    this.#peers.set(node, { announcement, heardAtMs: this.#context.clock.monotonic(), isSuspect: false });
+    const heardAtMs = this.#context.clock.monotonic();
+    const hasOtherVersion = Object.entries(announcement.code).some(
+      ([pattern, { stateVersion }]) =>
+        stateVersion !== (this.#own.code[pattern]?.stateVersion ?? stateVersion),
+    );
+    this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
 
     if (store !== this.#own.store) this.#reportOtherStore(announcement);
     if (isNew) this.#pubsub.afterDispatch(() => this.#announce());
@@ -248,4 +309,15 @@ export class Peers {
       fix: "give all nodes the same option store, or the same --store",
     });
   }
+}
+
+/** The version of the state that a node would write. Undefined: it lacks the code. */
+function versionFor(
+  { pattern, stateVersion, actions = [] }: Need,
+  { code }: Announcement,
+): number | undefined {
+  const own = code[pattern];
+  if (own === undefined || own.stateVersion < stateVersion) return undefined;
+
+  return actions.every((action) => own.names.includes(action)) ? own.stateVersion : undefined;
 }

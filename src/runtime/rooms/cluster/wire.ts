@@ -13,6 +13,7 @@ import type { Broadcast } from "../../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../../delivery/pubsub.js";
 import { stackOf } from "../../errors.js";
 import type { Forwardable } from "../operations.js";
+import type { Claim } from "./claims.js";
 
 const commitsTopic = (room: string): string => `phx_room:${room}`;
 const inboxTopic = (node: string): string => `phx_rooms:${node}`;
@@ -35,6 +36,14 @@ interface WholeNotice {
   readonly commit: Commit;
 }
 
+interface CommitListener {
+  /** Undefined: there is a commit that only the store can tell. */
+  onNotice(notice: Notice | undefined): void;
+  onClaim(node: string, claim: Claim): void;
+}
+
+type SentClaim = Claim & { readonly from: string };
+
 /** The commits of one room, between the nodes that have it open. */
 export class CommitLink implements Subscriber {
   /** Settles when the other nodes know that this one listens. */
@@ -42,13 +51,12 @@ export class CommitLink implements Subscriber {
   isAnnounced: boolean;
   readonly #pubsub: PubSub;
   readonly #topic: string;
-  readonly #hear: (notice: Notice | undefined) => void;
+  readonly #listener: CommitListener;
 
-  /** `hear` gets undefined for a commit that only the store can tell. */
-  constructor(pubsub: PubSub, room: string, hear: (notice: Notice | undefined) => void) {
+  constructor(pubsub: PubSub, room: string, listener: CommitListener) {
     this.#pubsub = pubsub;
     this.#topic = commitsTopic(room);
-    this.#hear = hear;
+    this.#listener = listener;
 
     this.announced = pubsub.subscribe(this.#topic, this)?.then(() => {
       this.isAnnounced = true;
@@ -72,17 +80,22 @@ export class CommitLink implements Subscriber {
     }
   }
 
-  #send(event: string, notice?: Notice | WholeNotice): void {
+  claim(claim: Claim): void {
+    this.#send("claim", { ...claim, from: this.#pubsub.nodeName });
+  }
+
+  #send(event: string, notice?: Notice | WholeNotice | SentClaim): void {
     this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
   }
 
   receive({ event, payload }: Broadcast): void {
     // Only nodes can publish on this topic. A later format of notices gets another event.
-    const notice = payload as unknown as Notice & WholeNotice;
+    const notice = payload as unknown as Notice & WholeNotice & SentClaim;
 
-    if (event === "changes") this.#hear(notice);
-    else if (event === "commit") this.#hear(asChanges(notice));
-    else this.#hear(undefined);
+    if (event === "changes") this.#listener.onNotice(notice);
+    else if (event === "commit") this.#listener.onNotice(asChanges(notice));
+    else if (event === "claim") this.#listener.onClaim(notice.from, notice);
+    else this.#listener.onNotice(undefined);
   }
 
   close(): void {
@@ -99,7 +112,7 @@ export interface InboxListener {
   onOperations(room: string, operations: readonly Forwardable[]): boolean;
   /** Another node has no memory for operations of this one. */
   onRefused(room: string, ids: readonly string[]): void;
-  /** This node is next in line for a busy room. */
+  /** This node is next in line for a busy room, or inherits its tasks. */
   onStandby(room: string): void;
 }
 

@@ -11,6 +11,9 @@ export function renewalAtMs({ dueAtMs }: Job, leaseMs: number): number {
   return dueAtMs - leaseMs * (leaseMs === ROOM_LEASE_MS ? 0.5 : 0.7);
 }
 
+/** The heir of a task has this time to take it. Then any node may. */
+export const INHERITANCE_MS = 5_000;
+
 /** A timer or task that has failed this often is dropped. */
 export const FAILED_ATTEMPTS_MAX = 10;
 

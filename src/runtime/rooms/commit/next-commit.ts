@@ -21,6 +21,7 @@ import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "../operations.j
 import type { RoomContext } from "../room-context.js";
 import {
   FAILED_ATTEMPTS_MAX,
+  INHERITANCE_MS,
   idOf,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
@@ -55,6 +56,10 @@ export interface Writer extends StateLimits {
   readonly leaseMs: number;
   /** Earlier than the job says, if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
+  inherits(job: Job): boolean;
+  /** The node that should continue a task which this one gives up. Undefined: any. */
+  chooseHeir(): string | undefined;
+  hasOlderCode(process: string): boolean;
   holdsLease(id: string): boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
@@ -87,6 +92,7 @@ export class NextCommit {
   readonly #next: CommitHead;
   readonly #room: WorkingCopy;
   readonly #replies: StoredReply[] = [];
+  readonly #repeated: string[] = [];
   /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
@@ -143,6 +149,7 @@ export class NextCommit {
   /** Gives a reply again that an earlier commit has given. */
   repeat(reply: StoredReply): void {
     this.#room.outputBytes += Buffer.byteLength(JSON.stringify(reply));
+    this.#repeated.push(reply[0]);
     this.#addReply(reply);
   }
 
@@ -153,6 +160,7 @@ export class NextCommit {
 
   /** Both arguments tell how things are now, perhaps after a pause. Returns undefined if there is nothing to write. */
   finish(storeEpoch: string, freeTasks: number): Proposal | undefined {
+    this.#releaseOutdatedTasks();
     this.#leaseTasks(freeTasks);
     this.#endIfIdle();
 
@@ -168,6 +176,7 @@ export class NextCommit {
       parent: base?.tag ?? null,
       broadcasts,
       replies: this.#replies,
+      repeated: this.#repeated.length > 0 ? this.#repeated : undefined,
       endsRoom: status === "ending",
     };
     const { state, changes } = this.#stateAndChanges();
@@ -291,7 +300,24 @@ export class NextCommit {
     this.#room.jobs.delete(idOf(job));
 
     if (outcome === "failed") this.#retryLater(job);
-    if (outcome === "released") this.#room.jobs.set(idOf(job), waitingJob(job, this.#next.nowMs));
+    if (outcome === "released") this.#releaseTask(job, this.#writer.chooseHeir());
+  }
+
+  #releaseTask(job: Job, heir: string | undefined): void {
+    const dueAtMs = this.#next.nowMs + (heir === undefined ? 0 : INHERITANCE_MS);
+    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir });
+  }
+
+  /** Older code aborts its tasks when the state is migrated, and can no longer say so in the room. */
+  #releaseOutdatedTasks(): void {
+    const migrates =
+      this.#room.state !== undefined && this.#base?.stateVersion !== this.#writer.definition.stateVersion;
+    if (!migrates) return;
+
+    for (const job of this.#room.jobs.values()) {
+      if (job.lease !== undefined && this.#writer.hasOlderCode(job.lease.holder))
+        this.#releaseTask(job, undefined);
+    }
   }
 
   #retryLater(job: Job): void {
@@ -321,7 +347,8 @@ export class NextCommit {
       }
 
       const hasCapacity = this.#newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
-      if (!hasCapacity || this.#writer.dueAtMsOf(job) > nowMs) continue;
+      const isDue = this.#writer.inherits(job) || this.#writer.dueAtMsOf(job) <= nowMs;
+      if (!hasCapacity || !isDue) continue;
 
       // A lease also runs out while the store is away, which says nothing about the task.
       const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;
@@ -360,7 +387,7 @@ export class NextCommit {
     const lease = { id: ids.next(), holder: ids.process };
 
     this.#newTasks++;
-    this.#lease({ ...job, attempts: job.attempts + 1, lease });
+    this.#lease({ ...job, attempts: job.attempts + 1, lease, heir: undefined });
   }
 
   #lease(job: Job): void {

@@ -15,8 +15,9 @@ export interface LoggedReplies extends Pick<Commit, "tag" | "parent"> {
   readonly text: string;
 }
 
-function loggedRepliesOf({ tag, parent, replies }: Commit): LoggedReplies {
-  return { tag, parent, ids: replies.map(([id]) => id), text: JSON.stringify(replies) };
+function loggedRepliesOf({ tag, parent, replies, repeated }: Commit): LoggedReplies {
+  const first = repeated === undefined ? replies : replies.filter(([id]) => !repeated.includes(id));
+  return { tag, parent, ids: first.map(([id]) => id), text: JSON.stringify(first) };
 }
 
 function bytesOf({ ids, text }: LoggedReplies): number {
@@ -111,7 +112,7 @@ export class RecentReplies {
       this.#commits.shift();
       this.#hold(-bytesOf(replies));
 
-      // A reply that was given again since belongs to a later commit, and stays.
+      // An id that was used again since belongs to a later commit, and stays.
       for (const id of replies.ids) if (this.#byId.get(id) === replies) this.#byId.delete(id);
     }
   }

@@ -28,7 +28,10 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
       answer().then(resolve, reject).finally(cancel);
     });
 
+  const now = store.now?.bind(store);
+
   return {
+    ...(now && { now: () => limited(now) }),
     identity: store.identity,
     dataLossRisk: store.dataLossRisk,
     isNew: store.isNew,

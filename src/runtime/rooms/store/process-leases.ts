@@ -12,9 +12,20 @@ const RENEW_MS = 1_500;
 /** A process gives up its lease when it has had no task for this time. */
 const UNUSED_MS = 10_000;
 
+/** Of the time between two looks at a lease, only this much counts as silence. During the rest, the store may have stalled. */
+const LOOK_MS_MAX = 1_000;
+
+interface Look {
+  readonly tag: string | undefined;
+  /** Monotonic. */
+  readonly atMs: number;
+  readonly silentMs: number;
+}
+
 /**
  * Which processes are alive. A process with tasks renews one lease in the store, however many they are. If that lease runs out, so do
- * the long leases that the process has in rooms.
+ * the long leases that the process has in rooms. Nodes with different versions of a state also hold leases, so that a broken link
+ * is no reason to migrate.
  */
 export class ProcessLeases {
   readonly #store: RoomStore;
@@ -28,6 +39,8 @@ export class ProcessLeases {
   #changing: Promise<void> | undefined = undefined;
   /** The end of each lease that has run out, by its process. */
   readonly #lost = new Map<string, number>();
+  /** For `findDead`, by process. */
+  #looks = new Map<string, Look>();
 
   constructor(store: RoomStore, context: RoomContext, hasOldNodes: () => boolean) {
     this.#store = store;
@@ -60,9 +73,9 @@ export class ProcessLeases {
   }
 
   /** Call it regularly. Rejects if the store fails. */
-  async keep(hasTasks: boolean): Promise<void> {
+  async keep(isNeeded: boolean): Promise<void> {
     const nowMs = this.#context.clock.monotonic();
-    if (hasTasks) this.#usedAtMs = nowMs;
+    if (isNeeded) this.#usedAtMs = nowMs;
     if (this.#usedAtMs === undefined || this.#changing !== undefined) return;
 
     if (nowMs - this.#usedAtMs > UNUSED_MS) await this.release();
@@ -93,6 +106,26 @@ export class ProcessLeases {
 
     const news = await Promise.all([...processes].map((process) => this.#review(process, nowMs)));
     return news.includes(true);
+  }
+
+  /** Call it regularly. Resolves with those processes that have not renewed a lease for its whole length, while the store answered. */
+  async findDead(processes: readonly string[]): Promise<string[]> {
+    const earlier = this.#looks;
+    this.#looks = new Map();
+    if (processes.length === 0) return [];
+
+    const tags = await this.#store.tags(processes.map((process) => PREFIX + process));
+    const atMs = this.#context.clock.monotonic();
+
+    for (const [index, process] of processes.entries()) {
+      const [last, tag] = [earlier.get(process), tags[index]];
+      const isUnchanged = last !== undefined && last.tag === tag;
+      const silentMs = isUnchanged ? last.silentMs + Math.min(atMs - last.atMs, LOOK_MS_MAX) : 0;
+      this.#looks.set(process, { tag, atMs, silentMs });
+    }
+    return [...this.#looks]
+      .filter(([, look]) => look.silentMs >= PROCESS_LEASE_MS)
+      .map(([process]) => process);
   }
 
   async #review(process: string, nowMs: number): Promise<boolean> {

@@ -8,20 +8,21 @@ const RECOVERY_MS = 10_000;
 export class StoreHealth {
   readonly #name: string;
   readonly #context: RoomContext;
+  /** Both are monotonic. */
   #upSinceMs: number | undefined;
-  /** Monotonic. */
   #failedAtMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(name: string, context: RoomContext) {
     this.#name = name;
     this.#context = context;
-    this.#upSinceMs = context.clock.now();
+    this.#upSinceMs = context.clock.monotonic();
   }
 
   /** Since when the store has answered without a break, by the wall clock. Undefined while it does not. */
   get upSinceMs(): number | undefined {
-    return this.#upSinceMs;
+    const { clock } = this.#context;
+    return this.#upSinceMs === undefined ? undefined : clock.now() - (clock.monotonic() - this.#upSinceMs);
   }
 
   get hasFailedLately(): boolean {
@@ -47,7 +48,7 @@ export class StoreHealth {
   answered(): void {
     if (this.#upSinceMs !== undefined) return;
 
-    this.#upSinceMs = this.#context.clock.now();
+    this.#upSinceMs = this.#context.clock.monotonic();
     this.#context.logger.info("store answers again", { store: this.#name });
   }
 

@@ -1,5 +1,6 @@
 /** Switches the format of a store's large rooms, with or without running nodes. */
 
+import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStore } from "../../../contracts/store.js";
 import { headOf, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record.js";
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "../../../core/rooms/snapshots.js";
@@ -16,7 +17,7 @@ const PAGE = 100;
 /** Attempts in a row that may fail because a node writes the same key. */
 const CONFLICTS_MAX = 100;
 
-type Context = Pick<RoomContext, "clock" | "ids" | "pacer">;
+type Context = Pick<RoomContext, "ids" | "pacer"> & { readonly clock: Clock };
 
 /** Resolves with the number of rooms that it has rewritten, when the running nodes use the format. It can run again after a failure. */
 export async function switchFormat(

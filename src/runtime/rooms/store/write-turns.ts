@@ -6,8 +6,8 @@ const BREAK_WRITES = 8;
 const BREAK_MS_MAX = 100;
 
 /**
- * Keeps a busy writer from starving others. Each of its commits makes their drafts outdated, and in a split it cannot know that they
- * exist. Times are of a monotonic clock.
+ * Keeps a busy writer from starving the other side of a split, whose claims do not reach it. Each of its commits makes their drafts
+ * outdated. Times are of a monotonic clock.
  */
 export class WriteTurns {
   #turnBeganAtMs = 0;
