@@ -225,11 +225,13 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
   }
 
   localBroadcast(topic: string, event: string, payload: object): void {
-    this.pubsub.localBroadcast(topic, event, payload);
+    this.pubsub.publishLocally(topic, event, payload);
   }
 
   async history(topic: string, since = "-50"): Promise<HistoryPage> {
-    const { history } = this.pubsub;
+    const { history, names } = this.pubsub;
+    names.checkTopic(topic);
+
     if (history === undefined) throw invalid("no channel has history: add .history(…) to one");
     return history.read(topic, since);
   }

@@ -8,6 +8,7 @@ import { systemLoad } from "../edges/system/process-load.js";
 import { Counters } from "../runtime/counters.js";
 import type { BroadcastEvent } from "../runtime/delivery/broadcast.js";
 import { Flusher } from "../runtime/delivery/flusher.js";
+import { DASHBOARD_PREFIX } from "../runtime/delivery/reserved-names.js";
 import type { EndpointCore } from "../runtime/endpoint.js";
 import { SimurghError } from "../runtime/errors.js";
 import type { HttpAnswer } from "../runtime/http-answer.js";
@@ -17,7 +18,7 @@ import { invalid } from "../runtime/options/option-checks.js";
 import { Pacer } from "../runtime/pacer.js";
 import { error, type Sendable } from "../runtime/result.js";
 import { channel } from "../runtime/session/channel-definition.js";
-import { DASHBOARD_PREFIX, isJoinable } from "../runtime/session/joinable-topics.js";
+import { isJoinable } from "../runtime/session/joinable-topics.js";
 import { refuse, socket } from "../runtime/socket-definition.js";
 import { Follower, type FollowRequest } from "./follower.js";
 import { nodeReporter } from "./node-details.js";
@@ -112,7 +113,7 @@ export class Dashboard {
 
     this.#cleanups = [
       () => clearInterval(timer),
-      this.#core.subscribe(NODES_TOPIC, (event) => this.#onRequest(event)),
+      this.#core.pubsub.listen(NODES_TOPIC, (event) => this.#onRequest(event)),
       // The page shows immediately that a node is gone.
       this.#core.pubsub.watch(() => this.#sendFigures()),
     ];

@@ -1,9 +1,9 @@
 import { build } from "../edges/system/process-metrics.js";
 import { clientsBehind } from "../runtime/clients-behind.js";
+import { isReserved } from "../runtime/delivery/reserved-names.js";
 import type { EndpointCore } from "../runtime/endpoint.js";
 import type { CountBy } from "../runtime/metrics/count-by.js";
 import type { RoomStats } from "../runtime/rooms/node-rooms.js";
-import { isReserved } from "../runtime/session/joinable-topics.js";
 import {
   type BlockingHandler,
   byActivity,

@@ -71,13 +71,17 @@ export function mountSocket(
   const webSocketSettings = websocket && readOptions(optionTables.websocket, websocket, reading);
   const longPollSettings = longpoll && readOptions(optionTables.longpoll, Object(longpoll), reading);
   const subprotocols = websocket ? websocket.subprotocols : undefined;
+
+  const routes = compileRoutes(
+    socket.routes.map(([pattern, target]) => [pattern, routeOf(node, pattern, target)]),
+  );
+  node.pubsub.names.addSocket(routes);
+
   return {
     ...node,
     path,
     socket,
-    routes: compileRoutes(
-      socket.routes.map(([pattern, target]) => [pattern, routeOf(node, pattern, target)]),
-    ),
+    routes,
     /** Undefined if they are off. */
     websocket: matched(path, webSocketSettings),
     longpoll: matched(path, longPollSettings),

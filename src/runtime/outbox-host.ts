@@ -2,9 +2,10 @@ import type { OutboxHost, OutboxMessage } from "../contracts/outbox-relay.js";
 import { idsPerMessage } from "../core/history/limits.js";
 import { Broadcast } from "./delivery/broadcast.js";
 import { parseKeepingText } from "./delivery/payload.js";
+import { isReserved } from "./delivery/reserved-names.js";
 import { type ErrorCode, SimurghError } from "./errors.js";
 import type { NodeParts } from "./mount.js";
-import { isJoinable, isReserved } from "./session/joinable-topics.js";
+import { isJoinable } from "./session/joinable-topics.js";
 
 /** Messages of one batch. */
 const batchMax = 500;
@@ -15,6 +16,7 @@ const permanent: readonly ErrorCode[] = [
   "payload_not_object",
   "payload_not_json",
   "field_too_long",
+  "name_reserved",
 ];
 
 interface Parts extends Pick<NodeParts, "pubsub" | "clock" | "logger"> {
@@ -64,6 +66,7 @@ export function outboxHost({ pubsub, clock, logger, messagesKept }: Parts): Outb
     if (isReserved(message.event)) return "events cannot begin with phx_";
 
     try {
+      pubsub.names.checkMessage(message.topic, message.event);
       await broadcast(message);
       return undefined;
     } catch (cause) {

@@ -80,10 +80,11 @@ describe("a topic with history", () => {
       .join(() => {});
     const sockets = { "/socket": socket().channel("phx_own:*", any).channel("*", any) };
     const { endpoint } = await start({ sockets });
-    const topics = ["room:1", "phx_own:1", "phx_fleet:1"];
+    const topics = ["room:1", "phx_own:1"];
     for (const topic of topics) endpoint.broadcast(topic, "status", { n: 1 });
     const kept = topics.map(async (topic) => (await endpoint.history(topic)).messages.length);
-    expect(await Promise.all(kept)).toEqual([1, 1, 0]);
+    expect(await Promise.all(kept)).toEqual([1, 1]);
+    await expect(endpoint.history("phx_fleet:1")).rejects.toMatchObject({ code: "name_reserved" });
   });
 
   it("sends the latest messages to a client that joins with a negative `since`", async () => {

@@ -14,6 +14,7 @@ export async function broadcast(call: Call): Promise<HttpAnswer> {
   const { core, caller, repeats } = call;
   const given = call.segments.length === 0 ? readMessages(objectBody(call)) : [messageOfPath(call)];
   const messages = given.flatMap((message) => permittedForms(call, message));
+  for (const { topic, event } of messages) core.pubsub.names.checkMessage(topic, event);
 
   if (caller.kind === "user") {
     for (const message of given) caller.limiter.checkPayload(payloadBytes(message));

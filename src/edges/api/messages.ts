@@ -1,5 +1,6 @@
 import { isEmptyList, isRecord } from "../../core/shared/json.js";
-import { isJoinable, isReserved } from "../../runtime/session/joinable-topics.js";
+import { isReserved } from "../../runtime/delivery/reserved-names.js";
+import { isJoinable } from "../../runtime/session/joinable-topics.js";
 import { badBody } from "./failure.js";
 import { supabaseMessage } from "./supabase.js";
 

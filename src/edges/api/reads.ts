@@ -55,6 +55,8 @@ function admitRead(call: Call, action: "presence" | "history"): string {
 
   if (!caller.allowsTopic(topic)) throw forbidden(`${action} of this topic`);
   if (caller.kind === "user") caller.limiter.chargeRead();
+
+  call.core.pubsub.names.checkTopic(topic);
   return topic;
 }
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Broadcast } from "../../runtime/delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../../runtime/delivery/pubsub.js";
-import { API_PREFIX } from "../../runtime/session/joinable-topics.js";
+import { API_PREFIX } from "../../runtime/delivery/reserved-names.js";
 import type { ServerCaller, UserCaller } from "./caller.js";
 import { ApiFailure } from "./failure.js";
 

@@ -1,8 +1,8 @@
 /** The requests that end connections and tokens. */
 
 import type { Revocation } from "../../runtime/auth/auth-options.js";
+import { isReserved } from "../../runtime/delivery/reserved-names.js";
 import type { HttpAnswer } from "../../runtime/http-answer.js";
-import { isReserved } from "../../runtime/session/joinable-topics.js";
 import { DISCONNECT_EVENT } from "../../runtime/session/reserved-events.js";
 import { ACCEPTED, type Call, objectBody } from "./call.js";
 import { badBody } from "./failure.js";

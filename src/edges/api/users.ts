@@ -35,8 +35,7 @@ export type Authorize = (token: string) => MaybePromise<ApiRights | undefined>;
 export type UserFinder = (secret: string) => Promise<UserCaller | undefined>;
 
 export function userFinder(core: EndpointCore, authorize: Authorize, limiters: UserLimiters): UserFinder {
-  const isUserEvent = (event: string, topic: string) =>
-    !core.mounts.some((mount) => isServerEvent(mount, topic, event));
+  const isUserEvent = (event: string, topic: string) => !isServerEvent(core.pubsub, topic, event);
 
   return async (secret) => {
     const rights = await authorize(secret);

@@ -12,6 +12,7 @@ import { ThrottledLogger } from "../throttled-logger.js";
 import { traced, traces } from "../tracing.js";
 import type { BroadcastEvent } from "./broadcast.js";
 import { Broadcast } from "./broadcast.js";
+import { ReservedNames } from "./reserved-names.js";
 
 /** A subscriber of a topic on this node. */
 export interface Subscriber {
@@ -52,6 +53,8 @@ export type PubSubContext = Pick<PubSubHost, "nodeName" | "clock" | "random" | "
  */
 export class PubSub<History extends PubSubHistory = PubSubHistory> {
   readonly nodeName: string;
+  /** `publish` and `publishLocally` check their names. The other methods also serve the nodes, so their callers must check. */
+  readonly names = new ReservedNames();
   readonly #adapter: PubSubAdapter;
   readonly #context: PubSubContext;
   /** For lines of this registry; the adapter has its own logger. */
@@ -225,8 +228,16 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
 
   /** Sends an event of the application, and keeps it if the topic has history for it. */
   publish(topic: string, event: string, payload: object): void {
+    this.names.checkMessage(topic, event);
+
     if (this.history?.keeps(topic, event) === true) this.history.broadcast(topic, event, payload);
     else this.broadcast(topic, event, payload);
+  }
+
+  /** Sends an event of the application to the subscribers on this node. */
+  publishLocally(topic: string, event: string, payload: object): void {
+    this.names.checkMessage(topic, event);
+    this.localBroadcast(topic, event, payload);
   }
 
   /** Sends to all subscribers on all nodes except `from`. Throws if the payload cannot be sent. */

@@ -127,6 +127,10 @@ function accept(
   const { vsn, subprotocol, credential } = agreed;
   const id = requireSync("id", socket.id?.({ assigns })) ?? undefined;
   if (id !== undefined && typeof id !== "string") return refuse(mount, "id returned no text");
+  // The id is the topic on which the connection hears `disconnect`.
+  if (id !== undefined && mount.pubsub.names.isInternal(id)) {
+    return refuse(mount, "id must not begin with phx_: give it a prefix, such as user:");
+  }
 
   // Tokens can be revoked by the id of the socket, which was not known when the token was checked.
   if (credential !== undefined && auth?.revokes(credential, id) === true) {

@@ -103,6 +103,7 @@ export class NodePresence {
     if (typeof key !== "string") return this.#refuse(topic, "key_invalid");
     if (Buffer.byteLength(key) > KEY_BYTES_MAX) return this.#refuse(topic, "key_too_long");
     if (!channel.alive) return this.#refuse(topic, "channel_ended");
+    if (this.#context.pubsub.names.isInternal(topic)) return this.#refuse(topic, "unauthorized");
     if (!channel.mayTrack(topic)) return this.#refuse(topic, "unauthorized");
     if (this.#find(channel, topic, key) !== undefined) return this.#refuse(topic, "already_tracked");
     if (tracked.length >= presencesPerChannelMax) return this.#refuse(topic, "too_many_presences");
@@ -327,7 +328,7 @@ export class NodePresence {
     return {
       name: pubsub.nodeName,
       broadcast: (topic, event, payload) => pubsub.publish(topic, event, payload),
-      localBroadcast: (topic, event, payload) => pubsub.localBroadcast(topic, event, payload),
+      localBroadcast: (topic, event, payload) => pubsub.publishLocally(topic, event, payload),
     };
   }
 

@@ -22,7 +22,7 @@ export type PresenceFault =
   | "key_too_long"
   | "topic_too_long"
   | "too_many_presences"
-  /** The client's token does not grant the permission `presence` in this topic. */
+  /** The client's token does not grant the permission `presence` in this topic, or the topic belongs to the nodes. */
   | "unauthorized"
   | "channel_ended";
 

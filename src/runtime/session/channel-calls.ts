@@ -4,6 +4,7 @@ import type { LogFields } from "../../contracts/logger.js";
 import { type Message, phx } from "../../core/protocol/message.js";
 import type { Payload } from "../delivery/broadcast.js";
 import { Refusal } from "../delivery/refusal.js";
+import { isReserved } from "../delivery/reserved-names.js";
 import { stackOf } from "../errors.js";
 import { OTHER_CALLBACKS } from "../metrics/route-metrics.js";
 import {
@@ -21,7 +22,7 @@ import { traced, traces } from "../tracing.js";
 import { checkBlocking } from "./blocking.js";
 import type { TerminateReason } from "./channel-types.js";
 import type { Route, SessionHost } from "./host.js";
-import { isReserved, LOGGED_LENGTH_MAX } from "./joinable-topics.js";
+import { LOGGED_LENGTH_MAX } from "./joinable-topics.js";
 import { check } from "./schema.js";
 
 /** The channel whose callback is called. */

@@ -158,7 +158,8 @@ export interface ChannelContext<Assigns extends object, Sends> {
   send(message: unknown): void;
 
   /**
-   * Subscribes this channel to another topic. Its events are passed to `info`, once for each subscription.
+   * Subscribes this channel to another topic. Its events are passed to `info`, once for each subscription. Throws
+   * `name_reserved` for the topics of the nodes, which begin with `phx_`.
    *
    * @example
    * ```ts

@@ -1,3 +1,4 @@
+import { checkRoomEvent } from "../delivery/reserved-names.js";
 import { type HandlerResult, type MaybePromise, OK, type Reply, toReply } from "../result.js";
 import { ActionRunner } from "./action-runner.js";
 import type { AttachedChannel } from "./attachment.js";
@@ -45,6 +46,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
   }
 
   push(event: string, payload: object): void {
+    if (this.#channel.callbacks.room !== undefined) checkRoomEvent(event);
     this.#channel.push(event, payload);
   }
 
@@ -95,11 +97,14 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
 
   subscribe(topic: string): void {
     const channel = this.#channel;
+    const { pubsub } = channel.session.mount;
+    pubsub.names.checkTopic(topic);
+
     // A handler may still run after its channel has ended. Its subscription would never end.
     if (!channel.alive) return;
 
     const subscriptions = channel.attachment(Subscriptions) ?? channel.attach(new Subscriptions());
-    const cancel = channel.session.mount.pubsub.listen(topic, (event) => this.send(event), channel);
+    const cancel = pubsub.listen(topic, (event) => this.send(event), channel);
     subscriptions.add(topic, cancel);
   }
 

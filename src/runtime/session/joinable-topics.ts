@@ -1,4 +1,5 @@
 import type { Message } from "../../core/protocol/message.js";
+import { isReserved } from "../delivery/reserved-names.js";
 import type { SocketLimits } from "../options/socket-limits.js";
 import type { Route, SessionHost } from "./host.js";
 
@@ -41,18 +42,4 @@ export function joinFault(
   if (topic.length > nameLengthMax) return { limit: "nameLengthMax", reason: "topic too long" };
   if (String(joinRef).length > nameLengthMax) return { limit: "nameLengthMax", reason: "join_ref too long" };
   return undefined;
-}
-
-/** Nodes use topics with this prefix. Clients cannot join them. */
-const RESERVED_PREFIX = "phx_";
-
-/** Topics with this prefix carry messages of the HTTP API between nodes. */
-export const API_PREFIX = `${RESERVED_PREFIX}api:`;
-
-/** Topics with this prefix belong to the dashboard. */
-export const DASHBOARD_PREFIX = `${RESERVED_PREFIX}dashboard:`;
-
-/** Whether a topic belongs to the nodes, or an event to the protocol. */
-export function isReserved(name: string): boolean {
-  return name.startsWith(RESERVED_PREFIX);
 }

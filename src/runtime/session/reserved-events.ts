@@ -6,7 +6,6 @@ import { roomEvents } from "../../core/protocol/room.js";
 import { SimurghError } from "../errors.js";
 import type { Call } from "./call.js";
 import type { Route, SessionHost } from "./host.js";
-import { isReserved } from "./joinable-topics.js";
 
 /** A broadcast of this event closes the connections whose id is its topic. */
 export const DISCONNECT_EVENT = "disconnect";
@@ -20,16 +19,13 @@ const PRESENCE_EVENTS: readonly string[] = Object.values(presenceEvents);
 const PROTOCOL_EVENTS: readonly string[] = [phx.close, phx.error, phx.reply, "phx_history", "phx_position"];
 
 /** Whether clients take an event for a message of the server, although its name does not begin with `phx_`. */
-export function isServerEvent({ pubsub, routes }: SessionHost, topic: string, event: string): boolean {
+export function isServerEvent(pubsub: SessionHost["pubsub"], topic: string, event: string): boolean {
   if (event === HISTORY_NOTICE) return pubsub.history?.has(topic) === true;
-  if (event === roomEvents.state || event === roomEvents.diff) {
-    return routes.match(topic)?.callbacks.room !== undefined;
-  }
+  if (event === roomEvents.state || event === roomEvents.diff) return pubsub.names.isRoom(topic);
   return PRESENCE_EVENTS.includes(event);
 }
 
 interface Sender {
-  readonly topic: string;
   readonly route: Route;
   readonly call: Call | undefined;
   readonly session: { readonly mount: SessionHost };
@@ -37,9 +33,9 @@ interface Sender {
 
 /** Throws `name_reserved` unless a channel may broadcast an event. Handlers may have taken the topic and the event from a client. */
 export function checkBroadcast(sender: Sender, topic: string, event: string): void {
-  if (isReserved(topic) && !isReserved(sender.topic)) {
-    throw new SimurghError("name_reserved", "topics that begin with phx_ belong to the nodes");
-  }
+  const { mount } = sender.session;
+  mount.pubsub.names.checkMessage(topic, event);
+
   if (PROTOCOL_EVENTS.includes(event)) {
     throw new SimurghError("name_reserved", `${event} belongs to the protocol, and cannot be broadcast`);
   }
@@ -48,9 +44,8 @@ export function checkBroadcast(sender: Sender, topic: string, event: string): vo
   const isRelayed = sender.call?.message?.event === event && !sender.route.callbacks.events.has(event);
   if (!isRelayed) return;
 
-  const { mount } = sender.session;
   const canDisconnect = event === DISCONNECT_EVENT && mount.socket.id !== undefined;
-  if (canDisconnect || isServerEvent(mount, topic, event)) {
+  if (canDisconnect || isServerEvent(mount.pubsub, topic, event)) {
     const message = `onOther must not relay ${event}, an event of the server: if clients may send it, handle it with on`;
     throw new SimurghError("name_reserved", message);
   }
