@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { isTooDeep, nestingMax } from "../../core/protocol/json-depth.js";
 import { isRecord } from "../../core/shared/json.js";
 import type { EndpointCore } from "../../runtime/endpoint.js";
@@ -63,6 +64,8 @@ export function idempotencyKeyOf(call: Call): string | undefined {
 
 /** Parses the body. Throws an `ApiFailure`. */
 export function jsonBody({ body }: Call): unknown {
+  if (!isUtf8(body)) throw badBody("the body is not valid UTF-8: encode the JSON as UTF-8");
+
   // Ignores a byte order mark, which programs on Windows may write.
   const text = new TextDecoder().decode(body);
   // Otherwise a message could fail when others of the request are sent.

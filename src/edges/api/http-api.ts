@@ -73,13 +73,22 @@ export function httpApi(
     if (body === undefined) throw tooLarge(`a body has at most ${BODY_BYTES_MAX} bytes`);
 
     const path = pathOf(request.target).slice(base.length);
-    const [name = "", ...segments] = path.split("/").filter(Boolean).map(decodeSegment);
+    const [name = "", ...segments] = path.split("/").filter(Boolean).map(decodeUrlPart);
     const { handle } = findRoute(name, request.method, caller);
     if (!core.serving) throw new ApiFailure(503, "not_ready", "the node is starting or has stopped");
 
     const { headers } = request;
     try {
-      return await handle({ core, repeats, caller, body, path, segments, headers, query: queryOf(request) });
+      return await handle({
+        core,
+        repeats,
+        caller,
+        body,
+        path,
+        segments,
+        headers,
+        query: readQuery(request),
+      });
     } catch (cause) {
       // The endpoint has refused what the request contains.
       throw cause instanceof SimurghError ? new ApiFailure(400, cause.code, cause.message) : cause;
@@ -106,10 +115,17 @@ function findRoute(name: string, method: string, caller: Caller): Route {
   return route;
 }
 
-function decodeSegment(segment: string): string {
+/** Throws an `ApiFailure` for bytes that are not UTF-8. `URLSearchParams` would replace them, and so name another topic. */
+function readQuery(request: ApiRequest): URLSearchParams {
+  for (const [escapes] of request.target.matchAll(/(?:%[0-9a-f]{2})+/gi)) decodeUrlPart(escapes);
+
+  return queryOf(request);
+}
+
+function decodeUrlPart(part: string): string {
   try {
-    return decodeURIComponent(segment);
+    return decodeURIComponent(part);
   } catch {
-    throw new ApiFailure(400, "invalid_path", "the path is not URL-encoded UTF-8");
+    throw new ApiFailure(400, "invalid_path", "the path or the query is not URL-encoded UTF-8");
   }
 }

@@ -37,7 +37,7 @@ function decodeUserPush(bytes: Uint8Array): Message {
   const [joinRef = "", ref = "", topic = "", event = "", metadataJson = ""] = fields;
 
   const data = bytes.subarray(dataStart);
-  const payload = bytes[ENCODING_OFFSET] === BYTES_ENCODING ? data : parseJson(asBuffer(data).toString());
+  const payload = bytes[ENCODING_OFFSET] === BYTES_ENCODING ? data : parseJson(readText(data));
   const metadata = metadataJson === "" ? {} : parseJson(metadataJson);
   if (!isRecord(metadata)) throw new ProtocolFault("metadata is not a JSON object");
 
@@ -63,6 +63,11 @@ function readFields(bytes: Uint8Array, lengths: Uint8Array, headerBytes: number)
 /** The same memory, without a copy. */
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+function readText(bytes: Uint8Array): string {
+  if (!isUtf8(bytes)) throw new ProtocolFault("payload is not valid UTF-8");
+  return asBuffer(bytes).toString();
 }
 
 /** Older versions of phoenix.js write one byte for each character, so their `é` is not valid UTF-8. */

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { originPasses } from "../handshake/check-origin.js";
 import { connect, countRefusal } from "../handshake/connect.js";
 import type { AcceptedConnect, RefusedConnect } from "../handshake/connect-decision.js";
@@ -27,6 +28,7 @@ const BODY_BYTES_MAX = 8_000_000;
 const OPEN_TO_ALL = { "access-control-allow-origin": "*" };
 
 const BAD_REQUEST: HttpAnswer = { status: 400, headers: OPEN_TO_ALL };
+const NOT_UTF8 = reply({ status: 400, message: "the body is not valid UTF-8" }, 400);
 const FORBIDDEN = reply({ status: 403 });
 const POSTED_TO_NO_SESSION = reply({ status: 410 });
 
@@ -140,6 +142,7 @@ export class LongPoll {
 
     const bytes = await readBody(body, BODY_BYTES_MAX);
     if (bytes === undefined) return BAD_REQUEST;
+    if (!isUtf8(bytes)) return NOT_UTF8;
 
     const { path, websocket, guards } = this.mount;
     const { frameBytesMax } = websocket ?? webSocketDefaults;
