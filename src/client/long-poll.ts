@@ -2,8 +2,10 @@ import { toBytes, toCharacters } from "./text.js";
 import { after } from "./timer.js";
 import type { SocketLike } from "./transport.js";
 
-/** Maximum messages in a request. Servers limit its size. */
+/** Maximum messages in a request. Servers limit their number. */
 const linesMax = 20;
+/** Maximum characters in a request with several messages. A character has up to three bytes, and nginx accepts 1 MB by default. */
+const bodyLengthMax = 300_000;
 /** Maximum characters of a request that outlives its page. Browsers allow 64 KiB for all such requests together. */
 const keepaliveLengthMax = 8_000;
 /** Milliseconds that the last requests of a session may take. */
@@ -93,7 +95,7 @@ export class LongPoll implements SocketLike {
   }
 
   async #postUnsent(): Promise<void> {
-    const lines = this.#unsent.splice(0, linesMax);
+    const lines = this.#unsent.splice(0, countFitting(this.#unsent));
     if (lines.length === 0) return;
 
     try {
@@ -118,6 +120,18 @@ export class LongPoll implements SocketLike {
     this.close();
     this.onclose?.({ reason: String(cause) });
   }
+}
+
+/** How many of the lines go into the next request. The first one always does. */
+function countFitting(lines: readonly string[]): number {
+  let count = 0;
+  let length = 0;
+
+  for (const line of lines.slice(0, linesMax)) {
+    length += line.length;
+    if (length <= bodyLengthMax) count++;
+  }
+  return Math.max(count, 1);
 }
 
 function expectStatus({ status }: PollAnswer, ...expected: number[]): void {

@@ -21,7 +21,7 @@ export interface LongPollParts {
   readonly acceptsClients: () => boolean;
 }
 
-/** Maximum size of a body, as in Plug. */
+/** Maximum size of a body, as in Plug, unless `frameBytesMax` allows a larger message. */
 const BODY_BYTES_MAX = 8_000_000;
 
 /** Pages of other origins may read the response, because the origin is checked first. */
@@ -140,12 +140,14 @@ export class LongPoll {
     const token = this.#tokens.read(request);
     if (token === undefined) return POSTED_TO_NO_SESSION;
 
-    const bytes = await readBody(body, BODY_BYTES_MAX);
+    const { path, websocket, guards } = this.mount;
+    const { frameBytesMax } = websocket ?? webSocketDefaults;
+    const base64BytesMax = 4 * Math.ceil(frameBytesMax / 3);
+
+    const bytes = await readBody(body, Math.max(BODY_BYTES_MAX, base64BytesMax));
     if (bytes === undefined) return BAD_REQUEST;
     if (!isUtf8(bytes)) return NOT_UTF8;
 
-    const { path, websocket, guards } = this.mount;
-    const { frameBytesMax } = websocket ?? webSocketDefaults;
     const { messages, fault } = splitBody(header(request, "content-type"), bytes.toString(), frameBytesMax);
     if (fault === "frameBytesMax") guards.reports.exceeded(fault, { path });
 
