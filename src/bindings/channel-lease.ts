@@ -1,9 +1,13 @@
+import { Backoff } from "../client/backoff.js";
 import type { ChannelStatus } from "../client/channel.js";
 import type { ChannelError } from "../client/errors.js";
 import type { HistoryEvent } from "../client/types.js";
 
 /** Milliseconds that a topic stays joined without a holder: long enough for a page change and for React's StrictMode. */
 const leaveDelayMs = 1_000;
+
+/** Why a server refuses a join at its limit of channels. Earlier releases send no code with it. */
+const tooManyChannels = "too many channels joined";
 
 export type Params = Readonly<Record<string, unknown>>;
 
@@ -16,7 +20,8 @@ export interface UntypedChannel {
   readonly hasEnded: boolean;
   /** `keepsParams`: these params count only if no other channel has joined the topic. */
   join(params: () => Params, keepsParams: boolean): Promise<unknown>;
-  rejoin(params: () => Params): Promise<unknown>;
+  /** Without params, it uses those of the previous join. */
+  rejoin(params?: () => Params): Promise<unknown>;
   leave(): void;
   push(event: string, payload?: unknown, options?: object): Promise<unknown>;
   on(event: string, listener: (payload: unknown) => void): () => void;
@@ -34,15 +39,19 @@ export class ChannelLease {
   readonly channel: UntypedChannel;
   readonly #getParams: () => Params;
   readonly #beforeJoin: (() => void) | undefined;
+  readonly #backoff = new Backoff(100, 4_000);
   #state: "unused" | "active" | "expired" = "unused";
   #holders = 0;
   #leaveTimer: ReturnType<typeof setTimeout> | undefined;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** `beforeJoin` is called whenever the channel starts afresh, and not when it continues after a lost connection. */
   constructor(channel: UntypedChannel, getParams: () => Params, beforeJoin?: () => void) {
     this.channel = channel;
     this.#getParams = getParams;
     this.#beforeJoin = beforeJoin;
+
+    channel.onStatus(() => this.#retryIfOverLimit());
   }
 
   get state(): "unused" | "active" | "expired" {
@@ -88,7 +97,21 @@ export class ChannelLease {
     this.channel.join(this.#getParams, true).catch(() => {});
   }
 
+  /**
+   * After a page change, the topics of the previous page count against the server's limit until their leases expire. So this refusal
+   * is temporary for a lease, although it is final for a plain channel.
+   */
+  #retryIfOverLimit(): void {
+    clearTimeout(this.#retryTimer);
+    if (this.#state !== "active" || this.channel.error?.reason !== tooManyChannels) return;
+
+    // Another refusal becomes the `error` of the channel, and leads here again.
+    const delayMs = leaveDelayMs + this.#backoff.nextDelayMs();
+    this.#retryTimer = setTimeout(() => void this.channel.rejoin(), delayMs);
+  }
+
   #leave(): void {
+    clearTimeout(this.#retryTimer);
     this.#state = "expired";
     this.channel.leave();
   }

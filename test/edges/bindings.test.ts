@@ -129,3 +129,63 @@ describe("bindings", () => {
     expect(textsOf(list)).toBe("1,2");
   });
 });
+
+describe("a page that goes from 60 topics to 60 others, with a limit of 100", () => {
+  const open = useLockedRooms();
+
+  function show({ client }: Awaited<ReturnType<typeof open>>, page: string) {
+    const rooms = Array.from({ length: 60 }, (_, n) =>
+      bindChannel(client, `room:${page}${n}`, { password: "right", since: "-1" }),
+    );
+    const lists = rooms.map((room) => room.eventList("said"));
+    const records = lists.map(record);
+
+    return {
+      lists,
+      count: (status: string) => rooms.filter((room) => room.get().status === status).length,
+      close: () => {
+        for (const { stop } of records) stop();
+      },
+    };
+  }
+
+  it("gets all of them, with their messages", async () => {
+    const server = await open();
+    const first = show(server, "a");
+    await until(() => first.count("joined") === 60, "the first page has its topics");
+    for (let n = 0; n < 60; n++) server.say("old", `room:b${n}`);
+
+    first.close();
+    const second = show(server, "b");
+
+    await until(() => second.lists.every((list) => textsOf(list) === "old"), "each list has its message");
+    expect(second.count("joined")).toBe(60);
+    expect(server.joins).toHaveLength(120);
+  });
+
+  it("gets all of them if the first page stays during a transition", async () => {
+    const server = await open();
+    const [first, second] = [show(server, "a"), show(server, "b")];
+    await until(
+      () => Number(server.endpoint.stats().limits.channelsMax) >= 40,
+      "the joins are refused again",
+    );
+
+    first.close();
+
+    await until(() => second.count("joined") === 60, "the second page has its topics");
+  });
+
+  it("does not join a refused topic after it has left that, too", async () => {
+    const server = await open();
+    const [first, second] = [show(server, "a"), show(server, "b")];
+    await until(() => second.count("closed") === 20, "20 topics are refused");
+
+    first.close();
+    second.close();
+    const third = show(server, "c");
+
+    await until(() => third.count("joined") === 60, "the third page has its topics");
+    expect(server.endpoint.stats().channels).toBe(60);
+  });
+});
