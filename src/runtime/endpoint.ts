@@ -513,6 +513,7 @@ export class EndpointCore {
   }
 
   subscribe(topic: string, listener: (event: BroadcastEvent) => void): () => void {
+    this.pubsub.names.checkTopic(topic);
     return this.pubsub.listen(topic, listener);
   }
 }

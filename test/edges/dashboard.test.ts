@@ -1,5 +1,3 @@
-import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
 import { DASHBOARD_PATH } from "../../src/dashboard/dashboard.js";
 import { Follower } from "../../src/dashboard/follower.js";
@@ -7,19 +5,15 @@ import { FOLLOW_PREFIX, type FrameLines, VIEW_TOPIC } from "../../src/dashboard/
 import { channel } from "../../src/runtime/session/channel-definition.js";
 import { socket } from "../../src/runtime/socket-definition.js";
 import { type ChannelClient, connectChannels, replyFrame } from "../support/channel-client.js";
+import { buildDashboardPage } from "../support/dashboard-build.js";
 import { ask } from "../support/http.js";
-import { root } from "../support/installed-package.js";
 import { memoryEngine } from "../support/memory-engine.js";
 import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/metrics.js";
 import { startNode } from "../support/node.js";
 import { until } from "../support/wait.js";
 import { nextJson, openWire, sendJson, type WireClient } from "../support/wire-client.js";
 
-// The page is a result of the build, which a new clone does not have.
-beforeAll(() => {
-  if (existsSync(`${root}dist/dashboard/page.html`)) return;
-  execFileSync(process.execPath, [`${root}src/dashboard/web/build.mjs`]);
-});
+beforeAll(buildDashboardPage);
 
 const token = "token-of-at-least-20-bytes";
 const nodes: MeasuredEndpoint[] = [];

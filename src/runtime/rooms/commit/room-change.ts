@@ -1,6 +1,7 @@
 import { roomEvents } from "../../../core/protocol/room.js";
 import type { Job } from "../../../core/rooms/record.js";
 import { bytesOf, toObjectJson } from "../../delivery/payload.js";
+import { checkRoomEvent } from "../../delivery/reserved-names.js";
 import { SimurghError } from "../../errors.js";
 import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
@@ -31,6 +32,7 @@ export class RoomChange implements UntypedRoom {
   }
 
   broadcast(event: string, payload: object): void {
+    checkRoomEvent(event);
     if (event.startsWith("phx_")) throw new TypeError(`a room cannot broadcast ${event}: phx_ is reserved`);
     if (event === roomEvents.state || event === roomEvents.diff) {
       throw new TypeError(`a room cannot broadcast ${event}: clients would take it for the state`);
