@@ -36,7 +36,7 @@ export type RoomStatePayload = {
   readonly version: number;
   /** Versions are comparable only within one epoch. A room gets a new epoch when it begins anew, or may have lost changes. */
   readonly epoch: string;
-  /** False: while this client was joined, it has missed broadcasts of the room, or the store has lost changes. */
+  /** False: this client may have missed broadcasts of the room or got one twice, or the store has lost changes. */
   readonly recovered: boolean;
 };
 

@@ -14,11 +14,16 @@ export function lifeOf(epoch: string): string {
  */
 export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord {
   if (record.storeEpoch === storeEpoch) return record;
-  return { ...record, storeEpoch, epoch: `${lifeOf(record.epoch)}.${suffixAfter(record.epoch, storeEpoch)}` };
+  return { ...record, storeEpoch, epoch: epochAfter(record.epoch, storeEpoch) };
 }
 
-function suffixAfter(epoch: string, storeEpoch: string): string {
-  return textHash(`${epoch} ${storeEpoch}`).toString(36);
+/** Another epoch of the same room. */
+export function epochAfter(epoch: string, cause: string): string {
+  return `${lifeOf(epoch)}.${suffixAfter(epoch, cause)}`;
+}
+
+function suffixAfter(epoch: string, cause: string): string {
+  return textHash(`${epoch} ${cause}`).toString(36);
 }
 
 /** Whether a record belongs to the room that once had this epoch. */

@@ -1,3 +1,4 @@
+import { parseSince } from "../../core/history/replay.js";
 import type { Message, Ref } from "../../core/protocol/message.js";
 import { Broadcast, type Payload } from "../delivery/broadcast.js";
 import { withPositions } from "../delivery/frame-format.js";
@@ -24,6 +25,7 @@ const NO_RESUME: Resume = { since: undefined, client: undefined };
  * another socket may keep the events of its own topic.
  */
 export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
+  hasGap = false;
   readonly #history: NodeHistory;
   readonly #route: Pick<Route, "callbacks" | "metrics">;
   /** Undefined if the client does not resume. */
@@ -148,6 +150,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
       client: channel.client,
     });
     if (resume.since !== undefined) metrics.resumes.add(recovered ? "recovered" : "incomplete");
+    if (request === undefined) this.hasGap = !recovered && typeof parseSince(resume.since) === "object";
 
     const missed = broadcasts.filter((broadcast) => {
       // After a request the client expects exactly `count` messages, and the application may drop an event that it intercepts.

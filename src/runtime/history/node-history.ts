@@ -145,6 +145,10 @@ export class NodeHistory {
     return this.#store?.isReady ?? true;
   }
 
+  get ttlMs(): number {
+    return this.#context.limits.ttlMs;
+  }
+
   get bytes(): number {
     return this.#store?.bytes ?? 0;
   }

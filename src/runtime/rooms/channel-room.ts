@@ -7,6 +7,7 @@ import { OK, Reply, stop } from "../result.js";
 import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import type { Call } from "../session/call.js";
+import { HistoryAccess } from "../session/history-access.js";
 import { ChannelMember } from "./channel-member.js";
 import { failures } from "./failures.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
@@ -76,7 +77,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
     channel.session.watchLag();
     this.#member = new ChannelMember(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
-    room.members.add(this.#member);
+    // A history that has lost messages also takes the room's repetition of one for new.
+    room.members.add(this.#member, channel.attachment(HistoryAccess)?.hasGap === true);
   }
 
   consume(channel: AttachedChannel, { event, ref }: Message): boolean {

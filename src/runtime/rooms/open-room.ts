@@ -607,6 +607,7 @@ export class OpenRoom {
       hasOlderCode: (process) => peers.hasOlderCode(process, this.#pattern),
       holdsLease: (id) => tasks.holds(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
+      historyMs: pubsub.history?.ttlMs ?? Number.POSITIVE_INFINITY,
       isInHistory: (historyId) => this.#historySender.isStored(historyId),
     };
   }

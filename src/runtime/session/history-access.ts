@@ -7,6 +7,8 @@ export abstract class HistoryAccess implements ChannelAttachment {
   abstract readonly since: string | undefined;
   /** The name of the client in this channel, which it can send with `since`. */
   abstract readonly clientName: string | undefined;
+  /** Whether the client has joined with a position that the history could not continue. Known from its `onJoined` on. */
+  abstract readonly hasGap: boolean;
 
   /** Reads `since` and the name. */
   abstract takeParams(channel: AttachedChannel, params: Payload): Payload;

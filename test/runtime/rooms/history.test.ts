@@ -86,6 +86,47 @@ describe("a room with history", () => {
     },
   );
 
+  it("tells a client that hears a broadcast again, because the history has died with its node", async () => {
+    const first = await cluster().start(counter);
+    const before = await first.join("room:1", "Ada", { since: "" });
+    await before.ask("add");
+    first.kill();
+
+    const after = await (await cluster().start(counter)).join("room:1", "Ada", { since: before.position });
+    await pass(3_000);
+
+    expect([before, after].map(heardBy)).toEqual(["state 0, plain 1, kept 1, state 1", "kept 1, state 1!"]);
+  });
+
+  it("tells a client that hears a broadcast again, because later messages have pushed its id out", async () => {
+    const [owner, second] = await startCounter({ history: { messages: 1 } });
+    const ada = await second.join("room:1", "Ada", { since: "" });
+    await ada.ask("add");
+    owner.storeAccess = "hangs";
+
+    for (let id = 0; id < 30; id++) await ada.ask("say", {}, `once:${id}`);
+    await pass(4_000);
+
+    expect(heardBy(ada)).toMatch(/kept 0, kept 2, state 2!$/);
+  });
+
+  it("begins a new epoch if a broadcast is sent again after the time of the history", async () => {
+    const options = { history: { ttlMs: 10_000 } };
+    const first = await cluster().start(counter, options);
+    const before = await first.join("room:1");
+    await before.ask("add");
+    first.kill();
+    await pass(11_000);
+
+    const next = await cluster().start(counter, options);
+    await pass(3_000);
+    const epoch = before.payloads("room_state")[0]?.epoch;
+    const after = await next.join("room:1", "Ada", { phx_room: { epoch } });
+
+    expect(after.order).toEqual(["phx_reply", "room_state"]);
+    expect(after.payloads("room_state")[0]?.epoch).not.toBe(epoch);
+  });
+
   it("tells a client whose node does not get a broadcast from the history", async () => {
     const [owner, second] = await startCounter();
     const ada = await second.join("room:1", "Ada", { since: "" });

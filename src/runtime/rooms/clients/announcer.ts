@@ -67,6 +67,13 @@ export class Announcer implements Audience {
     this.#reportGap("the history has not delivered a broadcast of the room in time");
   }
 
+  repeated(): void {
+    const { record } = this.#members;
+
+    this.#reportGap("the history has forgotten a broadcast of the room, and has delivered it again");
+    this.#showState(record, undefined);
+  }
+
   close(): void {
     this.#output.flush();
     this.#host.pubsub.history?.gates.delete(this.#topic);

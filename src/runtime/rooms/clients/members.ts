@@ -106,8 +106,8 @@ export class Members {
     await this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
   }
 
-  add(member: Member): void {
-    const shown: Shown = { sent: undefined, hasGap: false };
+  add(member: Member, hasGap: boolean): void {
+    const shown: Shown = { sent: undefined, hasGap };
     this.#members.set(member, shown);
     this.#update(member, shown);
   }

@@ -16,6 +16,8 @@ export interface Audience {
   readonly isFollowed: boolean;
   /** A broadcast of the history was not there in its place. It may come later, or have come before. */
   misordered(): void;
+  /** A broadcast was delivered after a later one, or for the second time. */
+  repeated(): void;
 }
 
 /** The steps of one or more commits. */
@@ -73,9 +75,15 @@ export class Output implements DeliveryGate {
 
   pass(id: string, deliver: () => void): void {
     const place = placeOf(id);
-    if (place !== undefined && !this.#hasArrived(place)) this.#arrived = place;
+    const isRepeated = place !== undefined && this.#hasArrived(place);
+    if (place !== undefined && !isRepeated) this.#arrived = place;
 
-    this.#deliveries.push({ id, place, deliver, addedAtMs: this.#clock.monotonic() });
+    // It is not left out, because it has a position of its own, and a client that resumes would get it after all.
+    const deliverAndTell = (): void => {
+      deliver();
+      if (isRepeated) this.#audience.repeated();
+    };
+    this.#deliveries.push({ id, place, deliver: deliverAndTell, addedAtMs: this.#clock.monotonic() });
     this.#flow("in order");
   }
 

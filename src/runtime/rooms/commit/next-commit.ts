@@ -1,6 +1,6 @@
 import type { Change } from "../../../core/rooms/changes.js";
 import { diff } from "../../../core/rooms/diff.js";
-import { inStoreEpoch, isAlive } from "../../../core/rooms/lives.js";
+import { epochAfter, inStoreEpoch, isAlive } from "../../../core/rooms/lives.js";
 import {
   type Commit,
   type Job,
@@ -63,6 +63,8 @@ export interface Writer extends StateLimits {
   holdsLease(id: string): boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
+  /** How long the history knows a broadcast again. */
+  readonly historyMs: number;
 }
 
 /** What the store is asked to write. */
@@ -436,7 +438,7 @@ export class NextCommit {
       version,
       tag,
       status: status === "open" ? "open" : "ended",
-      epoch: continued === undefined ? tag : inStoreEpoch(continued, storeEpoch).epoch,
+      epoch: continued === undefined ? tag : this.#epochAfter(inStoreEpoch(continued, storeEpoch)),
       storeEpoch,
       state,
       revision: continued === undefined || hasChanged ? version : continued.revision,
@@ -446,6 +448,13 @@ export class NextCommit {
       committedAtMs: nowMs,
       expiresAtMs: this.#expiresAtMs(),
     };
+  }
+
+  /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are away. */
+  #epochAfter({ epoch, tag, outbox, committedAtMs }: RoomRecord): string {
+    const isLeftBehind = outbox.length > 0 && !tag.startsWith(this.#context.ids.process);
+    const isForgotten = isLeftBehind && this.#next.nowMs - committedAtMs >= this.#writer.historyMs;
+    return isForgotten ? epochAfter(epoch, tag) : epoch;
   }
 
   #expiresAtMs(): number | null {
