@@ -241,7 +241,7 @@ export interface Endpoint {
 
   /**
    * Sets `/ready` to 503, waits until load balancers have noticed, then closes the connections with 1012, no faster
-   * than the other nodes can accept them.
+   * than the other nodes can accept them. Running tasks of rooms get the rest of `drain.timeoutMs` to finish.
    *
    * @example
    * ```ts

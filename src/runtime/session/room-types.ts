@@ -11,7 +11,7 @@ export interface Room<State, Sends> {
   readonly topic: string;
   /** The state. Change it in place, or assign a new one. It must remain plain JSON. */
   state: State;
-  /** The time in milliseconds since 1970, by the clock that most nodes agree on. */
+  /** The time in milliseconds since 1970, by the clock of PostgreSQL, Redis or NATS. With other stores, by that of most nodes. */
   readonly now: number;
 
   /**
