@@ -9,7 +9,13 @@ const cluster = useRoomCluster();
 const topics = (count: number) => Array.from({ length: count }, (_, index) => `room:${index}`);
 
 function topicsOwnedBy(owner: RoomNode): string[] {
-  const candidates = cluster().nodes.map(({ name }) => ({ node: name, stateVersion: 1, isAvailable: true }));
+  const candidates = cluster().nodes.map(({ name }) => ({
+    node: name,
+    stateVersion: 1,
+    isLeaving: false,
+    isSuspect: false,
+    hasTask: () => false,
+  }));
   return topics(50).filter((topic) => rankNodes(topic, candidates)[0] === owner.name);
 }
 
