@@ -18,6 +18,12 @@ const ROOM = "room:1";
 /** Far enough in the future that no store takes it for the past. */
 const SOME_TIME_MS = 4_000_000_000_000;
 
+/** No clock that runs shows an earlier time. */
+const PAST_TIME_MS = 1_600_000_000_000;
+
+/** Even a store in memory needs more than a millisecond to tell its time this often. */
+const TIME_READS_MAX = 100_000;
+
 let lastTag = 0;
 
 /** The write after `previous`, or the first one of a room. */
@@ -91,6 +97,22 @@ const checks: Readonly<Record<string, Check>> = {
     await commit(first, undefined);
     assert.equal(first.identity, second.identity);
     assert.equal((await first.read(ROOM)).epoch, (await second.read(ROOM)).epoch);
+  },
+
+  "tells its time in milliseconds, by one clock for all nodes, if it has `now`": async (first, second) => {
+    if (first.now === undefined || second.now === undefined) return;
+
+    const startMs = await first.now();
+    assert.ok(
+      startMs > PAST_TIME_MS && startMs < SOME_TIME_MS,
+      `${startMs} is not in milliseconds since 1970`,
+    );
+
+    let laterMs = startMs;
+    for (let reads = 0; laterMs === startMs && reads < TIME_READS_MAX; reads++) laterMs = await second.now();
+
+    assert.ok(laterMs > startMs, "the time stands still, or the second node is behind");
+    assert.ok((await first.now()) >= laterMs, "the first node is behind");
   },
 
   "keeps its epoch while it loses nothing": async (first, second) => {

@@ -77,6 +77,9 @@ describe("the cases", () => {
     "changes its epoch with each write": (store) => ({
       read: async (room) => ({ ...(await store.read(room)), epoch: String(await store.tags([room])) }),
     }),
+    "tells its time in seconds": () => ({ now: async () => Date.now() / 1_000 }),
+    "tells its time in microseconds": () => ({ now: async () => Date.now() * 1_000 }),
+    "tells the time of its start": () => ({ now: async () => performance.timeOrigin }),
     "has a fixed identity": () => ({ identity: "fixed" }),
   };
 

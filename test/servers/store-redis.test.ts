@@ -99,6 +99,7 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
       const rooms = await openRooms(storeAt(server, prefix));
       expect(await rooms.write(write)).toBe(true);
       expect(await rooms.tags(["room:2", write.room])).toEqual([undefined, write.tag]);
+      expect(await rooms.now?.()).toBeLessThanOrEqual(Date.now());
       write = writeAfter(write);
     }
   });
@@ -114,7 +115,10 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
     await redisStore(options).markRestored?.();
 
     expect(node.countLines("NOPERM")).toBe(0);
-    expect((await openRooms(redisStore(options))).dataLossRisk).toContain("set appendonly to yes");
+
+    const rooms = await openRooms(redisStore(options));
+    expect(await rooms.now?.()).toBeLessThanOrEqual(Date.now());
+    expect(rooms.dataLossRisk).toContain("set appendonly to yes");
   });
 
   it.each([

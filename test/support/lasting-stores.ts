@@ -175,12 +175,12 @@ async function startNatsServer(): Promise<StoreServer> {
     for (let sequence = Math.max(state.first_seq, 1); sequence <= state.last_seq; sequence++) {
       if (state.deleted?.includes(sequence)) continue;
 
-      type Answer = { message: { subject: string; data: string } };
+      type Answer = { message: { subject: string; data?: string } };
       const { message } = await askJetStream<Answer>(server, `STREAM.MSG.GET.${name}`, { seq: sequence });
       messages.push({
         sequence,
         subject: message.subject,
-        data: encode(Buffer.from(message.data, "base64")),
+        data: encode(Buffer.from(message.data ?? "", "base64")),
       });
     }
     return { config, messages };

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { RoomStore, RoomWrite, Store } from "simurgh";
 import type { OpenRoomStores } from "simurgh/testing";
 import { onTestFinished } from "vitest";
+import type { Clock } from "../../src/contracts/clock.js";
 import { systemParts } from "./pubsub-engines.js";
 
 let lastId = 0;
@@ -29,9 +30,18 @@ export function openerOf(createStore: (prefix: string) => Store): OpenRoomStores
   };
 }
 
+/** The clock of this machine, with a wrong time of day. */
+export function clockAheadBy(aheadMs: number): Clock {
+  return { ...systemParts.clock, now: () => Date.now() + aheadMs };
+}
+
 /** Opens the rooms of a store until the test ends. */
-export async function openRooms(store: Store, logMs = 150_000): Promise<RoomStore> {
-  const rooms = await store.rooms({ ...systemParts, logMs });
+export async function openRooms(
+  store: Store,
+  logMs = 150_000,
+  clock = systemParts.clock,
+): Promise<RoomStore> {
+  const rooms = await store.rooms({ ...systemParts, clock, logMs });
   onTestFinished(() => rooms.close());
   return rooms;
 }

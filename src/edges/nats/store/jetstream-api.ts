@@ -31,7 +31,9 @@ export interface StreamConfig {
 export interface StreamInfo {
   readonly config: StreamConfig;
   /** `subjects` has those that the request has asked for, if they have messages. */
-  readonly state: { readonly last_seq: number; readonly subjects?: object };
+  readonly state: { readonly last_seq: number; readonly last_ts: string; readonly subjects?: object };
+  /** The time of the server that answers. Version 2.9 leaves it out. */
+  readonly ts?: string;
   /** A single server leaves out the name, or all of it. */
   readonly cluster?: { readonly name?: string; readonly leader?: string };
 }

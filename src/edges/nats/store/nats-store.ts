@@ -74,6 +74,7 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
     isNew,
     recordBytesMax,
     dataLossRisk,
+    now: () => connection.use(({ rooms }) => rooms.now()),
     read: (room) => connection.use(async ({ rooms, epoch }) => ({ record: await rooms.read(room), epoch })),
     tags: (names) => connection.use(({ rooms }) => rooms.tags(names)),
     log: (room, afterVersion) => connection.use(({ rooms }) => rooms.log(room, afterVersion)),

@@ -75,6 +75,11 @@ class RoomStreams {
     this.dueIndex = new DueIndex(due, clock, (room) => this.#readHead(room));
   }
 
+  /** The log tells the time, because its messages expire, also those that only ask for the time. */
+  now(): Promise<number> {
+    return this.#log.now();
+  }
+
   /** The text of a record. It belongs to the epoch of this link. */
   async read(room: string): Promise<string | undefined> {
     await this.#records.synchronize();

@@ -93,6 +93,19 @@ export class Stream<Head> {
     if (config.description !== this.#description) throw new Error(`the stream ${this.#name} has a new epoch`);
   }
 
+  /** The time of the stream's leader during this call. With version 2.9 it takes a write, which a full stream refuses. */
+  async now(): Promise<number> {
+    // The leader may be older than the server of this connection.
+    if (!this.#client.isVersion2_9) {
+      const { ts } = await this.#call<StreamInfo>("STREAM.INFO", {});
+      if (ts !== undefined) return Date.parse(ts);
+    }
+
+    await this.touch("barrier");
+    const { state } = await this.#call<StreamInfo>("STREAM.INFO", {});
+    return Date.parse(state.last_ts);
+  }
+
   /** Resolves with the sequence of the message. The stream ignores a message with the `id` of a recent one. */
   async add(subject: string, head: Head, body = "", id?: string): Promise<number> {
     const fields = id === undefined ? {} : { "Nats-Msg-Id": id };

@@ -33,6 +33,13 @@ export class PostgresRooms implements RoomStore {
     database.removeExpiredRows(["room_log"]);
   }
 
+  async now(): Promise<number> {
+    const [row] = await this.#database.query<{ now_ms: string }>(
+      "select floor(extract(epoch from clock_timestamp()) * 1000)::bigint as now_ms",
+    );
+    return Number(row?.now_ms);
+  }
+
   read(room: string): Promise<StoredRoom> {
     return this.#reads.add(room);
   }

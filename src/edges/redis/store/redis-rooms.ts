@@ -86,6 +86,11 @@ export class RedisRooms implements RoomStore {
     return this.#id ?? "";
   }
 
+  async now(): Promise<number> {
+    const [seconds, microseconds] = textsOf(await this.#run(roomScripts.time, [this.#keys.store]));
+    return Number(seconds) * 1_000 + Math.floor(Number(microseconds) / 1_000);
+  }
+
   async read(room: string): Promise<StoredRoom> {
     const [record, epoch = ""] = textsOf(
       await this.#run(roomScripts.read, [this.#roomKey(room), this.#keys.era]),

@@ -19,6 +19,9 @@ export const roomScripts = {
 if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('HSET', KEYS[1], 'id', ARGV[1], 'format', ARGV[2], 'new', ARGV[3]) end
 return redis.call('HMGET', KEYS[1], 'id', 'format', 'new')`),
 
+  /** Unlike the command, a script can have a key, which leads it through a cluster or a proxy to the server of the rooms. */
+  time: script(`return redis.call('TIME')`),
+
   read: script(`
 local room, era = unpack(KEYS)
 return { redis.call('HGET', room, 'record') or '', redis.call('HGET', era, 'era') or '' }`),
