@@ -155,8 +155,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
       postgresStore({ url: urlOf(folder, "postgres", "app"), createTables: true }),
     );
 
-    const logs = await Promise.all(Array.from({ length: 20 }, (_, index) => rooms.log(`room:${index}`, 0)));
-    expect(logs.flat()).toEqual([]);
+    const lists = await Promise.all(Array.from({ length: 20 }, () => rooms.due(0, 1, 10)));
+    expect(lists.flat()).toEqual([]);
   });
 
   // The server counts a closed connection until its process has ended, so it could refuse a second one.
@@ -227,7 +227,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     const rooms = await store.rooms({ ...systemParts, logMs: 1_000 });
 
     relay.silence();
-    const requests = Promise.allSettled([1, 2, 3, 4].map((index) => rooms.log(`room:${index}`, 0)));
+    const requests = Promise.allSettled([1, 2, 3, 4].map((untilMs) => rooms.due(0, untilMs, 10)));
     await until(() => relay.connections === 3, "the pool opens its other connections");
     await rooms.close();
 

@@ -1,7 +1,7 @@
 import net from "node:net";
 import { onTestFinished } from "vitest";
 
-/** A TCP relay that can drop all data without closing connections. */
+/** A TCP relay that can delay answers, and drop all data without closing connections. */
 export class Relay {
   readonly address: string;
   readonly #server: net.Server;
@@ -16,6 +16,10 @@ export class Relay {
   answeredBytes = 0;
   /** What the relay has dropped, in both directions. */
   droppedBytes = 0;
+  /** How long each answer waits. Lower it only while none is waiting. */
+  delayMs = 0;
+  /** The longest chain so far of requests that each came after the answer to the one before. It is counted only with a delay. */
+  roundTrips = 0;
 
   private constructor(server: net.Server, target: string) {
     this.#server = server;
@@ -75,15 +79,26 @@ export class Relay {
     this.answeredBytes += bytes.length;
   }
 
+  #answerLater(near: net.Socket, bytes: Buffer, roundTrip: number): void {
+    setTimeout(() => {
+      this.roundTrips = Math.max(this.roundTrips, roundTrip);
+      near.write(bytes);
+    }, this.delayMs);
+  }
+
   #join(near: net.Socket, far: net.Socket): void {
     const pair = [near, far] as const;
     this.#pairs.add(pair);
     this.accepted++;
+    let roundTrip = 0;
+
     for (const [from, to] of [pair, [far, near] as const]) {
       from.on("data", (bytes) => {
         if (from === far) this.#onAnswer(bytes);
+        else roundTrip = this.roundTrips + 1;
 
         if (this.#silent) this.droppedBytes += bytes.length;
+        else if (from === far && this.delayMs > 0) this.#answerLater(near, bytes, roundTrip);
         else to.write(bytes);
       });
       from.on("error", () => {});

@@ -4,13 +4,11 @@ import { SNAPSHOTS_DUE_AT_MS } from "../../../core/rooms/snapshots.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
+import { type EntryHead, readEntries } from "./room-log.js";
 import { REREAD_BYTES_MAX, type Stream, type StreamMessage } from "./stream.js";
 
 /** Rooms whose last record a node remembers, so that it can write them without a read. */
 const REMEMBERED_MAX = 10_000;
-
-/** Up to this number of entries, a log is read backwards from its record. Otherwise all of it is read. */
-const STEPS_BACK_MAX = 32;
 
 /** What a message needs beside the text of its record. */
 const HEAD_BYTES_MAX = 1_000;
@@ -23,12 +21,6 @@ interface RecordHead {
   readonly entry: number;
   /** The sequence of the last marker that a writer has added for it. */
   readonly marker?: number | undefined;
-}
-
-interface EntryHead {
-  readonly version: number;
-  /** The sequence of the entry of the commit before, or 0. */
-  readonly previous: number;
 }
 
 type KnownRecord = RecordHead & { readonly sequence: number; readonly isLarge: boolean };
@@ -95,21 +87,10 @@ class RoomStreams {
 
   async log(room: string, afterVersion: number): Promise<string[]> {
     const [record] = await Promise.all([this.#readHead(room), this.#log.synchronize()]);
-    const entries: string[] = [];
-    let sequence = record?.entry ?? 0;
+    if (record === undefined) return [];
 
-    while (sequence > 0 && entries.length < STEPS_BACK_MAX) {
-      const entry = await this.#log.at(sequence);
-      if (entry === undefined) return entries;
-
-      if (entry.head.version > afterVersion) entries.push(entry.body.toString());
-      sequence = entry.head.version > afterVersion + 1 ? entry.head.previous : 0;
-    }
-    if (sequence === 0) return entries;
-
-    const earlier = await this.#log.range(subjectOf(room), 1, sequence);
-    const wanted = earlier.filter((entry) => entry.sequence <= sequence && entry.head.version > afterVersion);
-    return entries.concat(wanted.map(({ body }) => body.toString()));
+    const entries = await readEntries(this.#log, subjectOf(room), record, afterVersion);
+    return entries.map(({ body }) => body.toString());
   }
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {

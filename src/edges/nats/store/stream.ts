@@ -12,15 +12,16 @@ import {
   type StreamConfig,
   type StreamInfo,
 } from "./jetstream-api.js";
+import { RangeSearch } from "./range-search.js";
 
-/** A few messages are read one by one. For more, a consumer is worth its cost. */
+/** A few messages are read with a request each. For more, a consumer is worth its cost. */
 const SINGLE_READS_MAX = 16;
 
 /** A larger message is not downloaded again only to see whether it is still the last one: two small requests cost less. */
 export const REREAD_BYTES_MAX = 2_048;
 
 /** One request to a consumer. */
-const PULL = { batch: 2_000, max_bytes: 16_000_000, no_wait: true };
+const PULL = { batch: 20_000, max_bytes: 16_000_000, no_wait: true };
 
 /** A server may leave a request to a consumer without an end if its messages are deleted meanwhile. Single reads then go on. */
 const PULL_SILENCE_MS = 500;
@@ -31,6 +32,8 @@ const NO_LEADER = { attempts: 10, pauseMs: 200 };
 interface Consumer {
   readonly name: string;
   readonly num_pending: number;
+  /** `max_batch` is set if the server limits the messages of one request. */
+  readonly config: { readonly max_batch?: number };
 }
 
 interface Acknowledgement {
@@ -161,28 +164,29 @@ export class Stream<Head> {
     const { state } = await this.#call<StreamInfo>("STREAM.INFO", { subjects_filter: filter });
     if (Object.keys(state.subjects ?? {}).length === 0 || state.last_seq < sequence) return false;
 
-    return state.last_seq === sequence || !(await this.#get({ seq: sequence + 1, next_by_subj: filter }));
+    return state.last_seq === sequence || !(await this.next(subject, sequence + 1));
   }
 
   at(sequence: number): Promise<StreamMessage<Head> | undefined> {
     return this.#get({ seq: sequence });
   }
 
+  /** The first message of a subject from a sequence on. */
+  next(subject: string, from: number): Promise<StreamMessage<Head> | undefined> {
+    return this.#get({ seq: from, next_by_subj: `${this.#base}.${subject}` });
+  }
+
   /** The messages of a subject from one sequence up to another one, or somewhat further. */
   async range(subject: string, from: number, until: number): Promise<StreamMessage<Head>[]> {
-    const filter = `${this.#base}.${subject}`;
-    let messages: StreamMessage<Head>[] = [];
-    const nextSequence = () => (messages.at(-1)?.sequence ?? from - 1) + 1;
+    const search = new RangeSearch({ from, until }, (sequence) => this.next(subject, sequence));
+    await search.read(SINGLE_READS_MAX);
 
-    for (let reads = 0; nextSequence() <= until; reads++) {
-      // A consumer may be refused, or run on a replica that is behind, so single reads fetch what it leaves out.
-      if (reads === SINGLE_READS_MAX) messages = messages.concat(await this.#consume(filter, nextSequence()));
+    const { firstUnread } = search;
+    if (firstUnread !== undefined) search.add(await this.#consume(`${this.#base}.${subject}`, firstUnread));
 
-      const next = await this.#get({ seq: nextSequence(), next_by_subj: filter });
-      if (next === undefined) break;
-      messages.push(next);
-    }
-    return messages;
+    // A consumer may be refused, or run on a replica that is behind, so single reads fetch what it leaves out.
+    await search.read();
+    return search.messages();
   }
 
   /** The subjects that have messages. */
@@ -269,15 +273,19 @@ export class Stream<Head> {
   }
 
   async #consume(filter: string, from: number): Promise<StreamMessage<Head>[]> {
+    const beganAtMs = performance.now();
     const created = await this.#createConsumer(filter, from);
     if (created === undefined) return [];
 
-    const { name, num_pending } = created;
+    const roundTripMs = performance.now() - beganAtMs;
+    const { name, num_pending, config } = created;
+    const batchMax = Math.min(PULL.batch, config.max_batch ?? PULL.batch);
     const consumer = `${this.#name}.${name}`;
     const messages: StreamMessage<Head>[] = [];
 
     while (messages.length < num_pending) {
-      const pulled = await this.#pull(consumer, Math.min(PULL.batch, num_pending - messages.length));
+      const batch = Math.min(batchMax, num_pending - messages.length);
+      const pulled = await this.#pull(consumer, batch, roundTripMs + PULL_SILENCE_MS);
       messages.push(...pulled.messages);
       // After a silence, the next pull could skip what was on its way.
       if (pulled.messages.length === 0 || pulled.wasSilent) break;
@@ -291,6 +299,7 @@ export class Stream<Head> {
   async #pull(
     consumer: string,
     batch: number,
+    silenceMs: number,
   ): Promise<{ messages: StreamMessage<Head>[]; wasSilent: boolean }> {
     const { connection, createInbox } = this.#client;
     const reply = createInbox();
@@ -304,7 +313,7 @@ export class Stream<Head> {
     const silence = setTimeout(() => {
       wasSilent = true;
       subscription.unsubscribe();
-    }, PULL_SILENCE_MS);
+    }, silenceMs);
 
     for await (const message of subscription) {
       silence.refresh();

@@ -3,7 +3,23 @@ import { Batcher } from "../../servers/batcher.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
 
-/** Rooms in the tables `rooms` and `room_log`. The writes of one turn are one statement, and so are the reads. */
+/** What a log counts for in a batch. Its real size is not known before it is read. */
+const LOG_BYTES = 100_000;
+
+interface LogRequest {
+  readonly key: string;
+  readonly afterVersion: number;
+}
+
+interface Removal {
+  readonly key: string;
+  readonly tag: string;
+}
+
+/**
+ * Rooms in the tables `rooms` and `room_log`. The requests of one kind and one turn are one statement, because a connection runs only one
+ * statement in each round trip.
+ */
 export class PostgresRooms implements RoomStore {
   readonly identity: string;
   readonly isNew: boolean;
@@ -16,6 +32,12 @@ export class PostgresRooms implements RoomStore {
   readonly #keyOf: (room: string) => string;
 
   readonly #reads = new Batcher((rooms: readonly string[]) => this.#readAll(rooms));
+  readonly #tags = new Batcher((keys: readonly string[]) => this.#readTags(keys));
+  readonly #logs = new Batcher(
+    (requests: readonly LogRequest[]) => this.#readLogs(requests),
+    () => LOG_BYTES,
+  );
+  readonly #removals = new Batcher((removals: readonly Removal[]) => this.#removeAll(removals));
   readonly #writes = new Batcher(
     (writes: readonly RoomWrite[]) => this.#writeAll(writes),
     ({ record, entry }) => record.length + entry.length,
@@ -44,32 +66,20 @@ export class PostgresRooms implements RoomStore {
     return this.#reads.add(room);
   }
 
-  async tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
-    const keys = rooms.map(this.#keyOf);
-    const rows = await this.#database.query<{ key: string; tag: string }>(
-      `select key, tag from ${this.#schema}.rooms where key = any (${literalArray(keys)})`,
-    );
-
-    const tags = new Map(rows.map(({ key, tag }) => [key, tag]));
-    return keys.map((key) => tags.get(key));
+  tags(rooms: readonly string[]): Promise<(string | undefined)[]> {
+    return Promise.all(rooms.map((room) => this.#tags.add(this.#keyOf(room))));
   }
 
-  async log(room: string, afterVersion: number): Promise<string[]> {
-    const rows = await this.#database.query<{ entry: string }>(
-      `select entry from ${this.#schema}.room_log where key = ${literal(this.#keyOf(room))} and version > ${afterVersion}`,
-    );
-    return rows.map(({ entry }) => entry);
+  log(room: string, afterVersion: number): Promise<string[]> {
+    return this.#logs.add({ key: this.#keyOf(room), afterVersion });
   }
 
   write(write: RoomWrite): Promise<boolean> {
     return this.#writes.add(write);
   }
 
-  async remove(room: string, tag: string): Promise<void> {
-    const key = literal(this.#keyOf(room));
-    await this.#database.query(
-      `delete from ${this.#schema}.rooms where key = ${key} and tag = ${literal(tag)}`,
-    );
+  remove(room: string, tag: string): Promise<void> {
+    return this.#removals.add({ key: this.#keyOf(room), tag });
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
@@ -90,6 +100,41 @@ export class PostgresRooms implements RoomStore {
       from unnest(${literalArray(rooms.map(this.#keyOf))}) with ordinality as keys (wanted, place) order by place`,
     );
     return rows.map(({ record, epoch }) => ({ record: record ?? undefined, epoch }));
+  }
+
+  async #readTags(keys: readonly string[]): Promise<(string | undefined)[]> {
+    const rows = await this.#database.query<{ key: string; tag: string }>(
+      `select key, tag from ${this.#schema}.rooms where key = any (${literalArray(keys)})`,
+    );
+
+    const tags = new Map(rows.map(({ key, tag }) => [key, tag]));
+    return keys.map((key) => tags.get(key));
+  }
+
+  async #readLogs(requests: readonly LogRequest[]): Promise<string[][]> {
+    const selects = requests.map(
+      ({ key, afterVersion }, place) => `select ${place} as place, entry from ${this.#schema}.room_log
+      where key = ${literal(key)} and version > ${afterVersion}`,
+    );
+    const rows = await this.#database.query<{ place: number; entry: string }>(selects.join(" union all "));
+
+    const logs = requests.map((): string[] => []);
+    for (const { place, entry } of rows) logs[place]?.push(entry);
+    return logs;
+  }
+
+  async #removeAll(removals: readonly Removal[]): Promise<undefined[]> {
+    const keys = literalArray(removals.map(({ key }) => key));
+    const tags = literalArray(removals.map(({ tag }) => tag));
+
+    // Rooms are locked in the order of `write_rooms`, so that the two cannot deadlock.
+    await this.#database.query(
+      `delete from ${this.#schema}.rooms where key = any (array(
+        select key from ${this.#schema}.rooms
+        where key = any (${keys}) and (key, tag) in (select * from unnest(${keys}, ${tags})) order by key for update
+      ))`,
+    );
+    return removals.map(() => undefined);
   }
 
   async #writeAll(writes: readonly RoomWrite[]): Promise<boolean[]> {
