@@ -58,6 +58,8 @@ describe.skipIf(natsServer.missing)("nodes that write one topic in JetStream", (
     const prefix = newPrefix();
     const store = natsStore({ servers: `127.0.0.1:${server.port}`, prefix });
     const clock = new FakeClock();
+    // Otherwise each node would correct it by the clock of the server.
+    clock.skip(Date.now() - clock.now());
     const engine = new Engine();
 
     const open = async (node: Node): Promise<HistoryStore> => {

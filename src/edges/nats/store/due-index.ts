@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "../../../contracts/clock.js";
 import type { DueRoom } from "../../../contracts/store.js";
+import type { CheckedTime } from "./checked-time.js";
 import type { Stream } from "./stream.js";
 
 const MINUTE_MS = 60_000;
@@ -48,6 +49,7 @@ const minuteOf = (timeMs: number) => Math.floor(timeMs / MINUTE_MS);
 export class DueIndex {
   readonly #stream: Stream<Marker>;
   readonly #clock: Clock;
+  readonly #time: CheckedTime;
   readonly #readRecord: (room: string) => Promise<DueRecord | undefined>;
   readonly #minutes = new Map<number, Minute>();
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -56,16 +58,18 @@ export class DueIndex {
   constructor(
     stream: Stream<Marker>,
     clock: Clock,
+    time: CheckedTime,
     readRecord: (room: string) => Promise<DueRecord | undefined>,
   ) {
     this.#stream = stream;
     this.#clock = clock;
+    this.#time = time;
     this.#readRecord = readRecord;
   }
 
   /** Resolves with the sequence of the marker. */
-  mark(marker: Marker, id?: string): Promise<number> {
-    const minute = minuteOf(Math.max(marker.dueAtMs, this.#clock.now()));
+  async mark(marker: Marker, id?: string): Promise<number> {
+    const minute = minuteOf(Math.max(marker.dueAtMs, await this.#time.now()));
     return this.#stream.add(String(minute), marker, "", id);
   }
 

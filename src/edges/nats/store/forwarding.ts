@@ -78,8 +78,8 @@ export class Forwarding {
   }
 
   /** Sends the next messages of a topic to the writer of its last batch, if that is another node and the topic is busy. */
-  learnRoute(subject: string, { head: { writer, atMs }, sequence }: Batch): void {
-    const isBusy = this.#host.clock.now() - atMs < BUSY_MS;
+  learnRoute(subject: string, { head: { writer, atMs }, sequence }: Batch, nowMs: number): void {
+    const isBusy = nowMs - atMs < BUSY_MS;
     if (isBusy && writer !== undefined && writer !== this.node)
       this.#routes.set(subject, { writer, sequence });
   }

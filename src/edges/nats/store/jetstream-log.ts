@@ -129,7 +129,7 @@ export class JetStreamLog implements HistoryLog {
     return this.#connection.use(async ({ subjects }) => {
       const last = await subjects.usableLast(subject);
 
-      if (mayForward) this.#forwarding.learnRoute(subject, last);
+      if (mayForward) this.#forwarding.learnRoute(subject, last, await subjects.time.now());
       if (!this.#forwarding.hasRoute(subject)) await subjects.catchUp(subject, last);
     });
   }

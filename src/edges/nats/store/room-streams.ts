@@ -2,6 +2,7 @@ import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
 import { SNAPSHOTS_DUE_AT_MS } from "../../../core/rooms/snapshots.js";
 import { topicNames } from "../../servers/topic-names.js";
+import { CheckedTime } from "./checked-time.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
 import { type EntryHead, readEntries } from "./room-log.js";
@@ -64,7 +65,7 @@ class RoomStreams {
     this.#records = records;
     this.#log = log;
     this.#clock = clock;
-    this.dueIndex = new DueIndex(due, clock, (room) => this.#readHead(room));
+    this.dueIndex = new DueIndex(due, clock, new CheckedTime(clock, log), (room) => this.#readHead(room));
   }
 
   /** The log tells the time, because its messages expire, also those that only ask for the time. */

@@ -4,6 +4,7 @@ import type { Position } from "../../../core/history/position.js";
 import { gapIdPrefix } from "../../streams/stream-gaps.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { type Batch, type BatchHead, entriesOf, fitting, type NewMessage, startOf } from "./batch.js";
+import { CheckedTime } from "./checked-time.js";
 import { ExpiringMap } from "./expiring-map.js";
 import { REREAD_BYTES_MAX, type Stream } from "./stream.js";
 import { TopicTail } from "./topic-tail.js";
@@ -54,6 +55,9 @@ const createEpoch = () => `e${randomBytes(8).toString("hex")}`;
  * the writer gives the offsets, and its batch counts only if it follows the last batch of the subject.
  */
 export class TopicSubjects {
+  /** The clock for the times of batches. */
+  readonly time: CheckedTime;
+
   readonly #stream: Stream<BatchHead>;
   readonly #storeEpoch: string;
   readonly #batchBytesMax: number;
@@ -65,6 +69,7 @@ export class TopicSubjects {
   readonly #largeEnds: ExpiringMap<TopicEnd>;
 
   constructor(stream: Stream<BatchHead>, settings: SubjectSettings, host: StoreHistoryHost) {
+    this.time = new CheckedTime(host.clock, stream);
     this.#stream = stream;
     this.#storeEpoch = settings.storeEpoch;
     this.#batchBytesMax = settings.batchBytesMax;
@@ -100,13 +105,13 @@ export class TopicSubjects {
   }
 
   async read(subject: string, after?: number): Promise<StreamPage> {
-    const { clock, limits } = this.#host;
     const last = await this.usableLast(subject);
     // A node that follows the topic may need more than a client can ask for, so that a burst does not look like a loss.
     const oldest = after === undefined ? last.head.replayFrom : last.head.idsFrom;
     const batches = await this.#readBack(subject, last, after ?? 0, oldest);
 
-    const firstFresh = batches.findIndex(({ head }) => head.atMs >= clock.now() - limits.ttlMs);
+    const freshFromMs = (await this.time.now()) - this.#host.limits.ttlMs;
+    const firstFresh = batches.findIndex(({ head }) => head.atMs >= freshFromMs);
     const entries = firstFresh < 0 ? [] : batches.slice(firstFresh).flatMap(entriesOf);
     return { last: last.head.last, entries: entries.filter(({ at }) => at.offset > (after ?? 0)) };
   }
@@ -116,11 +121,12 @@ export class TopicSubjects {
    * ones, until `catchUp` was called. MUST NOT be called again for a subject until it has settled.
    */
   async write(subject: string, requests: readonly WriteRequest[]): Promise<Written[]> {
+    const nowMs = await this.time.now();
     const tail = this.#tails.get(subject);
     if (!tail?.isCurrent) return requests.map(() => ({ placements: [], sequence: 0 }));
 
     const accepted = requests.map((request) => (this.#accepts(request, tail) ? request.messages : []));
-    const placements = await this.#writeMessages(subject, tail, accepted.flat());
+    const placements = await this.#writeMessages(subject, tail, accepted.flat(), nowMs);
     this.#tails.set(subject, tail);
 
     if (tail.obsoleteBatches >= OBSOLETE_MAX) await this.#stream.removeBefore(subject, tail.takeObsolete());
@@ -157,6 +163,7 @@ export class TopicSubjects {
     subject: string,
     tail: TopicTail,
     messages: readonly NewMessage[],
+    nowMs: number,
   ): Promise<Placement[]> {
     const unknown = tail.unknownOf(messages);
     const { epoch, offset } = tail.lastHead.last;
@@ -166,7 +173,7 @@ export class TopicSubjects {
       const next = fitting(unknown.slice(written), this.#batchBytesMax);
       if (next.length === 0) throw new RangeError("a message is too large for NATS; raise max_payload");
 
-      const head = tail.headOf(next, this.#writer, this.#host.clock.now());
+      const head = tail.headOf(next, this.#writer, nowMs);
       const body = Buffer.concat(next.map(({ data }) => data));
       const sequence = await this.#stream.addAfter(head.previous, subject, head, body);
 
@@ -193,10 +200,10 @@ export class TopicSubjects {
   /** The last batch of a subject. Writes one if there is none, if JetStream may have lost some, or if it expires soon. */
   async usableLast(subject: string): Promise<Batch> {
     for (;;) {
+      const nowMs = await this.time.now();
       await this.#stream.synchronize();
       const last = await this.#stream.last(subject);
 
-      const nowMs = this.#host.clock.now();
       const isUsable = last?.head.storeEpoch === this.#storeEpoch && nowMs - last.head.atMs < positionMs / 2;
       if (isUsable) return last;
 
