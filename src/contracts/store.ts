@@ -92,6 +92,7 @@ export interface RoomStore {
   /**
    * Entries of the commits after a version, in any order. MUST have the entry of each successful write that is younger than `logMs`.
    * MAY have others, such as those of failed writes: so a store without transactions writes the entry first, and then the record.
+   * SHOULD leave out entries that are more than a few seconds older than `logMs`, because a node takes the ids in all of them for recent.
    */
   log(room: string, afterVersion: number): Promise<readonly string[]>;
 

@@ -1,17 +1,20 @@
 /** The rules of `RoomStore` that take minutes. `roomStoreCases` cannot test them, because it does not control the clock of a store. */
 
+import { readdirSync, statSync, utimesSync } from "node:fs";
+import { join } from "node:path";
 import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Clock } from "../../src/contracts/clock.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { systemParts } from "../support/pubsub-engines.js";
-import { newStoreFolder, writeAfter } from "../support/room-stores.js";
+import { clockAheadBy, newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
 
 const logMs = 150_000;
 
 /** Lets a node use a store and close it, which waits for the store's own work. */
 async function withNode<Result>(
   store: Store,
-  clock: FakeClock,
+  clock: Clock,
   work: (rooms: RoomStore) => Promise<Result>,
 ): Promise<Result> {
   const rooms = await store.rooms({ clock, logger: systemParts.logger, logMs });
@@ -22,28 +25,70 @@ async function withNode<Result>(
   }
 }
 
+/** Files have the real time, so they get older only in this way. */
+function ageFiles(folder: string, byMs: number): void {
+  for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
+    const path = join(folder, name);
+    const time = new Date(statSync(path).mtimeMs - byMs);
+    utimesSync(path, time, time);
+  }
+}
+
 describe.each([
-  ["memory", memoryStore],
-  ["files", () => fileStore({ folder: newStoreFolder() })],
+  ["memory", () => memoryStore()],
+  ["files", (folder: string) => fileStore({ folder })],
 ])("the room store in %s", (_name, createStore) => {
   function setUp() {
-    const store = createStore();
+    const folder = newStoreFolder();
+    const store = createStore(folder);
     const clock = new FakeClock();
-    // Files have the real time.
     clock.skip(Date.now() - clock.now());
+
+    /** No timer runs. */
+    function skip(byMs: number): void {
+      clock.skip(byMs);
+      ageFiles(folder, byMs);
+    }
 
     const use = <Result>(work: (rooms: RoomStore) => Promise<Result>) => withNode(store, clock, work);
 
     /** A node runs until this time, and asks for due rooms as nodes do. */
     const runUntil = (timeMs: number) =>
       use(async (rooms) => {
-        clock.skip(timeMs - clock.now());
+        skip(timeMs - clock.now());
         clock.pass(0);
         await rooms.due(0, timeMs, 10);
       });
 
-    return { clock, use, runUntil };
+    return { store, clock, use, skip, runUntil };
   }
+
+  it("leaves out an entry a few seconds after logMs, and not a younger one, before it has tidied", async () => {
+    const { clock, use, skip } = setUp();
+    const old = writeAfter();
+    const young = writeAfter(old);
+
+    // Both are written in the first seconds of a minute.
+    skip(60_000 - (clock.now() % 60_000));
+    await use((rooms) => rooms.write(old));
+    skip(15_000);
+    await use((rooms) => rooms.write(young));
+    skip(logMs - 8_000);
+
+    expect(await use((rooms) => rooms.log("room:1", 0))).toEqual([young.entry]);
+  });
+
+  it("keeps a young entry on a node whose clock is ahead", async () => {
+    const { store, clock } = setUp();
+    const ahead = { ...clockAheadBy(3_600_000), every: clock.every.bind(clock) };
+    const write = writeAfter();
+
+    await withNode(store, ahead, async (rooms) => {
+      await rooms.write(write);
+      clock.pass(60_000);
+    });
+    expect(await withNode(store, ahead, (rooms) => rooms.log("room:1", 0))).toEqual([write.entry]);
+  });
 
   it("keeps an entry for logMs, removes it within a minute more, and keeps the record", async () => {
     const { clock, use, runUntil } = setUp();
@@ -104,5 +149,24 @@ describe.each([
 
     await use((rooms) => rooms.write(writeAfter()));
     expect(clock.pending).toBe(0);
+  });
+});
+
+describe("the room store in files, when the clock of the machine jumps ahead", () => {
+  it("keeps its entries for logMs more", async () => {
+    const folder = newStoreFolder();
+    const clock = new FakeClock();
+    const rooms = await openRooms(fileStore({ folder }), logMs, clock);
+    const write = writeAfter();
+    await rooms.write(write);
+
+    const realNow = Date.now;
+    const jumped = vi.spyOn(Date, "now").mockImplementation(() => realNow() + 3_600_000);
+    onTestFinished(() => jumped.mockRestore());
+    ageFiles(folder, 3_600_000);
+    expect(await rooms.log("room:1", 0)).toEqual([write.entry]);
+
+    clock.skip(logMs + 1);
+    expect(await rooms.log("room:1", 0)).toEqual([]);
   });
 });

@@ -106,7 +106,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
     const write = writeAfter();
     await rooms.write(write);
 
-    await until(async () => (await rooms.log(write.room, 0)).length === 0, "the log is empty");
+    const findEntry = () => database.client.query("select from simurgh.room_log where tag = $1", [write.tag]);
+    await until(async () => (await findEntry()).rowCount === 0, "the log is empty");
     expect((await rooms.read(write.room)).record).toBe(write.record);
   });
 

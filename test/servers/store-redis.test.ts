@@ -77,15 +77,18 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
   });
 
   it("removes old entries from the log of a busy room", async () => {
-    const rooms = await openRooms(storeAt(shared), 1_000);
+    const rooms = await openRooms(storeAt(shared, "busy"), 1_000);
+    const admin = await createClient({ url: `redis://127.0.0.1:${shared.port}` }).connect();
+    onTestFinished(() => admin.destroy());
     const first = writeAfter();
     await rooms.write(first);
 
+    const [key = expect.fail("no log")] = await admin.keys("{busy}:rooms:log:*");
     let last = first;
     await until(async () => {
       last = writeAfter(last);
       await rooms.write(last);
-      return !(await rooms.log(first.room, 0)).includes(first.entry);
+      return (await admin.zCount(key, first.version, first.version)) === 0;
     }, "the first entry is gone");
     expect(await rooms.log(first.room, 0)).toContain(last.entry);
   });

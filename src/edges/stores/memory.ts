@@ -76,6 +76,8 @@ class MemoryRooms implements RoomStore {
   }
 
   async log(room: string, afterVersion: number): Promise<string[]> {
+    this.#removeOldEntries();
+
     const entries = [...(this.#data.logs.get(room) ?? [])];
     return entries.filter(({ version }) => version > afterVersion).map(({ text }) => text);
   }

@@ -1,6 +1,6 @@
 /** Reads the log of one room from the stream that all rooms share, in few round trips. */
 
-import type { Stream, StreamMessage } from "./stream.js";
+import type { StoredMessage, Stream } from "./stream.js";
 
 /** Up to this number of entries are read backwards from the record, with a round trip for each. */
 const STEPS_BACK_MAX = 4;
@@ -14,7 +14,7 @@ export interface EntryHead {
   readonly previous: number;
 }
 
-type Entry = StreamMessage<EntryHead>;
+type Entry = StoredMessage<EntryHead>;
 
 /** The entries after a version, up to that of a record. `record.entry` is its sequence. */
 export async function readEntries(

@@ -36,13 +36,13 @@ function knownRecord(
 const subjectOf = topicNames("room", ".");
 
 /** Opens the three streams of rooms. */
-export async function openRoomStreams(open: StreamOpener, { clock, logMs }: RoomStoreHost) {
+export async function openRoomStreams(open: StreamOpener, host: RoomStoreHost) {
   const records = await open<RecordHead>({ kind: "rooms", keepsOnlyLast: true });
-  const log = await open<EntryHead>({ kind: "log", maxAgeMs: logMs });
+  const log = await open<EntryHead>({ kind: "log", maxAgeMs: host.logMs });
   const due = await open<Marker>({ kind: "due" });
 
   return {
-    rooms: new RoomStreams(records.stream, log.stream, due.stream, clock),
+    rooms: new RoomStreams(records.stream, log.stream, due.stream, host),
     identity: records.id,
     isNew: records.isNew,
     recordBytesMax: records.stream.messageBytesMax - HEAD_BYTES_MAX,
@@ -58,13 +58,20 @@ class RoomStreams {
   readonly #records: Stream<RecordHead>;
   readonly #log: Stream<EntryHead>;
   readonly #clock: Clock;
+  readonly #logMs: number;
   /** The least recently used first. They may be outdated. */
   readonly #remembered = new Map<string, KnownRecord>();
 
-  constructor(records: Stream<RecordHead>, log: Stream<EntryHead>, due: Stream<Marker>, clock: Clock) {
+  constructor(
+    records: Stream<RecordHead>,
+    log: Stream<EntryHead>,
+    due: Stream<Marker>,
+    { clock, logMs }: RoomStoreHost,
+  ) {
     this.#records = records;
     this.#log = log;
     this.#clock = clock;
+    this.#logMs = logMs;
     this.dueIndex = new DueIndex(due, clock, new CheckedTime(clock, log), (room) => this.#readHead(room));
   }
 
@@ -87,11 +94,17 @@ class RoomStreams {
   }
 
   async log(room: string, afterVersion: number): Promise<string[]> {
-    const [record] = await Promise.all([this.#readHead(room), this.#log.synchronize()]);
+    const [record, nowMs] = await Promise.all([
+      this.#readHead(room),
+      this.#log.latestTime(),
+      this.#log.synchronize(),
+    ]);
     if (record === undefined) return [];
 
     const entries = await readEntries(this.#log, subjectOf(room), record, afterVersion);
-    return entries.map(({ body }) => body.toString());
+    // The stream removes old entries itself, but an operator may have raised its `max_age`.
+    const recent = entries.filter(({ storedAtMs }) => storedAtMs >= nowMs - this.#logMs);
+    return recent.map(({ body }) => body.toString());
   }
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {

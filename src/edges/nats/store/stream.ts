@@ -47,15 +47,22 @@ export interface StreamMessage<Head> extends HeadAndBody<Head> {
   readonly sequence: number;
 }
 
-function decode<Head>(sequence: number, bytes: Buffer): StreamMessage<Head> {
-  const { head, body } = splitHeadAndBody<Head>(bytes);
-  return { sequence, head, body };
+/** A message that was read from a stream. */
+export interface StoredMessage<Head> extends StreamMessage<Head> {
+  /** By the clock of the stream's leader. */
+  readonly storedAtMs: number;
 }
 
-/** The sequence in the subject for acknowledgements: `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.…`. */
-function sequenceOf({ reply = "" }: Msg): number {
+function decode<Head>(sequence: number, storedAtMs: number, bytes: Buffer): StoredMessage<Head> {
+  const { head, body } = splitHeadAndBody<Head>(bytes);
+  return { sequence, storedAtMs, head, body };
+}
+
+/** The subject for acknowledgements is `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.number.time.…`. */
+function decodePulled<Head>({ reply = "", data }: Msg): StoredMessage<Head> {
   const tokens = reply.split(".");
-  return Number(tokens[tokens.length === 9 ? 5 : 7]);
+  const [sequence, , nanoseconds] = tokens.slice(tokens.length === 9 ? 5 : 7);
+  return decode(Number(sequence), Number(nanoseconds) / NANOSECONDS_PER_MS, Buffer.from(data));
 }
 
 /** One stream, over one connection. Subjects are given without the part that all subjects of the stream share. */
@@ -109,6 +116,12 @@ export class Stream<Head> {
     return Date.parse(state.last_ts);
   }
 
+  /** Like `now`, without a write. With version 2.9 it is the time of the last write or call of `now`, by any node. */
+  async latestTime(): Promise<number> {
+    const { ts, state } = await this.#infos.add(null);
+    return Date.parse(ts ?? state.last_ts);
+  }
+
   /** Resolves with the sequence of the message. The stream ignores a message with the `id` of a recent one. */
   async add(subject: string, head: Head, body = "", id?: string): Promise<number> {
     const fields = id === undefined ? {} : { "Nats-Msg-Id": id };
@@ -144,7 +157,7 @@ export class Stream<Head> {
     if (this.#isReplicated) await this.#barriers.add(null);
   }
 
-  last(subject: string): Promise<StreamMessage<Head> | undefined> {
+  last(subject: string): Promise<StoredMessage<Head> | undefined> {
     return this.#get({ last_by_subj: `${this.#base}.${subject}` });
   }
 
@@ -167,17 +180,17 @@ export class Stream<Head> {
     return state.last_seq === sequence || !(await this.next(subject, sequence + 1));
   }
 
-  at(sequence: number): Promise<StreamMessage<Head> | undefined> {
+  at(sequence: number): Promise<StoredMessage<Head> | undefined> {
     return this.#get({ seq: sequence });
   }
 
   /** The first message of a subject from a sequence on. */
-  next(subject: string, from: number): Promise<StreamMessage<Head> | undefined> {
+  next(subject: string, from: number): Promise<StoredMessage<Head> | undefined> {
     return this.#get({ seq: from, next_by_subj: `${this.#base}.${subject}` });
   }
 
   /** The messages of a subject from one sequence up to another one, or somewhat further. */
-  async range(subject: string, from: number, until: number): Promise<StreamMessage<Head>[]> {
+  async range(subject: string, from: number, until: number): Promise<StoredMessage<Head>[]> {
     const search = new RangeSearch({ from, until }, (sequence) => this.next(subject, sequence));
     await search.read(SINGLE_READS_MAX);
 
@@ -245,10 +258,16 @@ export class Stream<Head> {
   }
 
   /** Asks the leader. The faster "direct get" would also let replicas answer. */
-  async #get(query: object): Promise<StreamMessage<Head> | undefined> {
-    const request = this.#call<{ message: { seq: number; data: string } }>("STREAM.MSG.GET", query);
+  async #get(query: object): Promise<StoredMessage<Head> | undefined> {
+    const request = this.#call<{ message: { seq: number; time: string; data: string } }>(
+      "STREAM.MSG.GET",
+      query,
+    );
     const found = await unlessCode(jetStreamCodes.noMessage, request);
-    return found && decode(found.message.seq, Buffer.from(found.message.data, "base64"));
+    if (found === undefined) return undefined;
+
+    const { seq, time, data } = found.message;
+    return decode(seq, Date.parse(time), Buffer.from(data, "base64"));
   }
 
   /** Resolves with undefined if the account allows no further consumer. */
@@ -272,7 +291,7 @@ export class Stream<Head> {
     });
   }
 
-  async #consume(filter: string, from: number): Promise<StreamMessage<Head>[]> {
+  async #consume(filter: string, from: number): Promise<StoredMessage<Head>[]> {
     const beganAtMs = performance.now();
     const created = await this.#createConsumer(filter, from);
     if (created === undefined) return [];
@@ -281,7 +300,7 @@ export class Stream<Head> {
     const { name, num_pending, config } = created;
     const batchMax = Math.min(PULL.batch, config.max_batch ?? PULL.batch);
     const consumer = `${this.#name}.${name}`;
-    const messages: StreamMessage<Head>[] = [];
+    const messages: StoredMessage<Head>[] = [];
 
     while (messages.length < num_pending) {
       const batch = Math.min(batchMax, num_pending - messages.length);
@@ -300,7 +319,7 @@ export class Stream<Head> {
     consumer: string,
     batch: number,
     silenceMs: number,
-  ): Promise<{ messages: StreamMessage<Head>[]; wasSilent: boolean }> {
+  ): Promise<{ messages: StoredMessage<Head>[]; wasSilent: boolean }> {
     const { connection, createInbox } = this.#client;
     const reply = createInbox();
     const subscription = connection.subscribe(reply, { max: batch });
@@ -308,7 +327,7 @@ export class Stream<Head> {
       reply,
     });
 
-    const messages: StreamMessage<Head>[] = [];
+    const messages: StoredMessage<Head>[] = [];
     let wasSilent = false;
     const silence = setTimeout(() => {
       wasSilent = true;
@@ -319,7 +338,7 @@ export class Stream<Head> {
       silence.refresh();
       // An empty message has a status, such as "no messages".
       if (message.data.length === 0) break;
-      messages.push(decode(sequenceOf(message), Buffer.from(message.data)));
+      messages.push(decodePulled(message));
     }
 
     clearTimeout(silence);

@@ -114,7 +114,7 @@ export class PostgresRooms implements RoomStore {
   async #readLogs(requests: readonly LogRequest[]): Promise<string[][]> {
     const selects = requests.map(
       ({ key, afterVersion }, place) => `select ${place} as place, entry from ${this.#schema}.room_log
-      where key = ${literal(key)} and version > ${afterVersion}`,
+      where key = ${literal(key)} and version > ${afterVersion} and expires_at >= now()`,
     );
     const rows = await this.#database.query<{ place: number; entry: string }>(selects.join(" union all "));
 

@@ -105,8 +105,14 @@ export class RedisRooms implements RoomStore {
 
   async log(room: string, afterVersion: number): Promise<string[]> {
     const command = ["ZRANGEBYSCORE", this.#logKey(room), `(${afterVersion}`, "+inf"];
-    const members = textsOf(await this.#connection.use((link) => link.command(command)));
-    return members.map((member) => member.slice(member.indexOf(" ") + 1));
+    const [nowMs, members] = await Promise.all([
+      this.now(),
+      this.#connection.use((link) => link.command(command)),
+    ]);
+
+    // Each member begins with the time at which it expires. Only a write removes it.
+    const recent = textsOf(members).filter((member) => Number.parseInt(member, 10) >= nowMs);
+    return recent.map((member) => member.slice(member.indexOf(" ") + 1));
   }
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {

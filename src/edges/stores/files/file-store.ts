@@ -130,7 +130,7 @@ class FileRooms implements RoomStore {
     this.isNew = isNew;
     this.#root = root;
     this.#host = host;
-    this.#logs = new Logs(join(root, "logs"));
+    this.#logs = new Logs(join(root, "logs"), host);
     this.#due = new DueIndex(join(root, "due"));
 
     this.#cancelTidying = host.clock.every(Math.ceil(host.logMs / 5), () => {
@@ -274,10 +274,10 @@ class FileRooms implements RoomStore {
 
   /** Looks only at rooms that were written lately, so that unused rooms cost nothing. Never rejects. */
   async #tidy(): Promise<void> {
-    const { clock, logMs, logger } = this.#host;
+    const { logger } = this.#host;
 
     try {
-      for (const key of await this.#logs.removeBefore(clock.now() - logMs)) await this.#folderOf(key).tidy();
+      for (const key of await this.#logs.removeExpired()) await this.#folderOf(key).tidy();
     } catch (cause) {
       logger.warn("old files of the store not removed", { folder: this.#root, error: stackOf(cause) });
     } finally {

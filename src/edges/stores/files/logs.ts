@@ -1,12 +1,17 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { RoomStoreHost } from "../../../contracts/store.js";
 import { appendSynced, list, removeFile, removeIfEmpty, unlessMissing } from "./disk.js";
+import { Expiry } from "./expiry.js";
 
 /** The entries of this many versions share a file. */
 const VERSIONS_PER_FILE = 128;
 
-/** A file gets entries only for this time. So no node appends to a file while another one removes it for being old. */
-const PERIOD_MS = 30_000;
+/**
+ * A file gets entries only for this time. So the time of its last write tells the age of all of them, and no node appends to a file
+ * while another one removes it for being old. Readers do not depend on this number.
+ */
+const PERIOD_MS = 5_000;
 
 /**
  * The logs of all rooms that were written lately: `<room>/<block of versions>_<period>`. Each entry is a line with its version, its
@@ -14,9 +19,11 @@ const PERIOD_MS = 30_000;
  */
 export class Logs {
   readonly #folder: string;
+  readonly #expiry: Expiry;
 
-  constructor(folder: string) {
+  constructor(folder: string, host: RoomStoreHost) {
     this.#folder = folder;
+    this.#expiry = new Expiry(folder, host);
   }
 
   append(key: string, version: number, entry: string, nowMs: number): Promise<void> {
@@ -30,11 +37,14 @@ export class Logs {
   async read(key: string, afterVersion: number): Promise<string[]> {
     const folder = join(this.#folder, key);
     const firstBlock = Math.floor((afterVersion + 1) / VERSIONS_PER_FILE);
+    const files = (await list(folder)).filter((file) => Number.parseInt(file, 10) >= firstBlock);
+    if (files.length === 0) return [];
+
+    const limitMs = await this.#expiry.limitMs();
     const entries: string[] = [];
 
-    for (const file of await list(folder)) {
-      const block = Number.parseInt(file, 10);
-      if (Number.isNaN(block) || block < firstBlock) continue;
+    for (const file of files) {
+      if (await isWrittenBefore(join(folder, file), limitMs)) continue;
 
       const content = (await unlessMissing(readFile(join(folder, file), "utf8"))) ?? "";
       for (const line of content.split("\n")) {
@@ -46,17 +56,18 @@ export class Logs {
     return entries;
   }
 
-  /** Removes the files that were last written before a time. Resolves with the rooms that have no log any more. */
-  async removeBefore(timeMs: number): Promise<string[]> {
+  /** Removes the files that have expired. Resolves with the rooms that have no log any more. */
+  async removeExpired(): Promise<string[]> {
+    const keys = (await list(this.#folder)).filter((key) => !key.startsWith("."));
+    if (keys.length === 0) return [];
+
+    const limitMs = await this.#expiry.limitMs();
     const emptied: string[] = [];
 
-    for (const key of await list(this.#folder)) {
-      if (key.startsWith(".")) continue;
-
+    for (const key of keys) {
       const folder = join(this.#folder, key);
       for (const file of await list(folder)) {
-        const writtenAtMs = (await unlessMissing(stat(join(folder, file))))?.mtimeMs;
-        if (writtenAtMs !== undefined && writtenAtMs < timeMs) await removeFile(join(folder, file));
+        if (await isWrittenBefore(join(folder, file), limitMs)) await removeFile(join(folder, file));
       }
 
       if ((await list(folder)).length > 0) continue;
@@ -65,4 +76,9 @@ export class Logs {
     }
     return emptied;
   }
+}
+
+async function isWrittenBefore(path: string, timeMs: number): Promise<boolean> {
+  const writtenAtMs = (await unlessMissing(stat(path)))?.mtimeMs;
+  return writtenAtMs !== undefined && writtenAtMs < timeMs;
 }
