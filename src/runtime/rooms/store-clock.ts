@@ -55,18 +55,25 @@ export class StoreClock implements Clock {
 
   /** Rejects if the store fails. */
   async refresh(): Promise<void> {
-    do {
-      this.#asking ??= this.#askStore().finally(() => {
-        this.#asking = undefined;
-      });
-      await this.#asking;
-    } while (this.needsRefresh(Number.POSITIVE_INFINITY));
+    await this.#askOnce();
+    // The answer may be from before a jump.
+    if (this.needsRefresh(Number.POSITIVE_INFINITY)) await this.#askOnce();
+  }
+
+  #askOnce(): Promise<void> {
+    this.#asking ??= this.#askStore().finally(() => {
+      this.#asking = undefined;
+    });
+    return this.#asking;
   }
 
   async #askStore(): Promise<void> {
+    if (this.#ask === undefined) return;
+
     const askedAt = { monotonicMs: this.monotonic(), wallMs: this.#own.now() };
-    const storeMs = await this.#ask?.();
-    if (storeMs === undefined) return;
+    const storeMs = await this.#ask();
+    if (!Number.isFinite(storeMs))
+      throw new TypeError("now() of the store must resolve with a number of milliseconds");
 
     // The store has read its clock between the request and the answer. A slow answer must not spoil an offset that agrees with it.
     const lowestMs = storeMs - this.monotonic();

@@ -1,6 +1,7 @@
 import type { DueRoom, RoomStore } from "../../contracts/store.js";
 import { dueAtOf } from "../../core/rooms/record.js";
 import type { PubSub } from "../delivery/pubsub.js";
+import { isStoreRefusal } from "../errors.js";
 import type { Peers } from "./cluster/peers.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { LOOK_AHEAD_MS } from "./due-work.js";
@@ -97,7 +98,7 @@ export class StoreWatch {
     this.#isAsking = true;
     this.#restUntilMs = clock.monotonic() + idlePeriodMs;
     try {
-      if (needsTime) await clock.refresh();
+      if (needsTime) await this.#refreshClock();
       const due = await this.#findDueRooms(idlePeriodMs + LOOK_AHEAD_MS);
       await this.#findLostTasks(due);
       await this.#forgetDeadPeers();
@@ -109,6 +110,16 @@ export class StoreWatch {
       this.#health.failed(cause);
     } finally {
       this.#isAsking = false;
+    }
+  }
+
+  /** A full store may refuse to tell its time, and still answer the rest. */
+  async #refreshClock(): Promise<void> {
+    try {
+      await this.#context.clock.refresh();
+    } catch (cause) {
+      if (!isStoreRefusal(cause)) throw cause;
+      this.#health.failed(cause);
     }
   }
 

@@ -53,3 +53,11 @@ it("is not ahead of the store after both clocks of the node have jumped, and war
   expect(clock.now()).toBe(time.storeMs - 100);
   expect(warn).toHaveBeenCalledOnce();
 });
+
+it("keeps its time if the store answers with no number", async () => {
+  const { time, clock } = await start();
+  time.storeMs = Number.NaN;
+
+  await expect(clock.refresh()).rejects.toThrow("a number of milliseconds");
+  expect(clock.now()).toBe(1_000_000);
+});
