@@ -190,7 +190,6 @@ export class OpenRoom {
     while (this.#loop === "running") {
       if (this.#notices.length === 0 && !this.#wantsToRead && !this.#wantsToWrite) {
         this.#loop = "idle";
-        this.#claims.withdraw();
         return;
       }
 
@@ -200,6 +199,7 @@ export class OpenRoom {
         if (this.#wantsToRead) await this.#read();
         if (this.#notices.length > 0) await this.#followNotices();
         if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
+        if (!this.#wantsToWrite) this.#claims.withdraw();
       } catch (cause) {
         await this.#recoverFrom(cause);
       }
@@ -260,6 +260,9 @@ export class OpenRoom {
   /** Checked by the writer, because a caller may not know all nodes. */
   get #leavesRoomToOlderCode(): boolean {
     const { peers, pubsub } = this.#host;
+    const wouldMigrate =
+      this.#record?.status === "open" && this.#record.stateVersion < this.definition.stateVersion;
+    if (wouldMigrate && peers.awaitsAnnouncements) return true;
     if (!peers.haveOtherVersions) return false;
 
     const actions = [...this.#queue.unexpired()].filter((operation) => operation.kind === "action");

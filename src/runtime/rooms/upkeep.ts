@@ -94,13 +94,20 @@ export class Upkeep {
     return this.#using;
   }
 
-  /** Makes sure that an open room stays for `idleMs` from now. Resolves with the reason if that fails. */
+  /** Lets an open room stay for `idleMs` from now. Only if its end is near, it waits for the commit, and resolves with a failure. */
   async postponeEnd(): Promise<Reply | undefined> {
+    const { clock, options } = this.#host.context;
     const { record, definition } = this.room;
     if (record?.status !== "open" || record.expiresAtMs === null) return undefined;
-    if (record.expiresAtMs - this.#host.context.clock.now() >= (definition.idleMs ?? 0)) return undefined;
 
-    const reply = await this.use();
+    const leftMs = record.expiresAtMs - clock.now();
+    if (leftMs >= (definition.idleMs ?? 0)) return undefined;
+
+    const using = this.use();
+    // If this commit fails, the next ticks try again.
+    if (leftMs > options.timeoutMs) return undefined;
+
+    const reply = await using;
     return reply.status === "ok" ? undefined : reply;
   }
 

@@ -45,6 +45,19 @@ describe("a canary with a new version of the state", () => {
     await expectRollbackToWork(canary, old[0]);
   });
 
+  it("fires no timer while an old node is too busy to announce itself", async () => {
+    const old = await cluster().start(release(1));
+    await settled(runAll(old));
+
+    const thaw = old.freeze();
+    const canary = await cluster().start(release(2));
+    await pass(3_000);
+    thaw();
+    await pass(3_000);
+
+    await expectRollbackToWork(canary, old);
+  });
+
   it("writes no room while the store stalls", async () => {
     const { old, canary } = await start();
 

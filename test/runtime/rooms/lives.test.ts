@@ -184,6 +184,15 @@ describe("a room with idleMs", () => {
     expect(await stateAt(first)).toMatchObject(Object(ada.state));
   });
 
+  it("can be joined long before its end, although the store takes no writes", async () => {
+    const node = await cluster().start(table({ idleMs: 3_600_000 }));
+    await call(node, "seat");
+    await skip(1_800_000);
+
+    node.writeFault = () => Promise.reject(new Error("read-only"));
+    expect((await node.join("room:1")).state).toMatchObject({ seats: 1 });
+  });
+
   it("lets a client go on whose node could not postpone the end", async () => {
     const [first] = await cluster().startThree(table({ idleMs: 1_000 }));
     const [, second] = await cluster().ownerAndOthers(() => call(first, "seat"));

@@ -67,6 +67,8 @@ export class Peers {
   /** When this node has last learnt of a commit of each node, itself included. Times are monotonic. */
   readonly #committedAtMs = new Map<string, number>();
   readonly #cancels: Cancel[] = [];
+  /** Monotonic. */
+  readonly #createdAtMs: number;
   #own: Announcement;
   #sinceRepeatedMs = 0;
   #onAnnouncement: (() => void) | undefined = undefined;
@@ -74,6 +76,7 @@ export class Peers {
   constructor(pubsub: PubSub, context: RoomContext, store: string, routes: readonly RoomRoute[]) {
     this.#pubsub = pubsub;
     this.#context = context;
+    this.#createdAtMs = context.clock.monotonic();
 
     const code = routes.map(({ pattern, definition }) => [
       pattern,
@@ -143,6 +146,16 @@ export class Peers {
   get haveOtherVersions(): boolean {
     for (const { hasOtherVersion } of this.#peers.values()) if (hasOtherVersion) return true;
     return this.#unlinked.size > 0;
+  }
+
+  /** Whether this node has just started, and a linked node may have older code without having said so. */
+  get awaitsAnnouncements(): boolean {
+    const isYoung = this.#context.clock.monotonic() - this.#createdAtMs < ANNOUNCE_MS;
+    return isYoung && !this.#knowsAllNodes;
+  }
+
+  get #knowsAllNodes(): boolean {
+    return this.#pubsub.nodes().every((node) => this.#peers.has(node));
   }
 
   get unlinkedProcesses(): string[] {
@@ -238,7 +251,7 @@ export class Peers {
       const cancel = this.#context.clock.after(INTRODUCTION_MS, resolve);
 
       this.#onAnnouncement = () => {
-        if (!this.#pubsub.nodes().every((node) => this.#peers.has(node))) return;
+        if (!this.#knowsAllNodes) return;
 
         cancel();
         resolve();
