@@ -6,11 +6,12 @@ interface App {
 }
 
 /** What a server of this release answers to the first heartbeat, as far as rooms depend on it. */
-const hello = { revision: 1, frame_bytes: 1_000_000 };
+const hello = { revision: 2, frame_bytes: 1_000_000 };
 
 /** A client in a room whose server is the test. That server answers heartbeats and joins, and no push. */
 async function joinRoom(greeting: object = hello) {
   const sent: string[] = [];
+  const joins: unknown[] = [];
   const sockets: ScriptedSocket[] = [];
 
   class ScriptedSocket {
@@ -25,9 +26,10 @@ async function joinRoom(greeting: object = hello) {
     }
 
     send(frame: string): void {
-      const [joinRef, ref, topic, event] = JSON.parse(frame);
+      const [joinRef, ref, topic, event, payload] = JSON.parse(frame);
       sent.push(event);
       if (event === "phx_join") this.joinRef = joinRef;
+      if (event === "phx_join") joins.push(payload);
       if (event !== "phx_join" && event !== "heartbeat") return;
 
       const reply = { status: "ok", response: event === "heartbeat" ? greeting : {} };
@@ -58,6 +60,7 @@ async function joinRoom(greeting: object = hello) {
     handle,
     seen,
     sent,
+    joins,
     cut,
     sendState: (state: unknown, fields: object = {}) =>
       send("room_state", { state, version: 5, epoch: "first", recovered: true, ...fields }),
@@ -284,4 +287,16 @@ describe("a push in a room", () => {
     await vi.advanceTimersByTimeAsync(1);
     expect(failures).toMatchObject([{ status: "timeout" }]);
   });
+});
+
+it("names its room only to a server that takes the param out of the join", async () => {
+  const greeting = { ...hello };
+  const { sendState, reconnect, joins } = await joinRoom(greeting);
+  sendState({});
+
+  await reconnect();
+  greeting.revision = 1;
+  await reconnect();
+
+  expect(joins).toEqual([{}, { phx_room: { epoch: "first", pushes: [], anew: false } }, {}]);
 });

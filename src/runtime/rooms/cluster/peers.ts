@@ -67,8 +67,8 @@ export class Peers {
   /** When this node has last learnt of a commit of each node, itself included. Times are monotonic. */
   readonly #committedAtMs = new Map<string, number>();
   readonly #cancels: Cancel[] = [];
-  /** Monotonic. */
-  readonly #createdAtMs: number;
+  /** For `awaitsAnnouncements`. Monotonic. */
+  #awaitsUntilMs: number;
   #own: Announcement;
   #sinceRepeatedMs = 0;
   #onAnnouncement: (() => void) | undefined = undefined;
@@ -76,7 +76,7 @@ export class Peers {
   constructor(pubsub: PubSub, context: RoomContext, store: string, routes: readonly RoomRoute[]) {
     this.#pubsub = pubsub;
     this.#context = context;
-    this.#createdAtMs = context.clock.monotonic();
+    this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
 
     const code = routes.map(({ pattern, definition }) => [
       pattern,
@@ -150,12 +150,7 @@ export class Peers {
 
   /** Whether this node has just started, and a linked node may have older code without having said so. */
   get awaitsAnnouncements(): boolean {
-    const isYoung = this.#context.clock.monotonic() - this.#createdAtMs < ANNOUNCE_MS;
-    return isYoung && !this.#knowsAllNodes;
-  }
-
-  get #knowsAllNodes(): boolean {
-    return this.#pubsub.nodes().every((node) => this.#peers.has(node));
+    return this.#context.clock.monotonic() < this.#awaitsUntilMs;
   }
 
   get unlinkedProcesses(): string[] {
@@ -251,8 +246,9 @@ export class Peers {
       const cancel = this.#context.clock.after(INTRODUCTION_MS, resolve);
 
       this.#onAnnouncement = () => {
-        if (!this.#knowsAllNodes) return;
+        if (!this.#pubsub.nodes().every((node) => this.#peers.has(node))) return;
 
+        this.#awaitsUntilMs = Number.NEGATIVE_INFINITY;
         cancel();
         resolve();
       };
