@@ -135,11 +135,13 @@ function bindingOfTopic(
   let overrides: Params = {};
   const getParams = (): Params => ({ ...getGivenParams(), ...overrides });
 
-  const channel = client.channel(topic);
-  const lease = new ChannelLease(channel, getParams);
+  const lease = new ChannelLease(client, topic, getParams);
+  const { channel } = lease;
 
   function push(event: string, payload?: unknown, options?: object): Promise<unknown> {
     lease.touch();
+    if (lease.shown !== channel) return rejectAsClosed(`push ${event}`, "room ended");
+
     return channel.push(event, payload, options);
   }
 
@@ -151,8 +153,7 @@ function bindingOfTopic(
     JSON.stringify(params);
     overrides = { ...overrides, ...params };
 
-    lease.touch();
-    return channel.rejoin(getParams);
+    return lease.rejoin();
   }
 
   const methods: ChannelMethods = {
@@ -161,8 +162,7 @@ function bindingOfTopic(
     presence: () => presenceBinding(lease),
     on: (event, listener) => stopAll(channel.on(event, listener), lease.hold()),
     onHistory: (listener) => stopAll(channel.onHistory(listener), lease.hold()),
-    eventList: (event, max = 1_000) =>
-      createEventList({ channel: client.channel(topic), room: lease, getParams, event, max }),
+    eventList: (event, max = 1_000) => createEventList({ client, room: lease, getParams, event, max }),
   };
   return { ...roomBinding(createRoom(topic, "joining", methods), lease), ...methods };
 }
@@ -173,7 +173,7 @@ function roomBinding(initial: UntypedRoom, lease: ChannelLease): Binding<Untyped
   let room = initial;
 
   function get(): UntypedRoom {
-    const { status, reply, error, state, hasEnded } = lease.state === "active" ? channel : initial;
+    const { status, reply, error, state, hasEnded } = lease.state === "active" ? lease.shown : initial;
     const hasChanged =
       status !== room.status || reply !== room.reply || error !== room.error || state !== room.state;
     if (hasChanged) room = { ...room, status, reply, error, state, hasEnded };

@@ -13,6 +13,7 @@ export type Params = Readonly<Record<string, unknown>>;
 
 /** A channel of the client, without the types of its events. */
 export interface UntypedChannel {
+  readonly topic: string;
   readonly status: ChannelStatus;
   readonly reply: unknown;
   readonly error: ChannelError | undefined;
@@ -34,9 +35,18 @@ export interface UntypedClient {
   channel(topic: string): UntypedChannel;
 }
 
-/** Joins a channel when something first holds it, and leaves it a second after the last holder has let go. */
+/** The active leases of each client. */
+const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
+
+/**
+ * Joins a channel when something first holds it, and leaves it a second after the last holder has let go.
+ *
+ * All leases of a topic are in the same room. While one holds a room that has ended, a new one shows that room, because its join would
+ * begin the next. When one enters the next room, all do.
+ */
 export class ChannelLease {
   readonly channel: UntypedChannel;
+  readonly #active: Set<ChannelLease>;
   readonly #getParams: () => Params;
   readonly #beforeJoin: (() => void) | undefined;
   readonly #backoff = new Backoff(100, 4_000);
@@ -44,25 +54,34 @@ export class ChannelLease {
   #holders = 0;
   #leaveTimer: ReturnType<typeof setTimeout> | undefined;
   #retryTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The channel of an ended room, which this lease shows without a join of its own. */
+  #ended: UntypedChannel | undefined;
 
   /** `beforeJoin` is called whenever the channel starts afresh, and not when it continues after a lost connection. */
-  constructor(channel: UntypedChannel, getParams: () => Params, beforeJoin?: () => void) {
-    this.channel = channel;
+  constructor(client: UntypedClient, topic: string, getParams: () => Params, beforeJoin?: () => void) {
+    this.channel = client.channel(topic);
+    this.#active = activeLeases.get(client) ?? new Set();
+    activeLeases.set(client, this.#active);
     this.#getParams = getParams;
     this.#beforeJoin = beforeJoin;
 
-    channel.onStatus(() => this.#retryIfOverLimit());
+    this.channel.onStatus(() => this.#retryIfOverLimit());
   }
 
   get state(): "unused" | "active" | "expired" {
     return this.#state;
   }
 
+  /** The channel whose status and state the page sees. */
+  get shown(): UntypedChannel {
+    return this.#ended ?? this.channel;
+  }
+
   /** Keeps the channel joined until the returned function is called. */
   hold(): () => void {
     clearTimeout(this.#leaveTimer);
     this.#holders += 1;
-    if (this.#state !== "active") this.#join();
+    if (this.#state !== "active") this.#activate();
 
     let isReleased = false;
     return () => {
@@ -88,9 +107,35 @@ export class ChannelLease {
     this.#join();
   }
 
-  #join(): void {
+  rejoin(): Promise<unknown> {
+    this.touch();
+    const others = this.#othersInEndedRoom();
+
+    this.#ended = undefined;
+    const joined = this.channel.rejoin(this.#getParams);
+    for (const other of others) other.#join();
+    return joined;
+  }
+
+  #activate(): void {
     // First, because the join calls listeners, which can hold the channel, too.
     this.#state = "active";
+    this.#active.add(this);
+
+    const others = this.#othersInEndedRoom();
+    this.#ended = others.find((other) => other.#holders > 0)?.shown;
+    if (this.#ended === undefined) for (const lease of [this, ...others]) lease.#join();
+  }
+
+  #othersInEndedRoom(): ChannelLease[] {
+    const { topic } = this.channel;
+    return [...this.#active].filter(
+      (other) => other !== this && other.channel.topic === topic && other.shown.hasEnded,
+    );
+  }
+
+  #join(): void {
+    this.#ended = undefined;
     this.#beforeJoin?.();
 
     // A refusal is not lost: it becomes the `error` of the channel.
@@ -113,6 +158,7 @@ export class ChannelLease {
   #leave(): void {
     clearTimeout(this.#retryTimer);
     this.#state = "expired";
+    this.#active.delete(this);
     this.channel.leave();
   }
 }

@@ -1,10 +1,9 @@
 import { Listeners } from "../client/listeners.js";
 import { type Binding, createBinding, emptyList, stopAll } from "./binding.js";
-import { ChannelLease, type Params, type UntypedChannel } from "./channel-lease.js";
+import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
 
 interface EventListOptions {
-  /** A channel of its own, so that the list receives the messages that `since` asks for whenever it starts. */
-  readonly channel: UntypedChannel;
+  readonly client: UntypedClient;
   /** The lease of the room that the list belongs to. */
   readonly room: ChannelLease;
   readonly getParams: () => Params;
@@ -14,7 +13,7 @@ interface EventListOptions {
 
 /** The latest events of a topic with one name. The list has no gaps: after a gap it starts again. */
 export function createEventList(options: EventListOptions): Binding<readonly unknown[]> {
-  const { channel, room, getParams, event, max } = options;
+  const { client, room, getParams, event, max } = options;
   const changes = new Listeners();
   let received: unknown[] = [];
   let published: readonly unknown[] = emptyList;
@@ -46,7 +45,9 @@ export function createEventList(options: EventListOptions): Binding<readonly unk
     return { ...params, since: params.since ?? "" };
   }
 
-  const lease = new ChannelLease(channel, paramsWithSince, clear);
+  // A channel of its own, so that the list receives the messages that `since` asks for whenever it starts.
+  const lease = new ChannelLease(client, room.channel.topic, paramsWithSince, clear);
+  const { channel } = lease;
 
   channel.on(event, (payload) => {
     received.push(payload);

@@ -196,7 +196,12 @@ export class Socket implements ConnectionOwner {
 
   #receiveReply(topic: string, ref: string | null, reply: ServerReply): void {
     if (ref === helloRef) this.#receiveHello(Object(reply.response));
-    else if (!this.pushes.receiveReply(ref, reply)) this.#topics.get(topic)?.receiveReply(ref, reply);
+    else if (!this.pushes.receiveReply(ref, reply)) this.#topicOfReply(topic, ref)?.receiveReply(ref, reply);
+  }
+
+  /** A name with half of an emoji comes back with U+FFFD in its place. */
+  #topicOfReply(name: string, ref: string | null): Topic | undefined {
+    return this.#topics.get(name) ?? [...this.#topics.values()].find((topic) => ref && topic.joinRef === ref);
   }
 
   #receiveHello(hello: Hello): void {

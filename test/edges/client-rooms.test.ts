@@ -249,6 +249,52 @@ describe("a client in a room", () => {
     expect(seen).toEqual(["", "a", "", "gap"]);
   });
 
+  it.each(["board", "result"] as const)(
+    "keeps all bindings in an ended room, until the %s rejoins",
+    async (who) => {
+      const { client, room } = await open();
+      const page = { board: bindChannel(client, "list:1"), result: bindChannel(client, "list:1") };
+      const events = page.board.eventList("cleared");
+      onTestFinished(events.subscribe(() => {}));
+      await page.board.push("clear");
+      await page.board.push("finish");
+      await until(() => page.board.get().hasEnded, "the end");
+
+      let shown: object = {};
+      onTestFinished(
+        page.result.subscribe((value) => {
+          shown = value;
+        }),
+      );
+      expect(shown).toMatchObject({ hasEnded: true, state: { items: ["last"] } });
+      await expect(page.result.push("clear")).rejects.toMatchObject({ reason: "room ended" });
+      expect(await room.state()).toBeUndefined();
+
+      await page[who].rejoin();
+      await until(() => events.get().length === 0, "the list starts again");
+      for (const binding of [page.board, page.result]) await binding.push("clear");
+
+      await until(() => events.get().length === 2, "the events of the next room");
+      expect(shown).toMatchObject({ status: "joined", hasEnded: false, state: { items: [] } });
+    },
+  );
+
+  it("begins the next room for a binding that replaces all those of the ended one", async () => {
+    const { client } = await open();
+    const first = bindChannel(client, "list:1");
+    const stop = first.subscribe(() => {});
+    await first.push("finish");
+    await until(() => first.get().hasEnded, "the end");
+
+    stop();
+    expect(await bindChannel(client, "list:1").push("add", { item: "a" })).toEqual({ count: 1 });
+  });
+
+  it("is refused in a topic with half of an emoji", async () => {
+    const { client } = await open();
+    await expect(client.channel("list:\ud83d").join()).rejects.toMatchObject({ reason: "unmatched topic" });
+  });
+
   it("joins when the store is back", async () => {
     const { handle, store } = await open(200);
     const warn = vi.spyOn(console, "warn").mockImplementation(() => {});

@@ -27,7 +27,10 @@ export function joinableRoute(
     path,
     topic: (typeof topic === "string" ? topic : JSON.stringify(topic)).slice(0, LOGGED_LENGTH_MAX),
     patterns: socket.routes.map(([pattern]) => pattern).join(" "),
-    fix: "correct the topic in the client, or add a channel for it to the socket",
+    fix:
+      route === undefined
+        ? "correct the topic in the client, or add a channel for it to the socket"
+        : "a topic must neither begin with phx_, nor contain half of an emoji",
   });
   return undefined;
 }
