@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { LogLevel } from "simurgh";
 import { until } from "../support/wait.js";
 import type { Balancer } from "./balancer.js";
+import type { NodeTraits } from "./node/messages.js";
 import { NodeProcess } from "./node-process.js";
 import type { Service, Stage } from "./scene.js";
 
@@ -75,7 +76,7 @@ export class Cluster {
     const all = [...this.nodes.map(({ name }) => name), ...names];
     for (const name of names) {
       const peers = all.filter((other) => other !== name);
-      await this.start(name, peers);
+      await this.start(name, {}, peers);
     }
     await this.untilReady();
   }
@@ -86,7 +87,11 @@ export class Cluster {
   }
 
   /** Starts a node, and does not wait until it is ready. */
-  async start(name: string, peers = this.nodes.map((node) => node.name)): Promise<NodeProcess> {
+  async start(
+    name: string,
+    traits: Partial<NodeTraits> = {},
+    peers = this.nodes.map((node) => node.name),
+  ): Promise<NodeProcess> {
     const { plan, journal } = this.#stage;
     const { programs, logFolder, logLevel } = this.#settings;
 
@@ -99,7 +104,7 @@ export class Cluster {
 
     journal.note(`start ${name} (${this.release})`);
     const { hasHealthPorts: hasHealthPort, skipsVersionCheck } = plan;
-    const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts };
+    const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts, clockOffsetMs: 0, ...traits };
     const node = new NodeProcess(program, settings, join(logFolder, `${name}.log`), journal);
     this.#started.push(node);
     if (this.release !== plan.release) this.#earlier.push(node);

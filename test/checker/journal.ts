@@ -12,6 +12,13 @@ export interface Stall {
   readonly durationMs: number;
 }
 
+/** A time in which the store was slow and a room was busy, but nothing failed. */
+export interface SlowPeriod {
+  readonly topic: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
 const criticalMs = 300;
 
 /** What was done to the cluster, and when. Times are those of `Date.now()`, which all processes and their logs share. */
@@ -20,6 +27,9 @@ export class Journal {
   readonly notes: { readonly atMs: number; readonly text: string }[] = [];
   readonly excuses: Excuse[] = [];
   readonly stalls: Stall[] = [];
+  readonly slowPeriods: SlowPeriod[] = [];
+  /** While a fault sets it, the workload sends all its pushes to this room, at the highest rate. */
+  busyTopic: string | undefined;
 
   note(text: string): void {
     this.notes.push({ atMs: Date.now(), text });

@@ -3,7 +3,7 @@ import { closeSync, openSync } from "node:fs";
 import { lasting } from "../support/lasting.js";
 import { until } from "../support/wait.js";
 import type { Journal } from "./journal.js";
-import type { NodeMessage, NodeSettings } from "./node/messages.js";
+import type { ClockJump, NodeMessage, NodeSettings } from "./node/messages.js";
 import { stallMsMin } from "./stall-watch.js";
 
 /** Where a node serves clients, and where it answers `GET /ready`. */
@@ -71,6 +71,14 @@ export class NodeProcess {
     this.#child.kill("SIGCONT");
     suspension.untilMs = Date.now();
     this.#journal.note(`resume ${this.name}`);
+  }
+
+  /** Lets the wall clock of the process jump to this distance from the true time. */
+  setClockOffset(clockOffsetMs: number): void {
+    if (this.hasExited) return;
+
+    this.#journal.note(`set the clock of ${this.name} to an offset of ${clockOffsetMs} ms`);
+    this.#child.send({ clockOffsetMs } satisfies ClockJump);
   }
 
   async #end(signal: NodeJS.Signals): Promise<void> {

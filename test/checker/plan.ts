@@ -1,10 +1,12 @@
 import { Prng } from "../support/prng.js";
 import { releasesWithStores } from "../support/releases.js";
+import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
 import { kill, killAll, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
 import { restartOf } from "./faults/services.js";
+import { slowStore, slowTakeover } from "./faults/slow-store.js";
 import { currentRelease } from "./releases.js";
 import type { Fault, Setup, Workload } from "./scene.js";
 import { mesh } from "./setups/mesh.js";
@@ -35,6 +37,10 @@ export const faults: readonly Fault[] = [
   restartOf("store"),
   freezeOwner,
   split,
+  wrongClock,
+  jumpClock,
+  slowStore,
+  slowTakeover,
 ];
 
 const faultsPerRun = 3;
@@ -79,13 +85,19 @@ function pickFrom<Item>(items: readonly Item[], random: Prng): Item {
   return item;
 }
 
-function chooseFaults(seed: number, setups: readonly Setup[], choices: Choices): readonly Fault[] {
+function chooseFaults(
+  seed: number,
+  workload: Workload,
+  setups: readonly Setup[],
+  choices: Choices,
+): readonly Fault[] {
   // The nodes of an earlier release have its bugs, which other faults would find.
   if (choices.deployFrom !== undefined) return [deploy];
 
-  const isPossible = ({ needs, needsServer }: Fault) =>
+  const hasSetup = ({ needs, needsServer }: Fault) =>
     needs === undefined ||
     setups.some(({ role, isServerless }) => role === needs && !(needsServer && isServerless));
+  const isPossible = (fault: Fault) => hasSetup(fault) && (fault.workloads?.includes(workload.name) ?? true);
   if (choices.faults !== undefined) return choices.faults.filter(isPossible);
 
   const random = new Prng(seed, "faults");
@@ -108,7 +120,7 @@ export function planOf(seed: number, choices: Choices): Plan {
   // There are three engines and four stores, so twelve seeds in a row have each pair.
   const store = choices.store ?? (workload.needsStore ? stores[seed % stores.length] : undefined);
   const setups = [engine, ...workload.setups, ...(store === undefined ? [] : [store])];
-  const chosenFaults = chooseFaults(seed, setups, choices);
+  const chosenFaults = chooseFaults(seed, workload, setups, choices);
   const nodesOfFault = chosenFaults.find(({ nodes }) => nodes !== undefined)?.nodes;
   const release = choices.release ?? currentRelease;
 

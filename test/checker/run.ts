@@ -86,7 +86,16 @@ export class Run {
 
     const network = new Network(plan.faults.some(({ usesNetwork }) => usesNetwork));
     atEnd(() => network.end());
-    const stage: Stage = { plan, journal, network, random: new Prng(plan.seed, "details"), atEnd };
+    const storeNetwork = new Network(plan.faults.some(({ usesStoreNetwork }) => usesStoreNetwork));
+    atEnd(() => storeNetwork.end());
+    const stage: Stage = {
+      plan,
+      journal,
+      network,
+      storeNetwork,
+      random: new Prng(plan.seed, "details"),
+      atEnd,
+    };
 
     const services = new Map<Role, Service>();
     for (const setup of plan.setups) services.set(setup.role, await setup.start(stage));

@@ -13,7 +13,10 @@ export interface Stage {
   readonly plan: Plan;
   readonly random: Prng;
   readonly journal: Journal;
+  /** Between the nodes, and to the broker. */
   readonly network: Network;
+  /** From the nodes to the server of the store. */
+  readonly storeNetwork: Network;
   /** Registers a clean-up. They run after the verdict, the last one first. */
   atEnd(cleanUp: () => unknown): void;
 }
@@ -96,6 +99,10 @@ export interface Fault {
   readonly nodes?: number;
   /** Whether it acts on the connections of the nodes, which must then pass through `Network`. */
   readonly usesNetwork?: boolean;
+  /** The same for their connections to the store. */
+  readonly usesStoreNetwork?: boolean;
+  /** The names of the workloads whose promises cover the fault. Default: all. */
+  readonly workloads?: readonly string[];
   /** Resolves when the fault is over. */
   inject(scene: Scene): Promise<void>;
 }

@@ -36,8 +36,8 @@ function goodRun() {
   const seen: Seen[] = [{ type: "joined", atMs }, state(0)];
   for (const [index, cause] of ledger.entries()) {
     const count = index + 1;
-    seen.push({ type: "changed", count, cause, atMs });
-    if (count === 1) seen.push({ type: "noted", count, cause, atMs });
+    seen.push({ type: "changed", count, cause, nowMs: atMs, atMs });
+    if (count === 1) seen.push({ type: "noted", count, cause, nowMs: atMs, atMs });
     seen.push(state(count));
   }
   return { pushes, ledger, seen };
@@ -46,6 +46,8 @@ function goodRun() {
 type Run = ReturnType<typeof goodRun>;
 
 const NOTE = 3;
+
+const noteAt = (nowMs: number): Seen => ({ type: "noted", count: 1, cause: ["push", "a"], nowMs, atMs });
 
 function violationsOf(change: (run: Run) => unknown): string[] {
   const run = goodRun();
@@ -65,6 +67,7 @@ function violationsOf(change: (run: Run) => unknown): string[] {
 describe("the checker's judge of rooms", () => {
   it.each<[string, (run: Run) => unknown]>([
     ["nothing goes wrong", () => {}],
+    ["the time of the room lags a little", ({ seen }) => seen.splice(NOTE, 1, noteAt(-200))],
     ["states are skipped", ({ seen }) => seen.splice(6, 1)],
     ["a client misses changes while it is away", ({ seen }) => seen.splice(5, 3, { type: "joined", atMs })],
     [
@@ -99,6 +102,8 @@ describe("the checker's judge of rooms", () => {
       "timer fired early",
       ({ pushes }) => pushes.splice(1, 1, { ...answered("b", "schedule", 2), delayMs: 9_000 }),
     ],
+    ["wrong time", ({ seen }) => seen.splice(NOTE, 1, noteAt(atMs + 500))],
+    ["wrong time", ({ seen }) => seen.splice(NOTE, 1, noteAt(-3_000))],
     ["task never done", ({ ledger }) => ledger.pop()],
     ["task out of turn", ({ ledger }) => ledger.push(["task", "c", 1, 2])],
     ["silent gap", ({ seen }) => seen.splice(NOTE, 1)],

@@ -3,21 +3,26 @@
 import { rankNodes } from "../../../src/core/rooms/ranking.js";
 import { lasting } from "../../support/lasting.js";
 import type { Ends } from "../network.js";
-import type { Fault } from "../scene.js";
+import type { NodeProcess } from "../node-process.js";
+import type { Fault, Scene } from "../scene.js";
 import { ledgerTopics } from "../workloads/rooms.js";
+
+/** A random room of the workload `rooms`. In other workloads, its owner is just some node. */
+export function pickRoom({ plan, cluster, random }: Scene): { topic: string; owner: NodeProcess } {
+  const topic = random.pick(ledgerTopics(plan.seed)) ?? "";
+  const candidates = cluster.nodes.map(({ name }) => ({ node: name, stateVersion: 1, isAvailable: true }));
+  const [ownerName] = rankNodes(topic, candidates);
+
+  return { topic, owner: cluster.pick(...cluster.nodes.filter(({ name }) => name !== ownerName)) };
+}
 
 /** The owner of a room is suspended for longer than the leases of its tasks last. */
 export const freezeOwner: Fault = {
   name: "freeze-owner",
   needs: "store",
 
-  inject({ plan, cluster, random }) {
-    const topic = random.pick(ledgerTopics(plan.seed)) ?? "";
-    const candidates = cluster.nodes.map(({ name }) => ({ node: name, stateVersion: 1, isAvailable: true }));
-    const [ownerName] = rankNodes(topic, candidates);
-
-    const owner = cluster.pick(...cluster.nodes.filter(({ name }) => name !== ownerName));
-    return owner.suspend(random.between(7_000, 9_000));
+  inject(scene) {
+    return pickRoom(scene).owner.suspend(scene.random.between(7_000, 9_000));
   },
 };
 
@@ -28,23 +33,32 @@ export const split: Fault = {
   usesNetwork: true,
   nodes: 5,
 
-  async inject({ cluster, network, journal, services, random }) {
+  inject(scene) {
+    const { cluster } = scene;
     const apart = [cluster.pick()];
     while (apart.length < Math.floor(cluster.nodes.length / 2)) apart.push(cluster.pick(...apart));
 
-    const names = apart.map(({ name }) => name);
-    const crossesSplit = ({ from, to }: Ends) => names.includes(from) !== names.includes(to);
-    const durationMs = random.between(6_000, 9_000);
-    const beganAtMs = Date.now();
-
-    journal.note(`split ${names.join(" and ")} off for ${durationMs} ms`);
-    const heal = network.block(crossesSplit);
-    await lasting(durationMs);
-    heal();
-    journal.note("the split ends");
-
-    // Each side has continued the history alone.
-    const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
-    if (!isStored) journal.excuse("the network was split", beganAtMs);
+    return splitOff(scene, apart);
   },
 };
+
+/** Separates nodes from the others, or from the broker, until both sides have given each other up. */
+export async function splitOff(
+  { network, journal, services, random }: Scene,
+  apart: readonly NodeProcess[],
+): Promise<void> {
+  const names = apart.map(({ name }) => name);
+  const crossesSplit = ({ from, to }: Ends) => names.includes(from) !== names.includes(to);
+  const durationMs = random.between(6_000, 9_000);
+  const beganAtMs = Date.now();
+
+  journal.note(`split ${names.join(" and ")} off for ${durationMs} ms`);
+  const heal = network.block(crossesSplit);
+  await lasting(durationMs);
+  heal();
+  journal.note("the split ends");
+
+  // Each side has continued the history alone.
+  const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
+  if (!isStored) journal.excuse("the network was split", beganAtMs);
+}

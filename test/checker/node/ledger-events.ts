@@ -13,4 +13,6 @@ export type Change = {
   /** The number of the change in its room, from 1. */
   readonly count: number;
   readonly cause: ChangeCause;
+  /** `room.now` during the change. */
+  readonly nowMs: number;
 };

@@ -2,8 +2,15 @@
 
 import { createEndpoint, lineLogger, socket } from "simurgh";
 import { watchStalls } from "../stall-watch.js";
-import { historyLimits, type NodeMessage, type NodePart, type NodeSettings } from "./messages.js";
+import {
+  type ClockJump,
+  historyLimits,
+  type NodeMessage,
+  type NodePart,
+  type NodeSettings,
+} from "./messages.js";
 import { withoutVersionCheck } from "./unchecked-store.js";
+import { setClockOffset } from "./wall-clock.js";
 
 const settings: NodeSettings = JSON.parse(process.argv[2] ?? "");
 
@@ -18,6 +25,9 @@ async function loadPart([name, partSettings]: [string, object]): Promise<NodePar
 
 // No node outlives the checker.
 process.on("disconnect", () => process.exit(1));
+
+setClockOffset(settings.clockOffsetMs);
+process.on("message", ({ clockOffsetMs }: ClockJump) => setClockOffset(clockOffsetMs));
 
 const parts = await Promise.all(Object.entries(settings.parts).map(loadPart));
 

@@ -12,14 +12,23 @@ export interface NodePart {
   readonly options?: Partial<EndpointOptions>;
 }
 
+/** How a node can differ from the others of its release. */
+export interface NodeTraits {
+  /** How far its wall clock is ahead when it starts. */
+  readonly clockOffsetMs: number;
+}
+
 /** The argument of the program of a node, as JSON. */
-export interface NodeSettings {
+export interface NodeSettings extends NodeTraits {
   readonly name: string;
   readonly hasHealthPort: boolean;
   readonly skipsVersionCheck: boolean;
   readonly logLevel: LogLevel;
   readonly parts: NodeParts;
 }
+
+/** What the checker tells a node: its wall clock jumps to this distance from the true time. */
+export type ClockJump = Pick<NodeTraits, "clockOffsetMs">;
 
 /** What a node tells the checker. None of it reaches a judge. */
 export type NodeMessage =

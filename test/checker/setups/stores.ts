@@ -39,13 +39,21 @@ const postgres: Setup = {
   name: "postgres",
   role: "store",
 
-  async start({ journal, atEnd }) {
+  async start({ storeNetwork, journal, atEnd }) {
     const server = await startPostgres(["fsync=on", "synchronous_commit=on"]);
     atEnd(() => server.end());
 
+    async function urlFor(node: string): Promise<string> {
+      if (!storeNetwork.isRelayed) return urlOf(server.folder, "postgres");
+
+      const path = join(server.folder, ".s.PGSQL.5432");
+      const port = await storeNetwork.relay({ from: node, to: "store" }, { path });
+      return `postgresql://postgres@127.0.0.1:${port}/postgres`;
+    }
+
     return {
       storesHistory: true,
-      partsFor: async () => ({ "postgres-store": { url: urlOf(server.folder, "postgres") } }),
+      partsFor: async (node) => ({ "postgres-store": { url: await urlFor(node) } }),
 
       async restart(downMs) {
         const crashedAtMs = Date.now();
@@ -63,7 +71,7 @@ const redis: Setup = {
   name: "redis",
   role: "store",
 
-  async start({ journal, atEnd }) {
+  async start({ storeNetwork, journal, atEnd }) {
     const broker = await startRedis(installed("redis-server"), [
       "--appendonly",
       "yes",
@@ -74,7 +82,9 @@ const redis: Setup = {
 
     return {
       storesHistory: true,
-      partsFor: async () => ({ "redis-store": { port: broker.port } }),
+      partsFor: async (node) => ({
+        "redis-store": { port: await storeNetwork.route({ from: node, to: "store" }, broker.port) },
+      }),
       restart: (downMs) => restartBroker(broker, journal, downMs),
     };
   },
@@ -84,13 +94,15 @@ const nats: Setup = {
   name: "nats",
   role: "store",
 
-  async start({ journal, atEnd }) {
+  async start({ storeNetwork, journal, atEnd }) {
     const broker = await startNats(installed("nats-server"), "jetstream { store_dir: data }");
     atEnd(() => broker.end());
 
     return {
       storesHistory: true,
-      partsFor: async () => ({ "nats-store": { port: broker.port } }),
+      partsFor: async (node) => ({
+        "nats-store": { port: await storeNetwork.route({ from: node, to: "store" }, broker.port) },
+      }),
       restart: (downMs) => restartBroker(broker, journal, downMs),
     };
   },

@@ -6,6 +6,12 @@ import { type Change, type ChangeCause, TASK_STEPS } from "../node/ledger-events
 import { pagesAfter } from "../node/ledger-pages.js";
 import type { Violation } from "../scene.js";
 
+/** The nodes agree on the time only within some milliseconds. */
+const aheadMsMax = 100;
+
+/** `room.now` lags by the time that an answer of the store takes, also to a node that is busy. */
+const behindMsMax = 2_000;
+
 export type Action = "add" | "refuse" | "note" | "schedule" | "start";
 
 export interface Push {
@@ -165,11 +171,26 @@ function judgeContents(room: Case, { client, seen }: RoomView): void {
       );
     }
 
-    const setBy = cause[0] === "timer" ? room.pushes.find(({ id }) => id === cause[1]) : undefined;
-    const earlyMs = setBy === undefined ? 0 : setBy.sentAtMs + setBy.delayMs - atMs;
-    // The nodes agree on the time only within some milliseconds.
-    if (earlyMs > 100) room.report("timer fired early", `${cause[1]}, by ${earlyMs} ms`, atMs);
+    judgeTime(room, one, atMs);
   }
+}
+
+/** A change happens after the push that has caused it, and before a client hears of it. Clients and stores have the true time. */
+function judgeTime(room: Case, { count, cause, nowMs }: Change, heardAtMs: number): void {
+  const [kind, id] = cause;
+  const push = room.pushes.find((one) => one.id === id);
+  if (push === undefined) return;
+
+  const earlyMs = push.sentAtMs + push.delayMs - heardAtMs;
+  if (kind === "timer" && earlyMs > aheadMsMax)
+    room.report("timer fired early", `${id}, by ${earlyMs} ms`, heardAtMs);
+
+  const aheadMs = nowMs - heardAtMs;
+  const behindMs = push.sentAtMs - nowMs;
+  const report = (text: string) =>
+    room.report("wrong time", `room.now of change ${count} is ${text}`, heardAtMs);
+  if (aheadMs > aheadMsMax) report(`${aheadMs} ms ahead`);
+  if (behindMs > behindMsMax) report(`${behindMs} ms behind`);
 }
 
 /** A client that stays joined hears each change once, and then a state that has it. No run destroys a commit, so no warning excuses a gap. */

@@ -16,6 +16,7 @@ import {
   type RoomEvidence,
   type RoomView,
 } from "./room-judge.js";
+import { judgeSlowPeriod } from "./slow-store-judge.js";
 
 const pushPeriodMs = 40;
 
@@ -74,12 +75,20 @@ export const rooms: Workload = {
       seat.waitingPushes--;
     }
 
+    function mayPush({ view, waitingPushes }: Seat): boolean {
+      const { busyTopic = view.topic } = scene.journal;
+      return view.topic === busyTopic && waitingPushes < waitingPushesMax;
+    }
+
     // On a busy machine the timer is late. The missed periods are made up for, so that the run has as many pushes.
     let pushedUntilMs = Date.now();
     const timer = setInterval(() => {
       for (const nowMs = Date.now(); pushedUntilMs < nowMs; pushedUntilMs += pushPeriodMs) {
-        const seat = random.pick(seats.filter(({ waitingPushes }) => waitingPushes < waitingPushesMax));
-        const isDue = scene.journal.isCriticalAt(pushedUntilMs) || random.chance(0.3);
+        const seat = random.pick(seats.filter(mayPush));
+        const isDue =
+          scene.journal.busyTopic !== undefined ||
+          scene.journal.isCriticalAt(pushedUntilMs) ||
+          random.chance(0.3);
         if (seat !== undefined && isDue) void push(seat);
       }
     }, pushPeriodMs);
@@ -161,6 +170,7 @@ async function judgeWhenSettled(
     };
     const violations = [
       ...judgeRooms(evidence),
+      ...scene.journal.slowPeriods.flatMap((period) => judgeSlowPeriod(evidence, period)),
       ...audits.flatMap((one) => judgePages(one, evidence.endedAtMs)),
     ];
     const summary = summaryOf(evidence);

@@ -21,8 +21,8 @@ interface Events {
 const push = z.object({ id: z.string() });
 
 /** Numbers a change, and tells the clients. */
-function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast">, cause: ChangeCause): Change {
-  const change = { count: room.state.causes.push(cause), cause };
+function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast" | "now">, cause: ChangeCause): Change {
+  const change = { count: room.state.causes.push(cause), cause, nowMs: room.now };
   turnPages(room.state.pages, change.count, cause);
   room.broadcast("changed", change);
   return change;

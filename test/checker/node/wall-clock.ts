@@ -1,0 +1,6 @@
+const trueNow = Date.now;
+
+/** Shifts the wall clock of this process, which Simurgh reads with `Date.now`. As on a real machine, monotonic time is not affected. */
+export function setClockOffset(offsetMs: number): void {
+  Date.now = () => trueNow() + offsetMs;
+}
