@@ -14,13 +14,14 @@ import { nats } from "./setups/nats.js";
 import { redis } from "./setups/redis.js";
 import { stores } from "./setups/stores.js";
 import { chat } from "./workloads/chat.js";
+import { lives } from "./workloads/lives.js";
 import { outbox } from "./workloads/outbox.js";
 import { rooms } from "./workloads/rooms.js";
 
 export const engines: readonly Setup[] = [mesh, nats, redis];
 
 /** A workload that is listed more often is chosen more often. */
-export const workloads: readonly Workload[] = [chat, chat, chat, outbox, rooms, rooms];
+export const workloads: readonly Workload[] = [chat, chat, chat, outbox, rooms, rooms, lives];
 
 export const faults: readonly Fault[] = [
   kill,
@@ -105,10 +106,13 @@ function chooseFaults(
 }
 
 function chooseWorkload(seed: number, { workload, release, clientRelease, deployFrom }: Choices): Workload {
-  const haveAllRooms = [release, clientRelease, deployFrom].every(
-    (name = currentRelease) => name === currentRelease || releasesWithStores.includes(name),
-  );
-  const possible = workloads.filter(({ needsStore }) => haveAllRooms || !needsStore);
+  const earlier = [release, clientRelease, deployFrom]
+    .filter((name) => name !== undefined)
+    .filter((name) => name !== currentRelease);
+  const haveAllRooms = earlier.every((name) => releasesWithStores.includes(name));
+  const possible = workloads
+    .filter(({ needsStore }) => haveAllRooms || !needsStore)
+    .filter(({ needsCurrentRelease }) => earlier.length === 0 || !needsCurrentRelease);
 
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }

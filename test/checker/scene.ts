@@ -61,6 +61,8 @@ export interface Workload {
   readonly setups: readonly Setup[];
   /** Whether the nodes need a store. The seed or `--store` chooses it. */
   readonly needsStore?: boolean;
+  /** Whether earlier releases lack the promises that it judges. The seed then does not choose it for them. */
+  readonly needsCurrentRelease?: boolean;
   /** Its code on the nodes. */
   readonly parts: NodeParts;
   /** Resolves when all users are connected and active. */

@@ -19,18 +19,29 @@ export function phoenixUser(url: string, transport: Transport): User {
 
     join(topic, start, listener) {
       let since = start;
-      const channel = socket.channel(topic, () => ({ since }));
+      let sameRoom: { epoch: string } | undefined;
+      const channel = socket.channel(topic, () => ({ since, phx_room: sameRoom }));
       channel.onMessage = (_event, payload, ref) => {
         if (/^[a-z]/.test(ref ?? "")) since = ref;
         return payload;
       };
 
       for (const event of listener.events) channel.on(event, (payload) => listener.onEvent(event, payload));
-      channel.on("room_state", ({ state, recovered }) => {
+      channel.on("room_state", ({ state, recovered, epoch }) => {
+        if (listener.onClose !== undefined) sameRoom = { epoch };
         listener.onState?.(state);
         if (!recovered) listener.onEvent("room_gap", {});
       });
-      channel.join(120_000).receive("ok", (reply) => listener.onJoin(reply));
+
+      let wasRefusedAsEnded = false;
+      channel.onClose((payload) => listener.onClose?.(wasRefusedAsEnded || payload?.room === "ended"));
+      channel
+        .join(120_000)
+        .receive("ok", (reply) => listener.onJoin(reply))
+        .receive("error", ({ reason }) => {
+          wasRefusedAsEnded = reason === "room ended";
+          if (wasRefusedAsEnded) channel.leave();
+        });
 
       return {
         get isJoined() {

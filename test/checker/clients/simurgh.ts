@@ -29,6 +29,7 @@ export function simurghUser(
       if (listener.onState !== undefined) channel.onState(listener.onState);
       channel.onStatus(() => {
         if (channel.status === "joined") listener.onJoin(channel.reply);
+        if (channel.status === "closed") listener.onClose?.(channel.hasEnded);
       });
 
       // After a rejection the client either joins again, or `isJoined` stays false, which the judge reports.

@@ -1,5 +1,8 @@
 /** What a workload needs of a client library. */
 
+/** The slowest way back: a long poll times out after 20 s, and the client pauses for up to 10 s. */
+export const catchUpMs = 45_000;
+
 export type Transport = "websocket" | "longpoll";
 
 /** `unanswered`: the client has given up, and the server may have handled the push. */
@@ -16,6 +19,8 @@ export interface RoomListener {
   onJoin(reply: unknown): void;
   /** Called with each state of a channel with state. If the client has missed something, the event `room_gap` follows. */
   onState?(state: unknown): void;
+  /** Called when the client gives the topic up, with whether it was told that the room has ended. With it, a rejoin asks for the same room. */
+  onClose?(hasEnded: boolean): void;
 }
 
 export interface Room {
@@ -27,7 +32,7 @@ export interface Room {
 export interface User {
   /** Whether the library repeats the push of a kept event until there is a reply. */
   readonly repeatsPushes: boolean;
-  /** Joins a topic with history, and resumes it after each lost connection. */
-  join(topic: string, since: string, listener: RoomListener): Room;
+  /** Joins a topic, and resumes it after each lost connection. `since` asks for its history. */
+  join(topic: string, since: string | undefined, listener: RoomListener): Room;
   disconnect(): void;
 }

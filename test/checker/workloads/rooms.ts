@@ -3,7 +3,7 @@ import { Prng } from "../../support/prng.js";
 import { until } from "../../support/wait.js";
 import { phoenixUser } from "../clients/phoenix.js";
 import { simurghUser } from "../clients/simurgh.js";
-import type { Room, User } from "../clients/user.js";
+import { catchUpMs, type Room, type User } from "../clients/user.js";
 import type { Change } from "../node/ledger-events.js";
 import { loadClient } from "../releases.js";
 import type { Judgement, Scene, Workload } from "../scene.js";
@@ -25,9 +25,6 @@ const waitingPushesMax = 4;
 
 /** An action that is listed more often is chosen more often. */
 const actions: readonly Action[] = ["add", "add", "add", "note", "note", "schedule", "start", "refuse"];
-
-/** The slowest way back: a long poll times out after 20 s, and the client pauses for up to 10 s. */
-const catchUpMs = 45_000;
 
 /** Violations that more time cannot mend, such as a doubled push, are not among these. */
 const mayStillHappen = ["timer never fired", "task never done", "never back", "silent gap", "unanswered"];
