@@ -20,6 +20,8 @@ const readyTimeoutMs = 45_000;
 export class Cluster {
   /** The release of the nodes that start next. */
   release: string;
+  /** The version of their state. */
+  stateVersion: NodeTraits["stateVersion"] = 1;
 
   readonly #stage: Stage;
   readonly #settings: ClusterSettings;
@@ -104,7 +106,8 @@ export class Cluster {
 
     journal.note(`start ${name} (${this.release})`);
     const { hasHealthPorts: hasHealthPort, skipsVersionCheck } = plan;
-    const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts, clockOffsetMs: 0, ...traits };
+    const usualTraits = { clockOffsetMs: 0, stateVersion: this.stateVersion };
+    const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts, ...usualTraits, ...traits };
     const node = new NodeProcess(program, settings, join(logFolder, `${name}.log`), journal);
     this.#started.push(node);
     if (this.release !== plan.release) this.#earlier.push(node);

@@ -18,6 +18,7 @@ const stopTimeoutMs = 45_000;
 /** The process of one node. A node that restarts is a new one with the same name. */
 export class NodeProcess {
   readonly name: string;
+  readonly stateVersion: number;
   /** Undefined until the node listens. */
   ports: NodePorts | undefined;
   /** Whether its code is loaded. It then connects to the other nodes. */
@@ -31,6 +32,7 @@ export class NodeProcess {
 
   constructor(program: string, settings: NodeSettings, logFile: string, journal: Journal) {
     this.name = settings.name;
+    this.stateVersion = settings.stateVersion;
     this.#journal = journal;
 
     const log = openSync(logFile, "a");

@@ -3,6 +3,7 @@ import { releasesWithStores } from "../support/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
+import { canary, rollback, upgrade } from "./faults/migration.js";
 import { kill, killAll, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
 import { restartOf } from "./faults/services.js";
@@ -15,13 +16,14 @@ import { redis } from "./setups/redis.js";
 import { stores } from "./setups/stores.js";
 import { chat } from "./workloads/chat.js";
 import { lives } from "./workloads/lives.js";
+import { migration } from "./workloads/migration.js";
 import { outbox } from "./workloads/outbox.js";
 import { rooms } from "./workloads/rooms.js";
 
 export const engines: readonly Setup[] = [mesh, nats, redis];
 
 /** A workload that is listed more often is chosen more often. */
-export const workloads: readonly Workload[] = [chat, chat, chat, outbox, rooms, rooms, lives];
+export const workloads: readonly Workload[] = [chat, chat, chat, outbox, rooms, rooms, lives, migration];
 
 export const faults: readonly Fault[] = [
   kill,
@@ -42,6 +44,9 @@ export const faults: readonly Fault[] = [
   jumpClock,
   slowStore,
   slowTakeover,
+  canary,
+  upgrade,
+  rollback,
 ];
 
 const faultsPerRun = 3;
@@ -99,7 +104,9 @@ function chooseFaults(
     needs === undefined ||
     setups.some(({ role, isServerless }) => role === needs && !(needsServer && isServerless));
   const isPossible = (fault: Fault) => hasSetup(fault) && (fault.workloads?.includes(workload.name) ?? true);
-  if (choices.faults !== undefined) return choices.faults.filter(isPossible);
+
+  const fixed = choices.faults ?? workload.faults;
+  if (fixed !== undefined) return fixed.filter(isPossible);
 
   const random = new Prng(seed, "faults");
   return Array.from({ length: faultsPerRun }, () => pickFrom(faults.filter(isPossible), random));

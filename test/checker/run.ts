@@ -56,6 +56,7 @@ export class Run {
       await lasting(random.between(50, 150));
       await fault.inject(scene);
       await cluster.untilReady();
+      await traffic.afterFault?.();
 
       // The guarantees hold as soon as a new node is ready. Nothing shows when the cluster has recovered from other faults.
       if (cluster.startedCount === startedCount) await lasting(random.between(700, 2_000));

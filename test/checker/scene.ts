@@ -63,6 +63,8 @@ export interface Workload {
   readonly needsStore?: boolean;
   /** Whether earlier releases lack the promises that it judges. The seed then does not choose it for them. */
   readonly needsCurrentRelease?: boolean;
+  /** Its faults, instead of those that the seed would choose. */
+  readonly faults?: readonly Fault[];
   /** Its code on the nodes. */
   readonly parts: NodeParts;
   /** Resolves when all users are connected and active. */
@@ -71,6 +73,8 @@ export interface Workload {
 
 /** A workload that has started. */
 export interface Traffic {
+  /** Called after each fault, when all nodes are ready. */
+  afterFault?(): Promise<void>;
   /** Called after the last fault. Lets the users catch up, and judges what they saw. */
   finish(): Promise<Judgement>;
 }

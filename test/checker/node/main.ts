@@ -8,11 +8,17 @@ import {
   type NodeMessage,
   type NodePart,
   type NodeSettings,
+  type PartHost,
 } from "./messages.js";
 import { withoutVersionCheck } from "./unchecked-store.js";
 import { setClockOffset } from "./wall-clock.js";
 
 const settings: NodeSettings = JSON.parse(process.argv[2] ?? "");
+
+const host: PartHost = {
+  ...settings,
+  callRoom: (topic, action, payload) => endpoint.room(topic).call(action, payload),
+};
 
 function tell(message: NodeMessage): void {
   process.send?.(message);
@@ -20,7 +26,7 @@ function tell(message: NodeMessage): void {
 
 async function loadPart([name, partSettings]: [string, object]): Promise<NodePart> {
   const { default: createPart } = await import(`./parts/${name}.ts`);
-  return createPart(partSettings, settings.name);
+  return createPart(partSettings, host);
 }
 
 // No node outlives the checker.

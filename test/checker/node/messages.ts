@@ -1,4 +1,4 @@
-import type { AnyChannel, EndpointOptions, LogLevel } from "simurgh";
+import type { AnyChannel, EndpointOptions, LogLevel, Reply } from "simurgh";
 
 /** The option `history`. No run reaches these limits, so they excuse nothing. */
 export const historyLimits = { messages: 5_000, ttlMs: 900_000 };
@@ -6,7 +6,7 @@ export const historyLimits = { messages: 5_000, ttlMs: 900_000 };
 /** The modules of `node/parts` that a node loads, by the name of the file, with the settings of each. */
 export type NodeParts = Readonly<Record<string, object>>;
 
-/** What a module of `node/parts` adds to the endpoint. Its default export makes this from its settings and the name of the node. */
+/** What a module of `node/parts` adds to the endpoint. Its default export makes this from its settings and a `PartHost`. */
 export interface NodePart {
   readonly channels?: Readonly<Record<string, AnyChannel>>;
   readonly options?: Partial<EndpointOptions>;
@@ -16,6 +16,8 @@ export interface NodePart {
 export interface NodeTraits {
   /** How far its wall clock is ahead when it starts. */
   readonly clockOffsetMs: number;
+  /** The version of the state in `parts/list.ts`. */
+  readonly stateVersion: 1 | 2;
 }
 
 /** The argument of the program of a node, as JSON. */
@@ -25,6 +27,12 @@ export interface NodeSettings extends NodeTraits {
   readonly skipsVersionCheck: boolean;
   readonly logLevel: LogLevel;
   readonly parts: NodeParts;
+}
+
+/** The node, as its parts see it. */
+export interface PartHost extends NodeSettings {
+  /** Calls an action of a room as the server. */
+  callRoom(topic: string, action: string, payload: object): Promise<Reply>;
 }
 
 /** What the checker tells a node: its wall clock jumps to this distance from the true time. */

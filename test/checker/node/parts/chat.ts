@@ -1,8 +1,8 @@
 import { channel } from "simurgh";
-import type { NodePart } from "../messages.js";
+import type { NodePart, PartHost } from "../messages.js";
 
 /** Rooms that keep the event `kept`, and not the event `plain`. */
-export default function chatPart(_settings: object, node: string): NodePart {
+export default function chatPart(_settings: object, { name: node }: PartHost): NodePart {
   // Events without history are ordered by their publisher, which is this process.
   const publisher = `process ${process.pid}`;
   let published = 0;
