@@ -10,8 +10,8 @@ const roundTripMs = 100;
 /** The room collects recent actions, which its next owner must read. The cluster also recovers from the fault before. */
 const warmUpMs = 3_000;
 
-/** Longer than an action or the lease of a task can wait. */
-const observedMs = 10_000;
+/** The new owner takes some seconds to begin. After that, an update of a task that never gets its turn fails after 8 s. */
+const observedMs = 12_000;
 
 const requirements = {
   needs: "store",

@@ -67,8 +67,11 @@ export const rooms: Workload = {
       };
       pushes.push(sent);
 
+      // The tasks of a busy room must outlast the change of its owner.
+      const isLong = topic === scene.journal.busyTopic;
+
       seat.waitingPushes++;
-      sent.result = await seat.room.push(sent.action, { id: sent.id, delayMs: sent.delayMs });
+      sent.result = await seat.room.push(sent.action, { id: sent.id, delayMs: sent.delayMs, isLong });
       seat.waitingPushes--;
     }
 

@@ -1,4 +1,4 @@
-import { channel, error, type Room } from "simurgh";
+import { channel, error, type Room, type Task } from "simurgh";
 import { z } from "zod";
 import { lasting } from "../../../support/lasting.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../ledger-events.js";
@@ -6,6 +6,7 @@ import { firstPages, turnPages } from "../ledger-pages.js";
 import type { NodePart } from "../messages.js";
 
 const TASK_STEP_MS = 400;
+const LONG_TASK_STEP_MS = 1_200;
 
 interface Ledger {
   /** The cause of each change, in order. */
@@ -26,6 +27,14 @@ function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast" | "now">,
   turnPages(room.state.pages, change.count, cause);
   room.broadcast("changed", change);
   return change;
+}
+
+/** It ignores its signal, so that only the room can keep an outdated attempt from committing. */
+async function work({ key, attempt, update }: Task<Ledger, Events>, stepMs: number): Promise<void> {
+  for (let step = 1; step <= TASK_STEPS; step++) {
+    await lasting(stepMs);
+    await update((room) => void record(room, ["task", key, attempt, step]));
+  }
 }
 
 /** Rooms that list all their changes. Clients see only their number, until they ask for the list. */
@@ -50,17 +59,12 @@ export default function ledgerPart(): NodePart {
       return record(room, ["push", id]);
     })
     .timer("ring", (room, id) => void record(room, ["timer", id]))
-    .action("start", push, (room, { id }) => {
-      room.start("work", id);
+    .action("start", push.extend({ isLong: z.boolean() }), (room, { id, isLong }) => {
+      room.start(isLong ? "long work" : "work", id);
       return record(room, ["push", id]);
     })
-    .task("work", async ({ key, attempt, update }) => {
-      // It ignores its signal, so that only the room can keep an outdated attempt from committing.
-      for (let step = 1; step <= TASK_STEPS; step++) {
-        await lasting(TASK_STEP_MS);
-        await update((room) => void record(room, ["task", key, attempt, step]));
-      }
-    })
+    .task("work", (task) => work(task, TASK_STEP_MS))
+    .task("long work", (task) => work(task, LONG_TASK_STEP_MS))
     .action("audit", (room) => ({ causes: room.state.causes, pages: room.state.pages }));
 
   return { channels: { "ledger:*": ledger } };
