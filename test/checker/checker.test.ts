@@ -50,9 +50,16 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
-  test("finds no broken promise of rooms when a node and the store are killed", async () => {
+  test("finds no broken promise of rooms when a node and the store are killed, and a clock jumps", async () => {
     const line =
-      "--seeds 1 --engine mesh --workload rooms --store redis --nodes 3 --faults kill,restart-store";
+      "--seeds 1 --engine mesh --workload rooms --store redis --nodes 3 --faults kill,restart-store,jump-clock";
+    const { output } = await check(line);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
+  test("finds that rooms which end and begin again do not mix", async () => {
+    const line = "--seeds 1 --engine mesh --workload lives --store redis --nodes 2 --faults cut-clients";
     const { output } = await check(line);
 
     expect(output).toContain("1 of 1 seeds held");

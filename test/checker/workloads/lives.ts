@@ -12,8 +12,8 @@ import { Player } from "./player.js";
 
 const turnMs = 50;
 
-/** So that a run with short faults also sees clients return to a room that has ended. */
-const playMsMin = 8_000;
+/** The first fault meets rooms that have predecessors, and a run without faults has something to judge. */
+const headStartMs = 6_000;
 
 /** A reply or state that is still under way can mend these violations. */
 const mayStillHappen = ["never back", "unanswered", "lost", "ended early"];
@@ -42,12 +42,11 @@ export const lives: Workload = {
       }
     }
 
-    const hasPlayedEnough = lasting(playMsMin);
     const loops = [play(), loseSignal(mobileNetwork, new Prng(scene.plan.seed, "signal"), playing.signal)];
+    await lasting(headStartMs);
 
     return {
       async finish() {
-        await hasPlayedEnough;
         playing.abort();
         await Promise.all(loops);
         return judgeWhenSettled(players);
