@@ -10,7 +10,7 @@ const roundTripMs = 100;
 /** The room collects recent actions, which its next owner must read. The cluster also recovers from the fault before. */
 const warmUpMs = 3_000;
 
-/** The new owner takes some seconds to begin. After that, an update of a task that never gets its turn fails after 8 s. */
+/** Long enough for a task to reach its last update, and for that update to fail if it gets no turn for 8 s. */
 const observedMs = 12_000;
 
 const requirements = {
@@ -20,28 +20,25 @@ const requirements = {
   workloads: ["rooms"],
 } as const;
 
-/** Makes the room busy, and then the store slow. Returns a function that ends both. */
-async function slowDown({ storeNetwork, journal }: Scene, topic: string): Promise<() => void> {
+async function warmUp({ journal }: Scene, topic: string): Promise<void> {
+  journal.note(`${topic} is busy`);
   journal.busyTopic = topic;
   await lasting(warmUpMs);
-
-  journal.note(`a round trip to the store takes ${roundTripMs} ms, and ${topic} is busy`);
-  storeNetwork.latencyMs = roundTripMs / 2;
-
-  return () => {
-    storeNetwork.latencyMs = 0;
-    journal.busyTopic = undefined;
-    journal.note("the store is fast again");
-  };
 }
 
-/** Records a period in which nothing fails, from now until some time after all nodes are ready. */
-async function observe({ cluster, journal }: Scene, topic: string): Promise<void> {
-  const fromMs = Date.now();
-  await cluster.untilReady();
+function slowDown({ storeNetwork, journal }: Scene): void {
+  journal.note(`a round trip to the store takes ${roundTripMs} ms`);
+  storeNetwork.latencyMs = roundTripMs / 2;
+}
+
+/** Lets the fault last, ends it, and tells the judge that nothing has failed since `fromMs`. */
+async function observe({ storeNetwork, journal }: Scene, topic: string, fromMs: number): Promise<void> {
   await lasting(observedMs);
 
   journal.slowPeriods.push({ topic, fromMs, untilMs: Date.now() });
+  journal.note("the store is fast again");
+  journal.busyTopic = undefined;
+  storeNetwork.latencyMs = 0;
 }
 
 /** The owner returns from a restart. The tasks that have started meanwhile go on, on a node that no longer owns the room. */
@@ -54,10 +51,15 @@ export const slowStore: Fault = {
     const { topic, owner } = pickRoom(scene);
 
     await cluster.drain(owner);
-    const speedUp = await slowDown(scene, topic);
+    await warmUp(scene, topic);
+
+    const fromMs = Date.now();
     await cluster.start(owner.name);
-    await observe(scene, topic);
-    speedUp();
+    await cluster.untilReady();
+
+    // Only now, so that the owner has the room before those tasks are done.
+    slowDown(scene);
+    await observe(scene, topic, fromMs);
   },
 };
 
@@ -69,9 +71,9 @@ export const slowTakeover: Fault = {
   async inject(scene) {
     const { topic } = pickRoom(scene);
 
-    const speedUp = await slowDown(scene, topic);
+    await warmUp(scene, topic);
+    slowDown(scene);
     await killAll.inject(scene);
-    await observe(scene, topic);
-    speedUp();
+    await observe(scene, topic, Date.now());
   },
 };
