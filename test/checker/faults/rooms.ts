@@ -10,7 +10,13 @@ import { ledgerTopics } from "../workloads/rooms.js";
 /** A random room of the workload `rooms`. In other workloads, its owner is just some node. */
 export function pickRoom({ plan, cluster, random }: Scene): { topic: string; owner: NodeProcess } {
   const topic = random.pick(ledgerTopics(plan.seed)) ?? "";
-  const candidates = cluster.nodes.map(({ name }) => ({ node: name, stateVersion: 1, isAvailable: true }));
+  const candidates = cluster.nodes.map(({ name }) => ({
+    node: name,
+    stateVersion: 1,
+    isLeaving: false,
+    isSuspect: false,
+    hasTask: () => false,
+  }));
   const [ownerName] = rankNodes(topic, candidates);
 
   return { topic, owner: cluster.pick(...cluster.nodes.filter(({ name }) => name !== ownerName)) };
