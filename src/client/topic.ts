@@ -233,7 +233,7 @@ export class Topic implements PushTopic {
       return;
     }
     if (event === phx.close) {
-      this.end({ status: "closed", response: payload });
+      this.#channelClosed(payload);
       return;
     }
 
@@ -293,8 +293,7 @@ export class Topic implements PushTopic {
     this.#enter({ kind: "ended" });
     this.status = "closed";
     this.error = isRefusal ? error : undefined;
-    this.hasEnded =
-      code === roomEnded.code || (!isRefusal && Object(response).room === ROOM_ENDED_CLOSE.room);
+    this.hasEnded = code === roomEnded.code || (!isRefusal && isRoomEnd(response));
     this.subscribers.clear();
     for (const subscriber of subscribers) this.#history.remove(subscriber);
 
@@ -343,6 +342,19 @@ export class Topic implements PushTopic {
     this.#announce();
   }
 
+  #channelClosed(response: unknown): void {
+    const { pushes } = this.#socket;
+    const mayHaveCounted = pushes.all(this).some((push) => push.isStale && push.transmissions > 0);
+
+    if (isRoomEnd(response) && mayHaveCounted) {
+      // A repetition has crossed the close. The refusal of one more join brings its first reply.
+      this.sendJoin();
+      pushes.repliesLost(this);
+      return;
+    }
+    this.end({ status: "closed", response });
+  }
+
   #channelCrashed(): void {
     this.#joinLater(0);
     this.#socket.pushes.repliesLost(this);
@@ -372,4 +384,8 @@ export class Topic implements PushTopic {
   #announce(): void {
     for (const subscriber of [...this.subscribers]) subscriber.changed();
   }
+}
+
+function isRoomEnd(closePayload: unknown): boolean {
+  return Object(closePayload).room === ROOM_ENDED_CLOSE.room;
 }

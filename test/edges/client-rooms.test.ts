@@ -56,7 +56,13 @@ describe("a client in a room", () => {
   async function open(timeoutMs = 8_000) {
     const { store, control } = unreliableStore();
     const { port, endpoint } = await start({ sockets: { "/socket": app }, store, rooms: { timeoutMs } });
-    const wire = { received: [] as string[], sent: [] as string[], isDeaf: false, cut: () => {} };
+    const wire = {
+      received: [] as string[],
+      sent: [] as string[],
+      isDeaf: false,
+      dropsRepetitions: false,
+      cut: () => {},
+    };
 
     class Transport extends WebSocket {
       constructor(url: string) {
@@ -73,7 +79,7 @@ describe("a client in a room", () => {
 
       override send(frame: string): void {
         wire.sent.push(frame);
-        super.send(frame);
+        if (!wire.dropsRepetitions || !JSON.parse(frame)[1]?.startsWith("late:")) super.send(frame);
       }
     }
 
@@ -230,6 +236,22 @@ describe("a client in a room", () => {
     await handle.rejoin();
     expect(await handle.push("add", { item: "new" })).toEqual({ count: 2 });
     expect(handle.hasEnded).toBe(false);
+  });
+
+  it("gets the first reply of an action whose repetition comes too late for the end", async () => {
+    const { handle, room, seen, wire, join } = await open();
+    await join();
+
+    wire.isDeaf = true;
+    const counted = handle.push("add", { item: "a" });
+    await until(async () => Object(await room.state()).items.length === 1, "the action has counted");
+    wire.dropsRepetitions = true;
+    wire.cut();
+    await until(() => seen.includes("a"), "the rejoin");
+    await room.call("end");
+
+    expect(await counted).toEqual({ count: 1 });
+    await until(() => handle.hasEnded, "the end");
   });
 
   it("enters the next room without its waiting pushes, if the page asks for a join", async () => {
