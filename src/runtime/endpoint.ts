@@ -198,7 +198,7 @@ export class EndpointCore {
     const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
     const hasOwnStateLimit = options.rooms?.stateBytesMax !== undefined;
     const roomContext = {
-      clock: clusterClock,
+      clusterClock,
       random,
       logger,
       pacer,

@@ -173,7 +173,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   options: Omit<MountOptions, "socket"> &
     Pick<
       Partial<EndpointCoreOptions>,
-      "drain" | "host" | "auth" | "name" | "presence" | "fleet" | "store"
+      "drain" | "host" | "auth" | "name" | "presence" | "fleet" | "store" | "random"
     > & {
       readonly guards?: GuardOptions;
       /** Milliseconds that the clock of this node is ahead of the others. */
@@ -189,6 +189,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
     presence,
     fleet,
     store,
+    random: givenRandom,
     name = "n1@test",
     aheadMs = () => 0,
     ...mounted
@@ -201,7 +202,10 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   };
   const logger = new MemoryLogger();
   let draws = 0;
-  const random = { fraction: () => 0.5, bytes: (length: number) => new Uint8Array(length).fill(draws++) };
+  const random = givenRandom ?? {
+    fraction: () => 0.5,
+    bytes: (length: number) => new Uint8Array(length).fill(draws++),
+  };
   const sockets = { "/socket": { ...mounted, socket } };
   const parts = { adapter, drain, auth, presence, fleet, store, clock: nodeClock, random, logger, signerFor };
   const core = new EndpointCore({ name, host, sockets, ...parts, ...guards });

@@ -7,7 +7,7 @@ export interface Candidate {
   readonly stateVersion: number;
   /** Whether it drains or stops. */
   readonly isLeaving: boolean;
-  /** Whether it has failed to answer. */
+  /** Whether it has failed to answer, or is still starting. */
   readonly isSuspect: boolean;
   /** Whether it runs or inherits a task of the room. */
   hasTask(): boolean;

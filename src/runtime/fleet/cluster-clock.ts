@@ -43,6 +43,11 @@ export class ClusterClock implements Clock {
     this.#aheadMs = Math.abs(middle) < DIFFERENCE_MIN_MS ? 0 : -middle;
   }
 
+  /** What this node tells the others for `report`. */
+  ownNow(): number {
+    return this.#own.now();
+  }
+
   now(): number {
     return this.#own.now() - this.aheadMs;
   }

@@ -1,4 +1,3 @@
-import type { Clock } from "../../contracts/clock.js";
 import type { Store } from "../../contracts/store.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
@@ -10,11 +9,10 @@ import { Ids, type RoomContext, RoomCounters } from "./room-context.js";
 import { RoomRoutes } from "./room-routes.js";
 import { StoreClock } from "./store-clock.js";
 
-interface NodeParts
-  extends Pick<RoomContext, "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit"> {
-  /** Its `now` is the time that most nodes agree on. */
-  readonly clock: Clock;
-}
+type NodeParts = Pick<
+  RoomContext,
+  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit"
+>;
 
 /** The rooms of a node, if one of its channels has state. */
 export function createRooms(
@@ -26,10 +24,12 @@ export function createRooms(
   const routes = new RoomRoutes(sockets);
   if (routes.all.length === 0) return undefined;
 
-  const { clock, random, logger, options } = context;
+  const { clusterClock, random, logger, options } = context;
+  const clock = new StoreClock(clusterClock, logger);
+
   return new NodeRooms(routes, store, pubsub, {
     ...context,
-    clock: new StoreClock(clock, logger),
+    clock,
     counters: new RoomCounters(),
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),

@@ -1,5 +1,6 @@
 import type { Logger } from "../../contracts/logger.js";
 import type { Random } from "../../contracts/random.js";
+import type { ClusterClock } from "../fleet/cluster-clock.js";
 import type { RoomOptions } from "../options/room-options.js";
 import type { Pacer } from "../pacer.js";
 import type { RoomMemory } from "./limits/memory.js";
@@ -23,6 +24,8 @@ export class RoomCounters {
 /** What all rooms of a node share. */
 export interface RoomContext {
   readonly clock: StoreClock;
+  /** What `clock` follows if the store tells no time. */
+  readonly clusterClock: ClusterClock;
   readonly random: Random;
   readonly logger: Logger;
   readonly options: Required<RoomOptions>;

@@ -1,5 +1,6 @@
 import { channel, memoryStore, type Store, socket } from "simurgh";
 import { expect, it, onTestFinished } from "vitest";
+import { systemRandom } from "../../../src/edges/system/random.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { FakeCluster } from "../../support/fake-cluster.js";
 import { startNodeOn, turn } from "../../support/node.js";
@@ -97,3 +98,38 @@ it.each([
     expect(fired[0]?.nowMs).toBe(fired[0]?.storeMs);
   },
 );
+
+it("fires no timer early on a node that starts with a wrong clock, before it has the statuses of the others", async () => {
+  let fired = 0;
+  const room = channel<Record<string, object>>()
+    .state((): object => ({}))
+    .join(() => {})
+    .timer("close", () => void fired++)
+    .action("bid", (auction) => auction.after(60_000, "close"));
+
+  const cluster = new FakeCluster(new FakeClock());
+  const { clock } = cluster;
+  const store = memoryStore();
+  const start = (name: string, aheadMs: number) => {
+    // With the same random numbers, the nodes would take each other for one process.
+    const options = { name, store, random: systemRandom, checkOrigin: false, aheadMs: () => aheadMs };
+    return startNodeOn(cluster.createAdapter(), socket().channel("room:*", room), options, clock);
+  };
+
+  const right = Promise.all([start("a", 0), start("b", 0)]);
+  await clock.advance(1_000, turn);
+  const client = await (await right)[0].connect();
+  client.send(["1", "1", "room:1", "phx_join", {}]);
+  client.send(["1", "2", "room:1", "bid", {}]);
+  await clock.advance(1_000, turn);
+
+  const wrong = start("wrong", 300_000);
+  await clock.advance(10_000, turn);
+  expect(fired).toBe(0);
+  await clock.advance(52_000, turn);
+  expect(fired).toBe(1);
+
+  const stopping = Promise.all([...(await right), await wrong].map(({ core }) => core.stop()));
+  await clock.advance(10_000, turn);
+  await stopping;
+});

@@ -26,15 +26,17 @@ interface Announcement {
   /** Tells a node that has restarted from the one before. */
   readonly process: string;
   readonly store: string;
-  readonly stage: "ready" | "draining" | "stopped";
+  readonly stage: "starting" | "ready" | "draining" | "stopped";
   /** The code that the node has, by the pattern of the route. `names` are those of the actions. */
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
   /** Nodes of 0.3.0 do not send it. They know neither groups of actions, notices with changes, leases of processes, nor format 2. */
   readonly protocol?: 2;
-  /** Nodes of 0.3.0 do not send it. */
+  /** Nodes of 0.3.0 send neither of these times. */
   readonly startedAtMs?: number;
+  /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
+  readonly sentAtMs?: number;
 }
 
 interface Peer {
@@ -87,7 +89,7 @@ export class Peers {
       node: pubsub.nodeName,
       process,
       store,
-      stage: "ready",
+      stage: "starting",
       code: Object.fromEntries(code),
       protocol: 2,
     };
@@ -95,8 +97,6 @@ export class Peers {
 
   /** Resolves when the linked nodes have answered, so that this node serves no room from a store that they do not share. */
   async start(): Promise<void> {
-    this.#own = { ...this.#own, startedAtMs: this.#context.clock.now() };
-
     const pubsub = this.#pubsub;
     const subscriber = {
       // Only nodes can publish on this topic.
@@ -110,6 +110,9 @@ export class Peers {
 
     await pubsub.subscribe(TOPIC, subscriber);
     await this.#introduce();
+
+    this.#own = { ...this.#own, startedAtMs: this.#context.clock.now() };
+    if (this.#own.stage === "starting") this.setStage("ready");
   }
 
   stop(): void {
@@ -188,7 +191,14 @@ export class Peers {
 
       const { node, process, stage } = announcement;
       const hasTask = () => jobs.some(({ lease, heir }) => lease?.holder === process || heir === node);
-      candidates.push({ node, stateVersion, isLeaving: stage !== "ready", isSuspect, hasTask });
+      const isLeaving = stage === "draining" || stage === "stopped";
+      candidates.push({
+        node,
+        stateVersion,
+        isLeaving,
+        isSuspect: isSuspect || stage === "starting",
+        hasTask,
+      });
     }
 
     return rankNodes(topic, candidates);
@@ -258,7 +268,7 @@ export class Peers {
   }
 
   #announce(): void {
-    this.#pubsub.broadcast(TOPIC, "node", this.#own);
+    this.#pubsub.broadcast(TOPIC, "node", { ...this.#own, sentAtMs: this.#context.clusterClock.ownNow() });
   }
 
   #repeat(): void {
@@ -282,13 +292,14 @@ export class Peers {
   #unlink(node: string): void {
     const peer = this.#peers.get(node);
     this.#peers.delete(node);
+    this.#context.clusterClock.forget(node);
 
     if (peer?.hasOtherVersion && peer.announcement.stage === "ready")
       this.#unlinked.set(node, { ...peer, isSuspect: true });
   }
 
   #hear(announcement: Announcement): void {
-    const { node, process, store, stage } = announcement;
+    const { node, process, store, stage, sentAtMs } = announcement;
     if (process === this.#own.process) return;
 
     this.#unlinked.delete(node);
@@ -306,6 +317,7 @@ export class Peers {
     this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
 
     if (store !== this.#own.store) this.#reportOtherStore(announcement);
+    if (isNew && sentAtMs !== undefined) this.#context.clusterClock.report(node, sentAtMs);
     if (isNew) this.#pubsub.afterDispatch(() => this.#announce());
     this.#onAnnouncement?.();
   }
