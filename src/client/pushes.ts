@@ -126,6 +126,8 @@ export class Pushes {
     const id = ref?.slice(ref.indexOf(":") + 1);
     const push = id === undefined ? undefined : this.#pending.get(id);
     if (push === undefined) return false;
+    // The push has crossed the end of its channel, and waits for the next join.
+    if (reply.code === "unmatched_topic" && this.#queued.has(push)) return true;
 
     const retryAfterMs = retryAfterMsOf(reply);
     if (reply.code === "rate_limited" && retryAfterMs !== undefined) {

@@ -60,9 +60,11 @@ describe("a client in a room", () => {
       received: [] as string[],
       sent: [] as string[],
       isDeaf: false,
-      dropsRepetitions: false,
+      delaysRepetitions: false,
       cut: () => {},
     };
+
+    const delayed: string[] = [];
 
     class Transport extends WebSocket {
       constructor(url: string) {
@@ -79,7 +81,14 @@ describe("a client in a room", () => {
 
       override send(frame: string): void {
         wire.sent.push(frame);
-        if (!wire.dropsRepetitions || !JSON.parse(frame)[1]?.startsWith("late:")) super.send(frame);
+        delayed.push(frame);
+
+        // A delayed repetition arrives just before the next join.
+        const isDelayed =
+          wire.delaysRepetitions &&
+          !frame.includes("phx_join") &&
+          delayed.some((one) => one.includes('"late:'));
+        if (!isDelayed) for (const one of delayed.splice(0)) super.send(one);
       }
     }
 
@@ -245,7 +254,7 @@ describe("a client in a room", () => {
     wire.isDeaf = true;
     const counted = handle.push("add", { item: "a" });
     await until(async () => Object(await room.state()).items.length === 1, "the action has counted");
-    wire.dropsRepetitions = true;
+    wire.delaysRepetitions = true;
     wire.cut();
     await until(() => seen.includes("a"), "the rejoin");
     await room.call("end");
