@@ -25,12 +25,15 @@ const INVALID_REJOIN = new Refusal("invalid payload", {
 /** No room has this epoch, so an action with it never runs. */
 const NO_EPOCH = "";
 
+type Rejoin = Omit<RoomRejoin, "pushes">;
+type UnansweredPushes = NonNullable<RoomRejoin["pushes"]>;
+
 /** What has become of the room that a client was in before this join. */
 type Fate =
   | { readonly kind: "none" | "invalid" }
   /** `alive`: as far as the join knows yet. `gone`: the client goes on in the next room. */
-  | { readonly kind: "alive" | "gone"; readonly rejoin: Required<RoomRejoin> }
-  | { readonly kind: "ended"; readonly rejoin: Required<RoomRejoin>; readonly ended: EndedRoom };
+  | { readonly kind: "alive" | "gone"; readonly rejoin: Rejoin }
+  | { readonly kind: "ended"; readonly rejoin: Rejoin; readonly ended: EndedRoom };
 
 /** The join of a channel with state: which of the topic's rooms the client enters, if any. */
 export class RoomEntry {
@@ -38,6 +41,8 @@ export class RoomEntry {
   room: OpenRoom | undefined = undefined;
   readonly #rooms: NodeRooms;
   #fate: Fate = { kind: "none" };
+  /** Empty from `prepare` on: the client chooses their size, and this object lives as long as the channel. */
+  #unanswered: UnansweredPushes = [];
   #unfollow: Cancel | undefined = undefined;
   #admitting: Promise<Reply | undefined> | undefined = undefined;
 
@@ -53,9 +58,13 @@ export class RoomEntry {
 
   takeParams(given: Payload): Payload {
     const { rejoin, params } = takeRejoin(given);
-    if (rejoin === "invalid") this.#fate = { kind: "invalid" };
-    else if (rejoin !== undefined) this.#fate = { kind: "alive", rejoin };
 
+    if (rejoin === "invalid") {
+      this.#fate = { kind: "invalid" };
+    } else if (rejoin !== undefined) {
+      this.#fate = { kind: "alive", rejoin: { epoch: rejoin.epoch, anew: rejoin.anew } };
+      this.#unanswered = rejoin.pushes;
+    }
     return params;
   }
 
@@ -72,6 +81,9 @@ export class RoomEntry {
 
   /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
   async prepare(channel: AttachedChannel): Promise<Reply | undefined> {
+    const pushes = this.#unanswered;
+    this.#unanswered = [];
+
     const upkeep = this.#rooms.open(channel.topic);
     if (upkeep instanceof Reply) return upkeep;
 
@@ -81,7 +93,7 @@ export class RoomEntry {
     this.#unfollow = upkeep.follow();
 
     await this.#rooms.openHistory(channel.topic);
-    const refusal = (await this.#admit(channel, upkeep)) ?? (await this.#tellFate(channel, room));
+    const refusal = (await this.#admit(channel, upkeep)) ?? (await this.#tellFate(channel, room, pushes));
     if (refusal !== undefined) return refusal;
 
     if (isNewerThanCode(room.record, room.definition)) {
@@ -99,7 +111,7 @@ export class RoomEntry {
     if (this.#fate.kind !== "alive") return undefined;
 
     // The room may have ended while the join waited for its turn.
-    return (await this.#findFate(room)) ?? this.#tellFate(channel, room);
+    return (await this.#findFate(room)) ?? this.#tellFate(channel, room, pushes);
   }
 
   close(): void {
@@ -131,13 +143,17 @@ export class RoomEntry {
   }
 
   /** Before the reply to the join, upon which clients send their waiting pushes. Resolves with the refusal, if there is one. */
-  async #tellFate(channel: AttachedChannel, room: OpenRoom): Promise<Reply | undefined> {
+  async #tellFate(
+    channel: AttachedChannel,
+    room: OpenRoom,
+    pushes: UnansweredPushes,
+  ): Promise<Reply | undefined> {
     const fate = this.#fate;
     if (fate.kind !== "gone" && fate.kind !== "ended") return undefined;
 
     const { topic, writer, context } = channel;
     const replies = await Promise.all(
-      fate.rejoin.pushes.map(async ([ref, event]) => {
+      pushes.map(async ([ref, event]) => {
         return { ref, reply: await this.#firstReplyTo(channel, ref, event) };
       }),
     );
