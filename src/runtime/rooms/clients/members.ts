@@ -2,7 +2,7 @@ import type { Cancel } from "../../../contracts/clock.js";
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../../core/protocol/room.js";
 import type { Change } from "../../../core/rooms/changes.js";
 import { type CommonParts, diff } from "../../../core/rooms/diff.js";
-import { isSameLife } from "../../../core/rooms/lives.js";
+import { isAlive, isSameLife } from "../../../core/rooms/lives.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { shared } from "../../delivery/payload.js";
@@ -120,10 +120,11 @@ export class Members {
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
   show(record: RoomRecord, knownDiff?: KnownDiff): void {
     const known = this.#snapshot?.record;
-    // The end of a room and a new epoch reach all clients at once.
-    const continues = record.status === "open" && known?.epoch === record.epoch;
-    if (continues && known.revision === record.revision) return;
+    const isOpen = record.status === "open";
+    if (isOpen && known?.revision === record.revision && known.epoch === record.epoch) return;
 
+    // The last state of a room, and the first state of the next, go to all clients at once.
+    const continues = known !== undefined && isAlive(record, known.epoch);
     this.#snapshot = new Snapshot(this.definition, record, this.size > 0 ? knownDiff : undefined);
     for (const [member, shown] of this.#members) {
       // The news of a gap must precede the broadcasts that follow the gap.
