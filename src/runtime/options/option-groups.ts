@@ -61,7 +61,7 @@ export const drainDefaults = {
    * other nodes. Default: 500.
    */
   clientsPerSecond: 500,
-  /** Milliseconds after `noticeMs` until the last connection is closed, and the drain waits for tasks no longer. Default: 30 000. */
+  /** Milliseconds after `noticeMs` until the last connection is closed. Also limits the wait for tasks. Default: 30 000. */
   timeoutMs: 30_000,
   /** Milliseconds that `stop` waits for running handlers. Default: 5 000. */
   handlersMs: 5_000,

@@ -7,7 +7,7 @@ import type { Member } from "./clients/members.js";
 /** A joined channel, as its room sees it. */
 export class ChannelMember implements Member {
   takesDiffs = false;
-  /** That of the room for which the channel's running callback is meant. */
+  /** The channel's calls count only in the room with this epoch. */
   epoch: string;
   readonly #channel: AttachedChannel;
   readonly #hasNewerPeer: () => boolean;

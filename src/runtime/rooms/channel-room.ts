@@ -77,7 +77,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
     channel.session.watchLag();
     this.#member = new ChannelMember(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
-    // A history that has lost messages also takes the room's repetition of one for new.
+    // If the history has lost messages, the client may get a broadcast twice.
     room.members.add(this.#member, channel.attachment(HistoryAccess)?.hasGap === true);
   }
 
@@ -129,7 +129,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const request = this.#requestOf(channel, name, payload);
-    if (this.#isStale(channel, this.#runningPush(channel))) return failures.timeout;
+    if (this.#refuseIfStale(channel, this.#runningPush(channel))) return failures.timeout;
 
     const refusal =
       this.#rooms.clientLimits.admitAction(channel.session) ??
@@ -147,13 +147,14 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       : { arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
   }
 
-  #isStale(channel: AttachedChannel, push: Repeatable | undefined): boolean {
+  /** Returns true if the push must not run. After a freeze of the node, it also ends the channel. */
+  #refuseIfStale(channel: AttachedChannel, push: Repeatable | undefined): boolean {
     const { staleCalls } = this.#rooms;
     if (push === undefined) return false;
     if (!staleCalls.mayPredateFreeze(this.#createdAtMs))
       return staleCalls.isTooOld(push.arrivedAtMs, push.isRepetition, channel.alive);
 
-    // Old pushes may still be on their way. Only a new join tells later ones from them.
+    // Old pushes may still be on their way. After a new join, their join_ref is outdated.
     channel.end({ kind: "stopped", reason: "node was frozen" });
     return true;
   }
@@ -178,7 +179,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     while (unanswered.length > 0 && laterReply === undefined) {
       const actions = unanswered.map(({ action }) => action);
       const oldest = unanswered.find(({ push }) => push !== undefined)?.push;
-      const replies = this.#isStale(channel, oldest)
+      const replies = this.#refuseIfStale(channel, oldest)
         ? [failures.timeout]
         : this.#rooms.callGroup(channel.topic, actions);
 

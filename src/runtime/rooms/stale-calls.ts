@@ -10,7 +10,7 @@ const WAKING_MS = 2_000;
 
 /**
  * A room forgets the id of an action after some minutes. A call that has waited on this node for so long may have been repeated on
- * another one meanwhile, and would count again. This class tells such calls. Its times are those of `now`.
+ * another one meanwhile, and would count again. This class detects such calls. Its times are those of `now`.
  */
 export class StaleCalls {
   readonly #context: RoomContext;

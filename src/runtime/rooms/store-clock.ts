@@ -43,7 +43,7 @@ export class StoreClock implements Clock {
     return this.monotonic() + this.#correctedMs;
   }
 
-  /** Whether the last answer of the store has this age, or says nothing about the present. */
+  /** Whether the store's last answer is too old, or a clock of this node has jumped since. */
   needsRefresh(ageMsMax: number): boolean {
     if (this.#ask === undefined) return false;
     if (this.#askedAt === undefined) return true;

@@ -94,7 +94,7 @@ export class Upkeep {
     return this.#using;
   }
 
-  /** Lets an open room stay for `idleMs` from now. Only if its end is near, it waits for the commit, and resolves with a failure. */
+  /** Lets an open room stay for `idleMs` from now. If the end is near, waits for the commit, and resolves with the reason if that fails. */
   async postponeEnd(): Promise<Reply | undefined> {
     const { clock, options } = this.#host.context;
     const { record, definition } = this.room;

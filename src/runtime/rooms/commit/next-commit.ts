@@ -63,7 +63,7 @@ export interface Writer extends StateLimits {
   holdsLease(id: string): boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
-  /** How long the history knows a broadcast again. */
+  /** How long the history recognises a repeated broadcast. */
   readonly historyMs: number;
 }
 
