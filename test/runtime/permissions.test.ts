@@ -1,3 +1,4 @@
+import { memoryStore } from "simurgh";
 import { describe, expect, it } from "vitest";
 import type { PermissionSource } from "../../src/runtime/auth/auth-options.js";
 import { SessionAuth } from "../../src/runtime/auth/session-auth.js";
@@ -51,6 +52,36 @@ describe("permissions from a claim", () => {
       denied("room:42", "2", "2"),
     ]);
     expect(node.core.counters).toMatchObject({ channels: 1, denied_total: 1, refused_joins_total: 1 });
+  });
+
+  it("are checked for the pushes that a rejoin of a room names", async () => {
+    const users = socket({
+      auth: { verifier: jsonVerifier, permissions: "permissions" },
+      connect: () => ({}),
+    });
+    const room = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .action("move", () => {});
+    const node = await startNodeOn(new FakeAdapter(), users.channel("room:*", room), {
+      checkOrigin: false,
+      store: memoryStore(),
+    });
+    const client = await node.connect(
+      withToken(jsonToken({ sub: "ada", permissions: { "room:1": ["join"] } })),
+    );
+
+    client.send([
+      "1",
+      "1",
+      "room:1",
+      "phx_join",
+      { phx_room: { epoch: "gone", pushes: [["once:p", "move"]] } },
+    ]);
+    await node.clock.advance(1_000, turn);
+
+    const [reply] = await client.received();
+    expect(JSON.stringify(reply)).toBe(denied("room:1", "1", "once:p"));
   });
 
   it("are checked for each event, and the channel stays open", async () => {

@@ -181,6 +181,9 @@ export class RoomEntry {
     const { clientLimits } = this.#rooms;
     const pushId = pushIdOf(ref);
     if (pushId === undefined || callbacks.room?.actions.get(event)?.isPublic !== true) return failures.ended;
+
+    const denial = session.pushRefusal(topic, event);
+    if (denial !== undefined) return denial;
     if (clientLimits.admitAction(session) !== undefined) return failures.ended;
 
     const pushKey = pushKeyOf(client, pushId, { joinRef: null, ref, topic, event, payload: null });

@@ -138,6 +138,8 @@ export interface AttachedSession extends SocketInfo {
   attachment<Found extends SessionAttachment>(type: ClassOf<Found>): Found | undefined;
   /** The error reply if the client may not join a topic now. */
   joinRefusal(topic: string): Reply | undefined;
+  /** The error reply if the client may not push an event now. */
+  pushRefusal(topic: string, event: string): Reply | undefined;
   /** Makes `writer.isBehind` notice a slow link long before the socket is full. It costs pings. */
   watchLag(): void;
   /** Closes the connection after all pending messages were sent. */

@@ -88,7 +88,6 @@ class ActionsCall extends Call {
 export interface ChannelSession extends AttachedSession {
   readonly mount: SessionHost;
   readonly assigns: object;
-  pushRefusal(topic: string, event: string): Reply | undefined;
   mayTrack(topic: string): boolean;
   holdFrames(): () => void;
   addChannel(channel: JoinedChannel): void;
