@@ -68,35 +68,43 @@ describe("large frames that each take a slice", () => {
 });
 
 describe("a fan-out that pauses", () => {
-  it("gives the caller its state before its reply, and the others theirs afterwards", async () => {
-    const spendSlice = withSlices();
-    const viewers: string[] = [];
-    const room = channel<Record<never, never>, { name: string }>()
-      .state(() => ({ count: 0 }))
-      .view(({ count }, { name }) => {
-        spendSlice();
-        viewers.push(name);
-        return { count, name };
-      })
-      .join(() => {})
-      .action("add", (room) => void room.state.count++);
+  it.each([
+    ["in one epoch", undefined],
+    ["after a restart of the store", "restarted"],
+  ])(
+    "gives the caller its state before its reply, and the others theirs afterwards, %s",
+    async (_when, storeEpoch) => {
+      const spendSlice = withSlices();
+      const viewers: string[] = [];
+      const room = channel<Record<never, never>, { name: string }>()
+        .state(() => ({ count: 0 }))
+        .view(({ count }, { name }) => {
+          spendSlice();
+          viewers.push(name);
+          return { count, name };
+        })
+        .join(() => {})
+        .action("add", (room) => void room.state.count++);
 
-    const node = await cluster().start(room);
-    const others: RoomClient[] = [];
-    for (const name of ["a", "b", "c", "d", "e"]) others.push(await node.join("room:1", name));
-    const caller = await node.join("room:1", "caller");
-    viewers.length = 0;
-    caller.order.length = 0;
+      const node = await cluster().start(room);
+      const others: RoomClient[] = [];
+      for (const name of ["a", "b", "c", "d", "e"]) others.push(await node.join("room:1", name));
+      const caller = await node.join("room:1", "caller");
+      cluster().storeEpoch = storeEpoch;
+      await settled(node.endpoint.room("room:1").state());
+      viewers.length = 0;
+      caller.order.length = 0;
 
-    await settled(caller.push("add"));
-    await vi.waitFor(() => expect(others.at(-1)?.state).toMatchObject({ count: 1 }));
+      await settled(caller.push("add"));
+      await vi.waitFor(() => expect(others.at(-1)?.state).toMatchObject({ count: 1 }));
 
-    expect(caller.order).toEqual(["room_state", "phx_reply"]);
-    // The caller has joined last, so only a pause lets it overtake the others.
-    expect(viewers.at(-1)).toBe("e");
-    expect(viewers).toHaveLength(6);
-    for (const { state } of [caller, ...others]) expect(state).toMatchObject({ count: 1 });
-  });
+      expect(caller.order).toEqual(["room_state", "phx_reply"]);
+      // The caller has joined last, so only a pause lets it overtake the others.
+      expect(viewers.at(-1)).toBe("e");
+      expect(viewers).toHaveLength(6);
+      for (const { state } of [caller, ...others]) expect(state).toMatchObject({ count: 1 });
+    },
+  );
 });
 
 describe("joins of a large room", () => {
