@@ -18,6 +18,7 @@ export class StoreClock implements Clock {
   #ask: RoomStore["now"] = undefined;
   /** The time of the store minus the monotonic time. Undefined until the first answer. */
   #offsetMs: number | undefined = undefined;
+  #lagMsMax = 0;
   /** The sum of all changes of the offset. */
   #correctedMs = 0;
   /** When the last answered request began. */
@@ -36,6 +37,11 @@ export class StoreClock implements Clock {
 
   now(): number {
     return this.#offsetMs === undefined ? this.#own.now() : Math.floor(this.monotonic() + this.#offsetMs);
+  }
+
+  /** How far `now` can be behind the store: the shortest round trip since the last jump. */
+  get lagMsMax(): number {
+    return this.#lagMsMax;
   }
 
   /** The monotonic time, plus what the store says that it has missed. */
@@ -83,6 +89,10 @@ export class StoreClock implements Clock {
     this.#offsetMs = Math.min(Math.max(beforeMs, lowestMs), highestMs);
     // After a jump, a timer is better late than early.
     if (beforeMs - highestMs > JUMP_MS) this.#offsetMs = lowestMs;
+
+    const roundTripMs = Math.floor(this.monotonic() - askedAt.monotonicMs);
+    const isNewEstimate = this.#askedAt === undefined || Math.abs(this.#offsetMs - beforeMs) > JUMP_MS;
+    this.#lagMsMax = isNewEstimate ? roundTripMs : Math.min(this.#lagMsMax, roundTripMs);
 
     this.#correctedMs += this.#offsetMs - beforeMs;
     this.#askedAt = askedAt;

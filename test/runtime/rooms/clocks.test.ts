@@ -1,5 +1,5 @@
 import { channel, memoryStore, type Store, socket } from "simurgh";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { systemRandom } from "../../../src/edges/system/random.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { FakeCluster } from "../../support/fake-cluster.js";
@@ -132,4 +132,70 @@ it("fires no timer early on a node that starts with a wrong clock, before it has
   const stopping = Promise.all([...(await right), await wrong].map(({ core }) => core.stop()));
   await clock.advance(10_000, turn);
   await stopping;
+});
+
+describe("a node whose store tells its time 300 ms late", () => {
+  async function start(delayMs: number) {
+    const clock = new FakeClock();
+    const link = { answerMs: 300 };
+    const timesMs: number[] = [];
+    const room = channel<Record<string, object>>()
+      .state((): object => ({}))
+      .join(() => {})
+      .timer("tick", (game) => {
+        if (timesMs.push(clock.now()) < 3) game.after(delayMs, "tick");
+      })
+      .action("begin", (game) => {
+        timesMs.push(clock.now());
+        game.after(delayMs, "tick");
+      });
+
+    const now = () => {
+      const storeMs = clock.now();
+      return new Promise<number>((resolve) => clock.after(link.answerMs, () => resolve(storeMs)));
+    };
+    const store: Store = {
+      name: "with a clock",
+      rooms: async (host) => Object.assign(await memoryStore().rooms(host), { now }),
+    };
+    const adapter = new FakeCluster(clock).createAdapter();
+    const starting = startNodeOn(
+      adapter,
+      socket().channel("room:*", room),
+      { store, checkOrigin: false },
+      clock,
+    );
+    await turn();
+    await clock.advance(1_000, turn);
+    const node = await starting;
+    onTestFinished(() => node.core.stop());
+
+    const client = await node.connect();
+    client.send(["1", "1", "room:1", "phx_join", {}]);
+    client.send(["1", "2", "room:1", "begin", {}]);
+    await clock.advance(10, turn);
+
+    const measureWaits = async () => {
+      await clock.advance(11_000, turn);
+      const [beganAtMs = 0, firstAtMs = 0, secondAtMs = 0] = timesMs;
+      return [firstAtMs - beganAtMs, secondAtMs - firstAtMs];
+    };
+    return { link, measureWaits };
+  }
+
+  it("fires no timer early when the answers become fast", async () => {
+    const { link, measureWaits } = await start(5_000);
+    link.answerMs = 0;
+    expect(await measureWaits()).toEqual([5_000, 5_000]);
+  });
+
+  it("keeps the pace of a timer that sets itself again", async () => {
+    const { measureWaits } = await start(50);
+    expect(await measureWaits()).toEqual([350, 50]);
+  });
+
+  it("fires a timer without a delay at once", async () => {
+    const { measureWaits } = await start(0);
+    expect(await measureWaits()).toEqual([0, 0]);
+  });
 });

@@ -26,7 +26,7 @@ it("does not go back for a slow answer", async () => {
   time.answerMs = 3_000;
 
   await clock.refresh();
-  expect(clock.now()).toBe(time.storeMs);
+  expect([clock.now(), clock.lagMsMax]).toEqual([time.storeMs, 0]);
 });
 
 it("notices a suspension during which the monotonic clock has stood still", async () => {
@@ -50,7 +50,7 @@ it("is not ahead of the store after both clocks of the node have jumped, and war
 
   await clock.refresh();
   await clock.refresh();
-  expect(clock.now()).toBe(time.storeMs - 100);
+  expect([clock.now(), clock.lagMsMax]).toEqual([time.storeMs - 100, 100]);
   expect(warn).toHaveBeenCalledOnce();
 });
 

@@ -198,7 +198,8 @@ export class NextCommit {
 
     // Removed first, because the callback may set it again.
     this.#room.jobs.delete(idOf(job));
-    const reply = this.#guard("timer", job.name, () => this.#room.change([job.key], callback));
+    // This timer has waited for the lag of the clock already. A game loop must not wait for it in each round.
+    const reply = this.#guard("timer", job.name, () => this.#room.change([job.key], callback, { lagMs: 0 }));
 
     // An `error(…)` of the timer itself is no refusal.
     if (reply instanceof Refusal) this.#retryLater({ ...job, attempts: job.attempts + 1 });
@@ -281,7 +282,7 @@ export class NextCommit {
     const job = this.#jobWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
-    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change, needsCopy));
+    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change, { needsCopy }));
     if (reply.status === "ok") return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had counted.

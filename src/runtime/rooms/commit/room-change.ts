@@ -21,10 +21,13 @@ export class RoomChange implements UntypedRoom {
   readonly now: number;
   state: unknown;
   readonly #definition: RoomDefinition;
+  readonly #lagMs: number;
   /** Undefined after the callback has returned. */
   #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), endsRoom: false };
 
-  constructor(definition: RoomDefinition, topic: string, state: unknown, now: number) {
+  /** `lagMs`: how far `now` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
+  constructor(definition: RoomDefinition, topic: string, state: unknown, now: number, lagMs: number) {
+    this.#lagMs = lagMs;
     this.#definition = definition;
     this.topic = topic;
     this.state = state;
@@ -47,7 +50,7 @@ export class RoomChange implements UntypedRoom {
   after(delayMs: number, timer: string, key = ""): void {
     if (!this.#definition.timers.has(timer)) throw notDefined("timer", timer);
 
-    const dueAtMs = Math.ceil(this.now + Math.max(delayMs, 0));
+    const dueAtMs = delayMs <= 0 ? this.now : Math.ceil(this.now + this.#lagMs + delayMs);
     if (typeof delayMs !== "number" || !Number.isSafeInteger(dueAtMs)) {
       throw new TypeError(`room.after takes a number of milliseconds first, not ${delayMs}`);
     }

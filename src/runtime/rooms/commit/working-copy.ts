@@ -50,6 +50,13 @@ export interface CommitHead {
   hasHistory(event: string): boolean;
 }
 
+interface ChangeOptions {
+  /** That of `edit`. Default: false. */
+  readonly needsCopy?: boolean | undefined;
+  /** That of `RoomChange`. Default: that of the clock. */
+  readonly lagMs?: number;
+}
+
 /** A room while callbacks change it. Each change is applied as a whole, or not at all. */
 export class WorkingCopy {
   readonly jobs: Map<string, Job>;
@@ -93,11 +100,15 @@ export class WorkingCopy {
 
   /**
    * Runs a callback, and applies its change unless it refuses or exceeds a limit. Returns its reply, as plain JSON. Throws what the
-   * callback throws. `input` and `needsCopy` are those of `edit`.
+   * callback throws. `input` is that of `edit`.
    */
-  change(input: readonly string[], callback: (room: UntypedRoom) => unknown, needsCopy = false): Reply {
+  change(
+    input: readonly string[],
+    callback: (room: UntypedRoom) => unknown,
+    options: ChangeOptions = {},
+  ): Reply {
     try {
-      return this.#change(input, callback, needsCopy);
+      return this.#change(input, callback, options);
     } catch (cause) {
       if (cause instanceof TooDeep)
         return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
@@ -109,7 +120,8 @@ export class WorkingCopy {
     }
   }
 
-  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown, needsCopy: boolean): Reply {
+  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown, options: ChangeOptions): Reply {
+    const { needsCopy = false, lagMs = this.#context.clock.lagMsMax } = options;
     const { definition, topic, nowMs } = this.#next;
     const before = this.state === undefined ? this.#firstState() : this.state;
 
@@ -119,7 +131,7 @@ export class WorkingCopy {
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       needsCopy,
       callback(state) {
-        const room = new RoomChange(definition, topic, state, nowMs);
+        const room = new RoomChange(definition, topic, state, nowMs, lagMs);
         const returned = requireSync("an action or timer", callback(room));
         const effects = room.finish();
         const { reply, bytes: replyBytes } = storableReply(returned);
