@@ -1,4 +1,3 @@
-import { setTimeout } from "node:timers/promises";
 import { Presence, type Socket } from "phoenix";
 import { afterEach, describe, expect, it } from "vitest";
 import { freePort } from "../support/http.js";
@@ -130,9 +129,6 @@ describe.each(pairs)("nodes of release %s and %s in one cluster", (older, newer)
       [older, "hall:*"],
       [newer, "room:*,hall:*"],
     ]);
-    // In a deploy, the old nodes run already. Up to 0.2.0, a leader passes over a node for 500 ms after that node listens.
-    await setTimeout(700);
-
     for (const topic of ["room:1", "room:2", "room:3"]) {
       const clients: [string, Client][] = [];
       for (const node of topic === "room:2" ? nodes.toReversed() : nodes)
