@@ -177,6 +177,8 @@ describe("a node whose store tells its time 300 ms late", () => {
 
     const measureWaits = async () => {
       await clock.advance(11_000, turn);
+      expect(timesMs).toHaveLength(3);
+
       const [beganAtMs = 0, firstAtMs = 0, secondAtMs = 0] = timesMs;
       return [firstAtMs - beganAtMs, secondAtMs - firstAtMs];
     };
