@@ -51,9 +51,9 @@ export interface CommitHead {
 }
 
 interface ChangeOptions {
-  /** That of `edit`. Default: false. */
+  /** Gives the callback a plain copy, even of a large state. Default: false. */
   readonly needsCopy?: boolean | undefined;
-  /** That of `RoomChange`. Default: that of the clock. */
+  /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
   readonly lagMs?: number;
 }
 
