@@ -28,9 +28,20 @@ async function start(nodes: readonly (readonly [version: string, keeps: string])
   const started = nodes.map(async ([version, KEEPS], at) => {
     const name = `n${at + 1}`;
     const PEERS = ports.map((port) => `127.0.0.1:${port}`).join();
-    const env = { RELEASE: moduleOf(version), NAME: name, MESH_PORT: String(ports[at]), PEERS, KEEPS };
+    // The leaders of these releases pass over a node that has only just started.
+    const startsLate = KEEPS !== "" && ["0.1.0", "0.2.0"].includes(version);
+    const env = {
+      REPORTS_HISTORY: String(startsLate),
+      RELEASE: moduleOf(version),
+      NAME: name,
+      MESH_PORT: String(ports[at]),
+      PEERS,
+      KEEPS,
+    };
     const program = startProgram(process.execPath, [fixture("release-node.mjs")], env);
     programs.push(program);
+
+    if (startsLate) await program.line("history available");
     return { name, program, port: Number((await program.line("listens")).split(" ")[1]) };
   });
   return Promise.all(started);
