@@ -8,7 +8,7 @@ import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import type { Call } from "../session/call.js";
 import { HistoryAccess } from "../session/history-access.js";
-import { ChannelMember } from "./channel-member.js";
+import { ChannelClient } from "./channel-client.js";
 import { failures } from "./failures.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
 import { idOfPushedCall } from "./operations.js";
@@ -42,7 +42,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #createdAtMs: number;
   /** When the push arrived that is being handled. */
   #arrivedAtMs = 0;
-  #member: ChannelMember | undefined = undefined;
+  #client: ChannelClient | undefined = undefined;
   /** The actions that the running handler has called, in order. */
   #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
   /** Defined while `callInOrder` collects actions. */
@@ -68,7 +68,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const { room, epoch } = this.#entry;
     if (room === undefined || channel.session.ended) return;
 
-    const { record } = room.members;
+    const { record } = room.clients;
     if (record === undefined || !isAlive(record, epoch ?? record.epoch)) {
       // The room has ended or changed since the join has read it. The client joins again.
       channel.post(() => stop("room changed"));
@@ -76,15 +76,15 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     }
 
     channel.session.watchLag();
-    this.#member = new ChannelMember(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
+    this.#client = new ChannelClient(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
     // If the history has lost messages, the client may get a broadcast twice.
-    room.members.add(this.#member, channel.attachment(HistoryAccess)?.hasGap === true);
+    room.clients.add(this.#client, channel.attachment(HistoryAccess)?.hasGap === true);
   }
 
   consume(channel: AttachedChannel, { event, ref }: Message): boolean {
-    if (event !== roomEvents.wantDiffs || this.#member === undefined) return false;
+    if (event !== roomEvents.wantDiffs || this.#client === undefined) return false;
 
-    this.#member.takesDiffs = true;
+    this.#client.takesDiffs = true;
     if (ref !== null) channel.writer.reply(channel, ref, OK);
     return true;
   }
@@ -123,7 +123,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   onEnd(): void {
-    if (this.#member !== undefined) this.#entry.room?.members.remove(this.#member);
+    if (this.#client !== undefined) this.#entry.room?.clients.remove(this.#client);
     this.#entry.close();
   }
 
@@ -133,7 +133,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
     const refusal =
       this.#rooms.clientLimits.admitAction(channel.session) ??
-      (this.#member === undefined ? await this.#entry.admitCall(channel) : undefined);
+      (this.#client === undefined ? await this.#entry.admitCall(channel) : undefined);
     if (refusal !== undefined) return refusal;
 
     // The join may have found out meanwhile that the client goes on in another room.
@@ -160,13 +160,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   get #epoch(): string | undefined {
-    return (this.#member ?? this.#entry).epoch;
+    return (this.#client ?? this.#entry).epoch;
   }
 
   /** Counts a reply for the client's limit, and brings the client up to date first. */
   #forClient(channel: AttachedChannel, reply: Reply): Reply {
     this.#rooms.clientLimits.countReply(channel.session, reply);
-    if (this.#member !== undefined) this.#entry.room?.members.catchUpWith(this.#member);
+    if (this.#client !== undefined) this.#entry.room?.clients.catchUpWith(this.#client);
 
     return withResponse(channel, reply);
   }

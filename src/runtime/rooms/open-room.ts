@@ -7,8 +7,8 @@ import { isStoreRefusal } from "../errors.js";
 import type { Reply } from "../result.js";
 import type { RoomDefinition, RoomRoute } from "../session/room-definition.js";
 import { type Advance, Announcer } from "./clients/announcer.js";
+import { Clients } from "./clients/clients.js";
 import { HistorySender } from "./clients/history-sender.js";
-import { Members } from "./clients/members.js";
 import { Calls, type Silence } from "./cluster/calls.js";
 import { Claims } from "./cluster/claims.js";
 import type { Need } from "./cluster/peers.js";
@@ -54,7 +54,7 @@ const NOTICES_MAX = 1_000;
 export class OpenRoom {
   readonly topic: string;
   readonly definition: RoomDefinition;
-  readonly members: Members;
+  readonly clients: Clients;
   readonly tasks: Tasks;
 
   readonly #pattern: string;
@@ -89,7 +89,7 @@ export class OpenRoom {
     this.#host = host;
     this.#onAdvance = onAdvance;
 
-    this.members = new Members(route.definition, context.pacer);
+    this.clients = new Clients(route.definition, context.pacer);
     this.tasks = new Tasks(topic, route.definition, context, {
       update: (update) => this.call(update),
       end: (end) => this.submit([end]),
@@ -103,7 +103,7 @@ export class OpenRoom {
       onNotice: (notice) => this.#hear(notice),
       onClaim: (node, claim) => this.#claims.hear(node, claim, context.clock.monotonic()),
     });
-    this.#announcer = new Announcer(topic, this.members, host);
+    this.#announcer = new Announcer(topic, this.clients, host);
     this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
 
     this.#start();
@@ -236,7 +236,7 @@ export class OpenRoom {
     if (!format.isKnown) await format.refresh();
 
     // Other clients may have sent operations, too, which then share the commit.
-    const hasOtherClients = this.members.size > 1 || !peers.isAlone;
+    const hasOtherClients = this.clients.size > 1 || !peers.isAlone;
     if (hasOtherClients) await gatherer.gather(this.#queue);
 
     // A paused virtual machine stops both of its clocks, so that only the commits of others show the pause.
@@ -596,7 +596,7 @@ export class OpenRoom {
     return {
       topic,
       definition,
-      hasClients: this.members.size > 0,
+      hasClients: this.clients.size > 0,
       hasStoreFailedLately: storeHealth.hasFailedLately,
       stateBytesMax: format.stateBytesMax,
       recordBytesMax: store.recordBytesMax,

@@ -7,7 +7,7 @@ import { OK, Reply } from "../result.js";
 import type { AttachedChannel } from "../session/attachment.js";
 import { pushIdOf } from "../session/call.js";
 import { pushKeyOf } from "../session/client-identity.js";
-import { moveToAnotherNode } from "./channel-member.js";
+import { moveToAnotherNode } from "./channel-client.js";
 import { isNewerThanCode } from "./commit/state.js";
 import { failures } from "./failures.js";
 import type { NodeRooms } from "./node-rooms.js";
@@ -79,7 +79,7 @@ export class RoomEntry {
     return this.#admitting;
   }
 
-  /** Makes sure that the room exists, and that `members` has a state that is as new as any that the client can have seen. */
+  /** Makes sure that the room exists, and that `clients` has a state that is as new as any that the client can have seen. */
   async prepare(channel: AttachedChannel): Promise<Reply | undefined> {
     const pushes = this.#unanswered;
     this.#unanswered = [];
@@ -107,7 +107,7 @@ export class RoomEntry {
     const reply = beginsRoom ? await upkeep.use() : OK;
     if (reply.status !== "ok") return reply;
 
-    await room.members.prepareToAdd();
+    await room.clients.prepareToAdd();
     if (this.#fate.kind !== "alive") return undefined;
 
     // The room may have ended while the join waited for its turn.
@@ -162,7 +162,7 @@ export class RoomEntry {
     const last = fate.kind === "ended" ? fate.ended.last : undefined;
     // A refused join gets no messages of the history.
     const recovered = channel.callbacks.history === undefined;
-    const lastState = last && (await room.members.lastStateFor(context.assigns, last, recovered));
+    const lastState = last && (await room.clients.lastStateFor(context.assigns, last, recovered));
 
     const denial = channel.session.joinRefusal(topic);
     if (denial !== undefined) return denial;

@@ -52,14 +52,14 @@ export class Upkeep {
 
   /** Whether this node must learn of every commit, also of one whose notice is lost. */
   get isWatched(): boolean {
-    const { members, tasks, isCurrent } = this.room;
-    return members.isFollowed || tasks.size > 0 || !isCurrent;
+    const { clients, tasks, isCurrent } = this.room;
+    return clients.isFollowed || tasks.size > 0 || !isCurrent;
   }
 
   get isUnused(): boolean {
     const { room } = this;
     const { clock, memory } = this.#host.context;
-    if (room.members.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
+    if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
 
     // A write without an answer may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
@@ -72,7 +72,7 @@ export class Upkeep {
 
   /** Keeps the room open, and its commits coming, until the returned function is called. */
   follow(): Cancel {
-    const unfollow = this.room.members.follow();
+    const unfollow = this.room.clients.follow();
 
     return () => {
       unfollow();
@@ -134,7 +134,7 @@ export class Upkeep {
   }
 
   tick(): void {
-    this.room.members.catchUp();
+    this.room.clients.catchUp();
     this.#keepForClients();
     this.#keepStandby();
     this.#setAlarm();
@@ -148,8 +148,8 @@ export class Upkeep {
 
   /** Postpones the idle end of a room with clients. If that has come too late, or the store has lost the room, it begins the next. */
   #keepForClients(): void {
-    const { record, members, hasUnsentOutput } = this.room;
-    if (members.size === 0) return;
+    const { record, clients, hasUnsentOutput } = this.room;
+    if (clients.size === 0) return;
 
     if (record?.status === "open") void this.postponeEnd();
     // Unsent output may close the channels.

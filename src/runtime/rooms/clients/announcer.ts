@@ -3,7 +3,7 @@ import { isLastRecord } from "../../../core/rooms/lives.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { Broadcast } from "../../delivery/broadcast.js";
 import type { RoomHost } from "../room-host.js";
-import type { KnownDiff, Members } from "./members.js";
+import type { Clients, KnownDiff } from "./clients.js";
 import { type Audience, Output, type Step } from "./output.js";
 
 /** A step from one known record to a later one. */
@@ -22,15 +22,15 @@ export interface Advance {
 /** Tells this node's clients of the commits of a room: first the broadcasts, then the state, then the replies. */
 export class Announcer implements Audience {
   readonly #topic: string;
-  readonly #members: Members;
+  readonly #clients: Clients;
   readonly #host: RoomHost;
   readonly #output: Output;
   /** The version of the newest record that was announced. */
   #version = 0;
 
-  constructor(topic: string, members: Members, host: RoomHost) {
+  constructor(topic: string, clients: Clients, host: RoomHost) {
     this.#topic = topic;
-    this.#members = members;
+    this.#clients = clients;
     this.#host = host;
     this.#output = new Output(host.context.clock, this);
 
@@ -42,11 +42,11 @@ export class Announcer implements Audience {
   }
 
   get hasClients(): boolean {
-    return this.#members.size > 0;
+    return this.#clients.size > 0;
   }
 
   get isFollowed(): boolean {
-    return this.#members.isFollowed;
+    return this.#clients.isFollowed;
   }
 
   announce(advance: Advance, reply: () => void): void {
@@ -68,7 +68,7 @@ export class Announcer implements Audience {
   }
 
   repeated(): void {
-    const { record } = this.#members;
+    const { record } = this.#clients;
 
     this.#reportGap("the history has forgotten a broadcast of the room, and has delivered it again");
     this.#showState(record, undefined);
@@ -109,7 +109,7 @@ export class Announcer implements Audience {
 
   #reportGap(cause: string): void {
     const { counters, logger } = this.#host.context;
-    this.#members.reportGap();
+    this.#clients.reportGap();
     if (!this.hasClients) return;
 
     counters.losses_total++;
@@ -117,18 +117,18 @@ export class Announcer implements Audience {
   }
 
   #showState(record: RoomRecord | undefined, diff: KnownDiff | undefined): void {
-    const members = this.#members;
+    const clients = this.#clients;
 
     if (record !== undefined && isLastRecord(record)) this.#showEnd(record, diff);
-    else if (record?.status !== "open") members.reportGap();
-    else if (record.stateVersion > members.definition.stateVersion) members.dismiss("outdated");
-    else members.show(record, diff);
+    else if (record?.status !== "open") clients.reportGap();
+    else if (record.stateVersion > clients.definition.stateVersion) clients.dismiss("outdated");
+    else clients.show(record, diff);
   }
 
   #showEnd(last: RoomRecord | undefined, diff?: KnownDiff): void {
-    const members = this.#members;
+    const clients = this.#clients;
 
-    if (last !== undefined && last.stateVersion <= members.definition.stateVersion) members.show(last, diff);
-    members.dismiss("ended");
+    if (last !== undefined && last.stateVersion <= clients.definition.stateVersion) clients.show(last, diff);
+    clients.dismiss("ended");
   }
 }

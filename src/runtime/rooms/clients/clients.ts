@@ -17,7 +17,7 @@ import { Views } from "./views.js";
 const BYTES_PER_MS = 200_000;
 
 /** A client in a room. None of these functions may throw. */
-export interface Member {
+export interface Client {
   readonly assigns: object;
   readonly takesDiffs: boolean;
   /** Whether the client has not read what it was sent before. */
@@ -39,7 +39,7 @@ export interface KnownDiff {
   readonly changes: readonly Change[];
 }
 
-/** What a member has. */
+/** What a client has. */
 interface Shown {
   /** Undefined before the first state. */
   sent: { readonly state: Json; readonly epoch: string } | undefined;
@@ -48,12 +48,12 @@ interface Shown {
 }
 
 /** The clients of one node in a room, and the state that each of them has. */
-export class Members {
+export class Clients {
   readonly definition: RoomDefinition;
   readonly #pacer: Pacer;
-  readonly #members = new Map<Member, Shown>();
-  /** Members that lack the newest state, the longest waiting first. */
-  readonly #behind = new Set<Member>();
+  readonly #clients = new Map<Client, Shown>();
+  /** Clients that lack the newest state, the longest waiting first. */
+  readonly #behind = new Set<Client>();
   /** Undefined while the room is not open. */
   #snapshot: Snapshot | undefined = undefined;
   #followers = 0;
@@ -80,7 +80,7 @@ export class Members {
   }
 
   get size(): number {
-    return this.#members.size;
+    return this.#clients.size;
   }
 
   /** The record whose state a client gets if it joins now. */
@@ -106,15 +106,15 @@ export class Members {
     await this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
   }
 
-  add(member: Member, hasGap: boolean): void {
+  add(client: Client, hasGap: boolean): void {
     const shown: Shown = { sent: undefined, hasGap };
-    this.#members.set(member, shown);
-    this.#update(member, shown);
+    this.#clients.set(client, shown);
+    this.#update(client, shown);
   }
 
-  remove(member: Member): void {
-    this.#members.delete(member);
-    this.#behind.delete(member);
+  remove(client: Client): void {
+    this.#clients.delete(client);
+    this.#behind.delete(client);
   }
 
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
@@ -126,11 +126,11 @@ export class Members {
     // The last state of a room, and the first state of the next, go to all clients at once.
     const continues = known !== undefined && isAlive(record, known.epoch);
     this.#snapshot = new Snapshot(this.definition, record, this.size > 0 ? knownDiff : undefined);
-    for (const [member, shown] of this.#members) {
+    for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = continues && !shown.hasGap;
-      if (maySkip) this.#behind.add(member);
-      else this.#update(member, shown);
+      if (maySkip) this.#behind.add(client);
+      else this.#update(client, shown);
     }
     this.catchUp();
   }
@@ -138,15 +138,15 @@ export class Members {
   /** The next state says that the clients have missed something. */
   reportGap(): void {
     this.#snapshot = undefined;
-    for (const shown of this.#members.values()) shown.hasGap = true;
+    for (const shown of this.#clients.values()) shown.hasGap = true;
   }
 
-  /** Updates the members that are behind. With many of them, it goes on after a pause. */
+  /** Updates the clients that are behind. With many of them, it goes on after a pause. */
   catchUp(): void {
     if (this.#behind.size === 0) return;
 
-    const isDone = this.#pacer.forOneSlice(this.#behind.values(), (member) => {
-      if (!member.isBehind) this.catchUpWith(member);
+    const isDone = this.#pacer.forOneSlice(this.#behind.values(), (client) => {
+      if (!client.isBehind) this.catchUpWith(client);
     });
     if (isDone || this.#isCatchingUp) return;
 
@@ -158,54 +158,54 @@ export class Members {
   }
 
   /** Also if the client reads slowly: a reply must not precede the state that has its change. */
-  catchUpWith(member: Member): void {
-    const shown = this.#behind.has(member) ? this.#members.get(member) : undefined;
-    if (shown !== undefined) this.#update(member, shown);
+  catchUpWith(client: Client): void {
+    const shown = this.#behind.has(client) ? this.#clients.get(client) : undefined;
+    if (shown !== undefined) this.#update(client, shown);
   }
 
-  /** Removes all members, and the state. */
+  /** Removes all clients, and the state. */
   dismiss(reason: "ended" | "outdated"): void {
-    const members = [...this.#members.keys()];
-    this.#members.clear();
+    const clients = [...this.#clients.keys()];
+    this.#clients.clear();
     this.#behind.clear();
     this.#snapshot = undefined;
 
-    for (const member of members) {
-      if (reason === "ended") member.close();
-      else member.move();
+    for (const client of clients) {
+      if (reason === "ended") client.close();
+      else client.move();
     }
   }
 
-  #update(member: Member, shown: Shown): void {
+  #update(client: Client, shown: Shown): void {
     const snapshot = this.#snapshot;
     if (snapshot === undefined) return;
 
-    this.#behind.delete(member);
+    this.#behind.delete(client);
     try {
-      this.#send(member, shown, snapshot);
+      this.#send(client, shown, snapshot);
     } catch (cause) {
-      this.remove(member);
-      member.crash(cause);
+      this.remove(client);
+      client.crash(cause);
     }
   }
 
-  #send(member: Member, shown: Shown, snapshot: Snapshot): void {
+  #send(client: Client, shown: Shown, snapshot: Snapshot): void {
     const { epoch } = snapshot.record;
     const { sent, hasGap } = shown;
-    const state = snapshot.views().of(member.assigns);
+    const state = snapshot.views().of(client.assigns);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
 
     if (sent !== undefined && sent.epoch !== epoch) {
       const isNewLife = !isSameLife(snapshot.record, sent.epoch);
-      member.changeEpoch(epoch, isNewLife);
-      member.send(roomEvents.state, snapshot.whole(state, !hasGap && !isNewLife));
+      client.changeEpoch(epoch, isNewLife);
+      client.send(roomEvents.state, snapshot.whole(state, !hasGap && !isNewLife));
       return;
     }
 
     if (sent === undefined || hasGap) {
-      member.send(roomEvents.state, snapshot.whole(state, !hasGap));
+      client.send(roomEvents.state, snapshot.whole(state, !hasGap));
       return;
     }
 
@@ -213,8 +213,8 @@ export class Members {
     // A change that the client may not see must not even be noticed.
     if (changes === undefined) return;
 
-    if (member.takesDiffs) member.send(roomEvents.diff, changes);
-    else member.send(roomEvents.state, snapshot.whole(state, true));
+    if (client.takesDiffs) client.send(roomEvents.diff, changes);
+    else client.send(roomEvents.state, snapshot.whole(state, true));
   }
 }
 

@@ -2,10 +2,10 @@ import { closeCodes } from "../../core/protocol/close-codes.js";
 import { ROOM_ENDED_CLOSE, roomEvents } from "../../core/protocol/room.js";
 import { stop } from "../result.js";
 import type { AttachedChannel } from "../session/attachment.js";
-import type { Member } from "./clients/members.js";
+import type { Client } from "./clients/clients.js";
 
 /** A joined channel, as its room sees it. */
-export class ChannelMember implements Member {
+export class ChannelClient implements Client {
   takesDiffs = false;
   /** The channel's calls count only in the room with this epoch. */
   epoch: string;
