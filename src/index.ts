@@ -130,11 +130,17 @@ export type {
   ActionReply,
   ActionTypes,
   CallOptions,
+  GivenUp,
+  LeaveOptions,
+  Member,
+  MemberRoom,
+  RetryOptions,
   Room,
   RoomHandle,
   RoomTypes,
   StateOptions,
   Task,
+  Viewer,
 } from "./runtime/session/room-types.js";
 export {
   type AnySocket,

@@ -16,6 +16,10 @@ export const roomEvents = {
 /** The payload of `phx_close` after `room.end()`. With a `reason`, clients would take the close for an error. */
 export const ROOM_ENDED_CLOSE = { room: "ended" } as const;
 
+/** The payloads of `phx_close` after `room.remove`, and if the view of a client's first state throws. */
+export const REMOVED_CLOSE = { reason: "removed from room" } as const;
+export const VIEW_CRASHED_CLOSE = { reason: "view crashed" } as const;
+
 export const REJOIN_PARAM = "phx_room";
 export const REJOIN_PUSHES_MAX = 100;
 

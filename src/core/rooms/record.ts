@@ -14,6 +14,9 @@ export const REPEAT_WINDOW_MS = 120_000;
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
 export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
 
+/** The due time of a job that waits for something else than time. */
+export const NEVER_MS = 100_000_000_000_000;
+
 /** All that a room is after one commit. It is immutable. Without `derivation`, this is what the store holds in format 1. */
 export interface RoomRecord extends RoomHead {
   readonly state: Json;
@@ -24,7 +27,7 @@ export interface RoomRecord extends RoomHead {
 /** Field by field, because V8 is several times slower to copy all fields but some. */
 export function headOf(record: RoomHead): RoomHead {
   const { format, version, tag, status, epoch, storeEpoch, revision, stateVersion } = record;
-  const { jobs, outbox, committedAtMs, expiresAtMs } = record;
+  const { jobs, outbox, committedAtMs, expiresAtMs, lastMembers } = record;
   return {
     format,
     version,
@@ -38,6 +41,7 @@ export function headOf(record: RoomHead): RoomHead {
     outbox,
     committedAtMs,
     expiresAtMs,
+    lastMembers,
   };
 }
 
@@ -65,6 +69,8 @@ export interface RoomHead {
   readonly committedAtMs: number;
   /** When an open room ends for being idle, or an ended room is removed. Null: never. */
   readonly expiresAtMs: number | null;
+  /** Only after `room.end()`, for the views of the last state. `left`: the members that have left in the same commit. */
+  readonly lastMembers?: { readonly stayed: readonly Job[]; readonly left: readonly Job[] } | undefined;
 }
 
 /** Each room has two keys for snapshots. */
@@ -94,7 +100,7 @@ export interface Derivation {
   readonly length: number;
 }
 
-/** A timer or a task. Its name and key identify it. */
+/** Work that a room has to do, such as a timer or a task. Its name and key identify it. */
 export interface Job {
   readonly name: string;
   readonly key: string;
@@ -110,6 +116,27 @@ export interface Job {
   readonly lease?: Lease;
   /** The node that may take a task before it is due, because a stopping node has left it the task. */
   readonly heir?: string | undefined;
+  /** Set if the job is the leave of a member. See `members.ts`. */
+  readonly member?: StoredMember;
+  /** Set if the job is to hand over the last tasks of a room. Its key is the tag of the commit that has ended that room. */
+  readonly last?: LastTasks;
+}
+
+export interface StoredMember {
+  readonly user?: string;
+  /** Those of the join with which the member has entered. */
+  readonly assigns: object;
+  /** Of `user` and `assigns` as JSON. */
+  readonly bytes: number;
+  /** The processes at which the member has a channel in the room. */
+  readonly processes: readonly string[];
+}
+
+export interface LastTasks {
+  readonly tasks: readonly Job[];
+  /** Undefined: the state of the record that has ended the room. */
+  readonly state?: Json | undefined;
+  readonly stateVersion: number;
 }
 
 export interface Lease {
@@ -129,6 +156,8 @@ export interface Commit {
   readonly replies: readonly StoredReply[];
   /** The ids of those replies that an earlier commit has given. Their time runs from that one. */
   readonly repeated?: readonly string[] | undefined;
+  /** The ids of the members that `room.remove` has removed. */
+  readonly removed?: readonly string[] | undefined;
   /** By `room.end()`. */
   readonly endsRoom: boolean;
 }
@@ -164,9 +193,15 @@ export function dueAtOf(record: RoomRecord): number | undefined {
   const times = record.jobs.map((job) => job.dueAtMs);
   if (record.outbox.length > 0) times.push(record.committedAtMs + OUTBOX_RETRY_MS);
 
-  // A room with work to do does not expire.
-  if (times.length > 0) return Math.min(...times);
-  return record.expiresAtMs ?? undefined;
+  // A room with members, or with work to do, does not expire.
+  if (times.length === 0) return record.expiresAtMs ?? undefined;
+
+  const firstMs = Math.min(...times);
+  return firstMs === NEVER_MS ? undefined : firstMs;
+}
+
+export function hasLastTasks({ jobs }: RoomHead): boolean {
+  return jobs.some(({ last }) => last !== undefined);
 }
 
 /** Reads a record. Throws if a later release has written it in another format. */

@@ -30,6 +30,8 @@ const table = <Options extends object>(given: OptionTable<Options>): OptionTable
 /** For timers and `node:http`, which do not accept `Infinity`. */
 const timer: OptionRange = [1, 2 ** 31 - 1];
 
+const retryDefaults = { retryMs: 240_000 };
+
 const mountDefaults = {
   ...timeoutDefaults,
   websocket: {},
@@ -99,9 +101,16 @@ export const optionTables = {
   rooms: table({ group: "rooms", defaults: roomDefaults, ranges: { timeoutMs: [1, 30_000] } }),
   state: table({
     group: "state()",
-    defaults: { version: 1, migrate: undefined, idleMs: Number.POSITIVE_INFINITY },
+    defaults: { version: 1, migrate: undefined, idleMs: Number.POSITIVE_INFINITY, onlyExisting: false },
     ranges: { idleMs: [1_000, Number.POSITIVE_INFINITY] },
   }),
+  leave: table({
+    group: "leave()",
+    defaults: { afterMs: 30_000 },
+    ranges: { afterMs: [0, 365 * 86_400_000] },
+  }),
+  task: table({ group: "task()", defaults: retryDefaults, range: [0, Number.POSITIVE_INFINITY] }),
+  timer: table({ group: "timer()", defaults: retryDefaults, range: [0, Number.POSITIVE_INFINITY] }),
   auth: table({ group: "auth", defaults: endpointAuthDefaults }),
   drain: table({
     group: "drain",

@@ -1,18 +1,25 @@
 import { closeCodes } from "../../core/protocol/close-codes.js";
-import { ROOM_ENDED_CLOSE, roomEvents } from "../../core/protocol/room.js";
+import { REMOVED_CLOSE, ROOM_ENDED_CLOSE, roomEvents, VIEW_CRASHED_CLOSE } from "../../core/protocol/room.js";
 import { stop } from "../result.js";
 import type { AttachedChannel } from "../session/attachment.js";
-import type { Client } from "./clients/clients.js";
+import type { Client, Dismissal } from "./clients/clients.js";
 
 /** A joined channel, as its room sees it. */
 export class ChannelClient implements Client {
+  readonly member: string | undefined;
   takesDiffs = false;
   /** The channel's calls count only in the room with this epoch. */
   epoch: string;
   readonly #channel: AttachedChannel;
   readonly #hasNewerPeer: () => boolean;
 
-  constructor(channel: AttachedChannel, epoch: string, hasNewerPeer: () => boolean) {
+  constructor(
+    channel: AttachedChannel,
+    member: string | undefined,
+    epoch: string,
+    hasNewerPeer: () => boolean,
+  ) {
+    this.member = member;
     this.#channel = channel;
     this.epoch = epoch;
     this.#hasNewerPeer = hasNewerPeer;
@@ -46,11 +53,18 @@ export class ChannelClient implements Client {
     });
   }
 
-  close(): void {
-    this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
+  refuse(cause: unknown): void {
+    this.#channel.closeAfterCallbacks(VIEW_CRASHED_CLOSE, { kind: "crashed", error: cause });
   }
 
-  move(): void {
+  dismiss(reason: Dismissal): void {
+    if (reason === "ended") this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
+    else if (reason === "removed") this.#channel.closeAfterCallbacks(REMOVED_CLOSE);
+    else if (reason === "lost") this.#channel.post(() => stop("room changed"));
+    else this.#move();
+  }
+
+  #move(): void {
     this.#channel.post(() => {
       if (!this.#hasNewerPeer()) return stop("room needs a newer release");
 

@@ -66,7 +66,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   onJoined(channel: AttachedChannel): void {
     const { room, epoch } = this.#entry;
-    if (room === undefined || channel.session.ended) return;
+    const member = this.#entry.memberOf(channel);
+
+    if (room === undefined || channel.session.ended) {
+      // The join has not waited for `enter`, which might have refused it. So the client's pushes must not run.
+      if (member !== undefined) channel.end({ kind: "stopped", reason: "not a member" });
+      return;
+    }
 
     const { record } = room.clients;
     if (record === undefined || !isAlive(record, epoch ?? record.epoch)) {
@@ -76,7 +82,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     }
 
     channel.session.watchLag();
-    this.#client = new ChannelClient(channel, record.epoch, () => this.#rooms.hasNewerPeer(room));
+    this.#client = new ChannelClient(channel, member, record.epoch, () => this.#rooms.hasNewerPeer(room));
     // If the history has lost messages, the client may get a broadcast twice.
     room.clients.add(this.#client, channel.attachment(HistoryAccess)?.hasGap === true);
   }
@@ -198,12 +204,16 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   #requestOf(channel: AttachedChannel, name: string, payload: unknown): ActionRequest {
+    // `join` comes before the enter, and `terminate` may come after the leave.
+    const isInRoom = channel.call !== undefined || (this.#client !== undefined && channel.alive);
+
     return {
       id: this.#idOf(channel, name),
       name,
       payload,
       assigns: channel.context.assigns,
       epoch: this.#epoch,
+      member: isInRoom ? this.#entry.memberOf(channel) : undefined,
     };
   }
 

@@ -21,7 +21,7 @@ export function createRooms(
   pubsub: PubSub<NodeHistory>,
   context: NodeParts,
 ): NodeRooms | undefined {
-  const routes = new RoomRoutes(sockets);
+  const routes = new RoomRoutes(sockets, context.logger);
   if (routes.all.length === 0) return undefined;
 
   const { clusterClock, random, logger, options } = context;

@@ -1,4 +1,4 @@
-import { dueAtOf, type RoomRecord } from "../../core/rooms/record.js";
+import { dueAtOf, type Job, type RoomRecord } from "../../core/rooms/record.js";
 import type { RoomDefinition } from "../session/room-definition.js";
 import type { Need } from "./cluster/peers.js";
 import { renewalAtMs } from "./commit/jobs.js";
@@ -18,6 +18,9 @@ const TURN_MS = 1_000;
 /** Nodes further back in the ranking wait no longer than this many turns. */
 const TURNS_MAX = 5;
 
+/** So many nodes, in the order of the owners, look for what a lost process has left in a room. The first one may be that process. */
+export const SEARCHING_NODES = 3;
+
 /** When a node has work in a room, although no operation waits. `Infinity`: never. */
 export interface DueWork {
   /** The node must renew the lease of a task that it runs, or take a task that it inherits. */
@@ -31,7 +34,7 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
   let sharedAtMs = Number.POSITIVE_INFINITY;
   if (record === undefined || isNewerThanCode(record, writer.definition)) return { ownAtMs, sharedAtMs };
 
-  const { timers, tasks } = writer.definition;
+  const { tasks } = writer.definition;
   for (const job of record.jobs) {
     const { name, lease } = job;
     const canStart = tasks.has(name) && writer.freeTasks > 0;
@@ -39,12 +42,19 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
     if (lease !== undefined && writer.holdsLease(lease.id))
       ownAtMs = Math.min(ownAtMs, renewalAtMs(job, writer.leaseMs));
     else if (canStart && writer.inherits(job)) ownAtMs = 0;
-    else if (canStart || timers.has(name)) sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
+    else if (canStart || runsInCommit(job, writer.definition))
+      sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
   const hasOtherWork = record.outbox.length > 0 || record.jobs.length === 0;
   const otherAtMs = hasOtherWork ? dueAtOf({ ...record, jobs: [] }) : undefined;
   return { ownAtMs, sharedAtMs: Math.min(sharedAtMs, otherAtMs ?? sharedAtMs) };
+}
+
+/** Whether a job is no task, and this node has its code. */
+function runsInCommit({ name, member, last }: Job, { timers, members }: RoomDefinition): boolean {
+  if (member !== undefined) return members !== undefined;
+  return last !== undefined || timers.has(name);
 }
 
 /** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
@@ -63,9 +73,9 @@ export function turnAtMs({ peers, pubsub, storeHealth }: RoomHost, need: Need, d
 /** The name of an overdue timer or task for which this node has no code. */
 export function findUnknownJob(
   record: RoomRecord,
-  { timers, tasks }: RoomDefinition,
+  definition: RoomDefinition,
   beforeMs: number,
 ): string | undefined {
-  return record.jobs.find(({ name, dueAtMs }) => dueAtMs < beforeMs && !timers.has(name) && !tasks.has(name))
-    ?.name;
+  const isUnknown = (job: Job): boolean => !runsInCommit(job, definition) && !definition.tasks.has(job.name);
+  return record.jobs.find((job) => job.dueAtMs < beforeMs && isUnknown(job))?.name;
 }

@@ -9,6 +9,13 @@ export const failures = {
   busy: new Refusal("room busy"),
   storeFull: new Refusal("store full"),
   ended: new Refusal("room ended"),
+  notFound: new Refusal("room not found"),
+  exists: new Refusal("room exists"),
+  notMember: new Refusal("not a member"),
+  tooManyMembers: new Refusal("too many members"),
+  assignsTooLarge: new Refusal("assigns too large"),
+  /** Clients of all releases join again after this reason. */
+  loadCrashed: new Refusal("join crashed"),
   crashed: new Refusal("action crashed"),
   unknownAction: new Refusal("unmatched event"),
   payloadTooLarge: new Refusal("payload too large"),

@@ -9,12 +9,15 @@ import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import { ClientLimits } from "./client-limits.js";
 import { type Need, Peers } from "./cluster/peers.js";
+import { Uptime } from "./cluster/uptime.js";
 import { Inbox, type InboxListener } from "./cluster/wire.js";
 import { CommitGatherer } from "./commit/commit-gatherer.js";
 import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
-import { LOOK_AHEAD_MS, TICK_MS, turnAtMs } from "./due-work.js";
+import { LOOK_AHEAD_MS, SEARCHING_NODES, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
 import type { RoomMemory } from "./limits/memory.js";
+import { AttendedRooms } from "./members/attended-rooms.js";
+import { LostProcesses } from "./members/lost-processes.js";
 import type { OpenRoom } from "./open-room.js";
 import type { ActionCall, Forwardable } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
@@ -39,11 +42,8 @@ const STOP_LOOK_MS = 10;
 /** More steps of promises than the last commits take with a store in memory. */
 const STEPS_WITHOUT_TIME = 500;
 
-/** So many nodes, in the order of the owners, look for the tasks of a lost process in a room. The first one may be that process. */
-const SEARCHING_NODES = 3;
-
 /** An action, as a channel or the server calls it. */
-export interface ActionRequest extends Pick<ActionCall, "name" | "epoch"> {
+export interface ActionRequest extends Pick<ActionCall, "name" | "epoch" | "member" | "only"> {
   /** Undefined: the call is not repeated. */
   readonly id: string | undefined;
   readonly payload: unknown;
@@ -61,13 +61,13 @@ export interface RoomStats extends Readonly<RoomCounters> {
 
 /** The rooms of one node. It opens a room when something needs it, and closes it afterwards. */
 export class NodeRooms implements Watched, InboxListener {
+  readonly context: RoomContext;
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
   readonly staleCalls: StaleCalls;
   readonly memory: RoomMemory;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
-  readonly #context: RoomContext;
   readonly #rooms = new Map<string, Upkeep>();
   /** Subscriptions that began before the start, by a function that begins them for real. */
   readonly #earlyFollowers = new Set<() => void>();
@@ -88,12 +88,12 @@ export class NodeRooms implements Watched, InboxListener {
     this.memory = context.memory;
     this.#store = store;
     this.#pubsub = pubsub;
-    this.#context = context;
+    this.context = context;
   }
 
   /** Call it before `start`. Rejects if the store cannot be used. */
   async openStore(): Promise<void> {
-    this.#opening = openStore(this.#store, this.#context);
+    this.#opening = openStore(this.#store, this.context);
     await this.#opening;
   }
 
@@ -113,16 +113,23 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   async #start(): Promise<void> {
-    const context = this.#context;
+    const context = this.context;
     const pubsub = this.#pubsub;
     const store = await this.#opening;
     if (store === undefined)
       throw new SimurghError("endpoint_state", "start failed: the endpoint is stopped");
 
-    const peers = new Peers(pubsub, context, `${this.#store.name}: ${store.identity}`, this.routes.all);
+    const storeHealth = new StoreHealth(this.#store.name, context);
+    const uptime = new Uptime(context.clock, storeHealth);
+    const peers = new Peers(
+      pubsub,
+      context,
+      `${this.#store.name}: ${store.identity}`,
+      this.routes.all,
+      uptime,
+    );
     const inbox = new Inbox(pubsub, context.logger, this);
 
-    const storeHealth = new StoreHealth(this.#store.name, context);
     const format = new StoreFormat(store, context, () => peers.oldNode);
     const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
     const isStopping = (): boolean => this.#isStopping;
@@ -135,10 +142,13 @@ export class NodeRooms implements Watched, InboxListener {
       format,
       leases,
       endedRooms: new EndedRooms(store, context),
+      attendedRooms: new AttendedRooms(store, leases, context),
+      uptime,
       pubsub,
       peers,
       inbox,
       isStopping,
+      runDueWork: (room: string) => this.#openStored(room)?.runDueWork(),
     };
     this.#host = host;
 
@@ -153,8 +163,13 @@ export class NodeRooms implements Watched, InboxListener {
     this.#earlyFollowers.clear();
 
     const watch = new StoreWatch(host, this);
+    const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
+      const opened = this.open(topic);
+      return opened instanceof Reply ? undefined : opened.attendance;
+    });
+
     this.#cancels.push(
-      context.clock.every(TICK_MS, () => this.#tick(host, watch)),
+      context.clock.every(TICK_MS, () => this.#tick(host, watch, lostProcesses)),
       pubsub.watch(() => watch.wake()),
     );
   }
@@ -185,17 +200,18 @@ export class NodeRooms implements Watched, InboxListener {
     await this.closeStore();
   }
 
-  async #lastCommits({ leases, storeHealth }: RoomHost): Promise<void> {
-    const { clock, taskBudget } = this.#context;
+  async #lastCommits({ attendedRooms, leases, storeHealth }: RoomHost): Promise<void> {
+    const { clock, taskBudget } = this.context;
     const untilMs = clock.monotonic() + STOP_MS;
-    await this.#waitWhile(() => [...this.#rooms.values()].some(({ room }) => room.isBusy), untilMs);
+    await this.#waitWhile(() => [...this.#rooms.values()].some(({ isBusy }) => isBusy), untilMs);
 
-    // If a task could not be released, the lease must run out, so that another node finds the task.
+    // If a task or a member could not be released, the lease must run out, so that another node finds it.
     if (taskBudget.count > 0) return;
 
     let isReleasing = true;
-    void leases
-      .release()
+    void attendedRooms
+      .removeIfUnused(0)
+      .then(() => (attendedRooms.isStored ? undefined : leases.release()))
       .catch((cause: unknown) => storeHealth.failed(cause))
       .then(() => {
         isReleasing = false;
@@ -204,7 +220,7 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   async #waitWhile(isBusy: () => boolean, untilMs: number): Promise<void> {
-    const { clock } = this.#context;
+    const { clock } = this.context;
 
     // A store in memory needs no time, and a test with fake timers would never let any pass.
     for (let step = 0; step < STEPS_WITHOUT_TIME && isBusy(); step++) await undefined;
@@ -215,14 +231,14 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   get hasTasks(): boolean {
-    return this.#context.taskBudget.count > 0;
+    return this.context.taskBudget.count > 0;
   }
 
   stats(): RoomStats {
     let tasks = 0;
     for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
 
-    return { ...this.#context.counters, open: this.#rooms.size, tasks_running: tasks };
+    return { ...this.context.counters, open: this.#rooms.size, tasks_running: tasks };
   }
 
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
@@ -233,7 +249,7 @@ export class NodeRooms implements Watched, InboxListener {
     const route = this.routes.require(topic);
     if (!host.peers.haveCommonStore) return failures.noCommonStore;
 
-    const { memory } = this.#context;
+    const { memory } = this.context;
     if (this.#rooms.has(topic) || memory.takesStates) return this.#openAt(topic, route, host);
 
     memory.reportRefusal();
@@ -262,7 +278,9 @@ export class NodeRooms implements Watched, InboxListener {
     const { staleCalls } = this;
     if (request.id !== undefined && staleCalls.mayPredateFreeze(staleCalls.now())) return failures.timeout;
 
-    const action = this.encode(request);
+    // The writer may run earlier code, without this option.
+    const needsRoom = room.definition.onlyExisting && request.only === undefined;
+    const action = this.encode(needsRoom ? { ...request, only: "existing" } : request);
     return action instanceof Reply ? action : room.call(withDeadline(action, this.#nextDeadlineMs()));
   }
 
@@ -277,22 +295,24 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
-  encode({ id, name, payload, assigns, epoch }: ActionRequest): EncodedAction | Reply {
+  encode({ id, name, payload, assigns, epoch, member, only }: ActionRequest): EncodedAction | Reply {
     if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
 
     return {
       kind: "action",
-      id: id ?? this.#context.ids.next(),
+      id: id ?? this.context.ids.next(),
       name,
       // As from a client that sends no payload.
       payload: toJson(payload ?? {}),
       assigns: toJson(assigns),
       epoch,
+      member,
+      only,
     };
   }
 
   #nextDeadlineMs(): number {
-    const { clock, options } = this.#context;
+    const { clock, options } = this.context;
     return clock.now() + options.timeoutMs;
   }
 
@@ -338,7 +358,9 @@ export class NodeRooms implements Watched, InboxListener {
     return (this.#host?.peers.rank(room.need()).length ?? 0) > 0;
   }
 
-  #tick({ leases, peers, storeHealth }: RoomHost, watch: StoreWatch): void {
+  #tick(host: RoomHost, watch: StoreWatch, lostProcesses: LostProcesses): void {
+    const { attendedRooms, leases, peers, storeHealth, uptime } = host;
+    if (peers.haveReadyNode) uptime.markServing();
     this.#busyRooms = 0;
     this.staleCalls.now();
 
@@ -353,22 +375,24 @@ export class NodeRooms implements Watched, InboxListener {
       if (upkeep.room.isBusy) this.#busyRooms++;
     }
 
-    const { memory, taskBudget } = this.#context;
+    const { memory, taskBudget } = this.context;
     memory.forgetExpired();
     this.clientLimits.forgetRested();
-    leases
-      .keep(taskBudget.count > 0 || peers.haveOtherVersions)
-      .catch((cause: unknown) => storeHealth.failed(cause));
+
+    const onFailure = (cause: unknown): void => storeHealth.failed(cause);
+    leases.keep(taskBudget.count > 0 || attendedRooms.isStored || peers.haveOtherVersions).catch(onFailure);
+    attendedRooms.removeIfUnused().catch(onFailure);
+    lostProcesses.tick();
     void watch.round();
   }
 
   // For the inbox.
 
   onOperations(topic: string, operations: readonly Forwardable[]): boolean {
-    if (!this.#rooms.has(topic) && !this.#context.memory.takesStates) return false;
+    if (!this.#rooms.has(topic) && !this.context.memory.takesStates) return false;
 
     // A node that serves no rooms stays silent, so that the caller tries the next one.
-    return this.#openForPeer(topic)?.submit(operations) ?? true;
+    return this.#openStored(topic)?.submit(operations) ?? true;
   }
 
   onRefused(topic: string, ids: readonly string[]): void {
@@ -376,11 +400,11 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   onStandby(topic: string): void {
-    this.#openForPeer(topic)?.prepareToWrite();
+    this.#openStored(topic)?.prepareToWrite();
   }
 
-  #openForPeer(topic: string): OpenRoom | undefined {
-    const route = this.routes.find(topic);
+  #openStored(topic: string): OpenRoom | undefined {
+    const route = this.routes.findStored(topic);
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return undefined;
 
@@ -394,7 +418,7 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   onDue(topic: string, dueAtMs: number): boolean {
-    const horizonMs = this.#context.clock.now() + LOOK_AHEAD_MS;
+    const horizonMs = this.context.clock.now() + LOOK_AHEAD_MS;
     return this.#check(topic, dueAtMs, (host, need) => turnAtMs(host, need, dueAtMs) <= horizonMs);
   }
 
@@ -406,7 +430,7 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** Opens a room that the store lists, if it is this node's turn. Returns false if the node is too busy for that. */
   #check(topic: string, dueAtMs: number, isOwnTurn: (host: RoomHost, need: Need) => boolean): boolean {
-    const route = this.routes.find(topic);
+    const route = this.routes.findStored(topic);
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
 
@@ -422,11 +446,11 @@ export class NodeRooms implements Watched, InboxListener {
 
 /** Without a spread, which V8 is slow to extend. */
 function withDeadline(
-  { kind, id, name, payload, assigns, epoch }: EncodedAction,
+  { kind, id, name, payload, assigns, epoch, member, only }: EncodedAction,
   deadlineMs: number,
 ): ActionCall {
   const from = epoch === undefined ? "server" : "channel";
-  return { kind, id, deadlineMs, name, payload, assigns, epoch, from };
+  return { kind, id, deadlineMs, name, payload, assigns, epoch, from, member, only };
 }
 
 function unreadable(topic: string, { response }: Reply): SimurghError {

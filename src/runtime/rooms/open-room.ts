@@ -1,6 +1,7 @@
 import { applyChanges } from "../../core/rooms/changes.js";
 import { isAlive, isLastRecord, isSameLife } from "../../core/rooms/lives.js";
-import { headOf, type RoomRecord } from "../../core/rooms/record.js";
+import { heapBytesOfMembers } from "../../core/rooms/members.js";
+import { hasLastTasks, headOf, type RoomRecord, type StoredReply } from "../../core/rooms/record.js";
 import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
 import { Fifo } from "../../core/shared/fifo.js";
 import { isStoreRefusal } from "../errors.js";
@@ -11,15 +12,17 @@ import { Clients } from "./clients/clients.js";
 import { HistorySender } from "./clients/history-sender.js";
 import { Calls, type Silence } from "./cluster/calls.js";
 import { Claims } from "./cluster/claims.js";
-import type { Need } from "./cluster/peers.js";
+import { codeFor, codeOf, type Need } from "./cluster/peers.js";
 import { CommitLink, type Notice } from "./cluster/wire.js";
+import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
 import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
 import { isNewerThanCode } from "./commit/state.js";
 import { heapBytes, jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
-import { type ActionCall, isForwardable, type Operation } from "./operations.js";
+import { handOverLastTasks } from "./last-tasks.js";
+import { type ActionCall, isForwardable, isRefusable, type Operation } from "./operations.js";
 import type { RoomHost } from "./room-host.js";
 import type { EndedRoom } from "./store/ended-rooms.js";
 import { Readers } from "./store/readers.js";
@@ -62,6 +65,7 @@ export class OpenRoom {
   readonly #onAdvance: (advance: Advance) => void;
   readonly #calls: Calls;
   readonly #queue: OperationQueue;
+  readonly #firstState: FirstState;
   readonly #replies: RecentReplies;
   readonly #readers: Readers;
   readonly #stored: StoredRoom;
@@ -78,7 +82,7 @@ export class OpenRoom {
   #knowledge: "unread" | "doubtful" | "current" = "unread";
   #loop: "idle" | "running" | "closed" = "idle";
   #hasDueWork = false;
-  /** What the node's memory counts for the state. */
+  /** What the node's memory counts for the state and the members. */
   #heldBytes = 0;
 
   constructor(topic: string, route: RoomRoute, host: RoomHost, onAdvance: (advance: Advance) => void) {
@@ -89,19 +93,21 @@ export class OpenRoom {
     this.#host = host;
     this.#onAdvance = onAdvance;
 
-    this.clients = new Clients(route.definition, context.pacer);
+    this.clients = new Clients(topic, route.definition, context);
     this.tasks = new Tasks(topic, route.definition, context, {
       update: (update) => this.call(update),
       end: (end) => this.submit([end]),
     });
     this.#calls = new Calls(context, (operations, silence) => this.#send(operations, silence));
     this.#queue = new OperationQueue(context);
+    this.#firstState = new FirstState(topic, route.definition, context, () => this.#start());
     this.#replies = new RecentReplies(context);
     this.#readers = new Readers(context);
     this.#stored = new StoredRoom(store, topic, context);
     this.#link = new CommitLink(pubsub, topic, {
       onNotice: (notice) => this.#hear(notice),
       onClaim: (node, claim) => this.#claims.hear(node, claim, context.clock.monotonic()),
+      onReplies: (replies) => this.#answerWithoutCommit(replies),
     });
     this.#announcer = new Announcer(topic, this.clients, host);
     this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
@@ -127,12 +133,12 @@ export class OpenRoom {
     const submitHere = () => (this.submit(operations) ? pubsub.nodeName : failures.busy);
     if (!operations.every(isForwardable)) return submitHere();
 
-    const actions = operations.filter((operation) => operation.kind === "action");
-    const writer = peers.chooseWriter(this.need(actions.map(({ name }) => name)), silence);
+    const writer = peers.chooseWriter(this.need(operations.flatMap(codeFor)), silence);
     if (writer === undefined) return this.refuseAsOutdated();
     if (writer === pubsub.nodeName) return submitHere();
 
     // A node of 0.3.0 would run such an action in the next room.
+    const actions = operations.filter((operation) => operation.kind === "action");
     const isForEarlierRoom = ({ epoch }: ActionCall) => epoch !== undefined && !isAlive(this.#record, epoch);
     if (peers.oldNode !== undefined && actions.some(isForEarlierRoom)) return submitHere();
 
@@ -164,7 +170,7 @@ export class OpenRoom {
   /** Queues operations for a commit on this node. Returns false, and takes none, if the node has no memory for them. */
   submit(operations: readonly Operation[]): boolean {
     const { memory } = this.#host.context;
-    if (operations.some(isForwardable) && !memory.takesActions(this.#replies.bytes)) return false;
+    if (operations.some(isRefusable) && !memory.takesActions(this.#replies.bytes)) return false;
 
     for (const operation of operations) this.#queue.add(operation);
     this.#start();
@@ -189,7 +195,7 @@ export class OpenRoom {
   async #run(): Promise<void> {
     while (this.#loop === "running") {
       if (this.#notices.length === 0 && !this.#wantsToRead && !this.#wantsToWrite) {
-        this.#loop = "idle";
+        this.#rest();
         return;
       }
 
@@ -211,13 +217,18 @@ export class OpenRoom {
   }
 
   get #wantsToWrite(): boolean {
-    return (this.#queue.size > 0 || this.#hasDueWork) && this.#replies.status !== "loading";
+    return (this.#queue.size > 0 || this.#hasDueWork) && !this.#isLoading;
+  }
+
+  get #isLoading(): boolean {
+    return this.#replies.status === "loading" || this.#firstState.isLoading;
   }
 
   async #write(): Promise<void> {
     const { context, format, gatherer, peers } = this.#host;
     const { clock, pacer, taskBudget } = context;
     const base = this.#record;
+    if (base !== undefined && hasLastTasks(base)) await handOverLastTasks(this.topic, base, this.#host);
 
     if (isNewerThanCode(base, this.definition) || this.#leavesRoomToOlderCode) {
       // Their callers send them to another node.
@@ -244,6 +255,13 @@ export class OpenRoom {
     if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
 
     const next = await pacer.run(() => this.#runOperations(base));
+    if (this.#firstState.isLoading) return;
+
+    if (next.refusedJoins.length > 0) {
+      this.#answerWithoutCommit(next.refusedJoins);
+      this.#link.reply(next.refusedJoins);
+    }
+
     const proposal = await pacer.run(() => this.#propose(next));
     if (proposal === undefined) {
       if (base !== undefined && isRemovable(base, clock.now())) await this.#remove(base);
@@ -265,8 +283,8 @@ export class OpenRoom {
     if (wouldMigrate && peers.awaitsAnnouncements) return true;
     if (!peers.haveOtherVersions) return false;
 
-    const actions = [...this.#queue.unexpired()].filter((operation) => operation.kind === "action");
-    const known = actions.map(({ name }) => name).filter((name) => this.definition.actions.has(name));
+    const own = codeOf(this.definition);
+    const known = [...this.#queue.unexpired()].flatMap(codeFor).filter((name) => own.includes(name));
     return !peers.rank(this.need(known)).includes(pubsub.nodeName);
   }
 
@@ -275,13 +293,21 @@ export class OpenRoom {
     next.fireDueTimers();
 
     for (const operation of this.#queue.unexpired()) {
-      if (next.isFull) break;
+      if (next.isFull || this.#firstState.isLoading) break;
 
       const earlierReply = this.#replies.get(operation.id);
       if (earlierReply === undefined) next.run(operation);
       else next.repeat(earlierReply);
     }
     return next;
+  }
+
+  #answerWithoutCommit(replies: readonly StoredReply[]): void {
+    for (const reply of replies) {
+      const [id] = reply;
+      this.#queue.delete(id);
+      this.#calls.answer(reply);
+    }
   }
 
   #propose(next: NextCommit): Proposal | undefined {
@@ -319,6 +345,7 @@ export class OpenRoom {
     counters.commits_total++;
     counters.late_timers_total += proposal.lateTimers;
     memory.logged(entryBytes);
+    this.#hasDueWork ||= hasLastTasks(record);
 
     await pacer.run(() => {
       if (this.#loop === "closed") return;
@@ -388,7 +415,9 @@ export class OpenRoom {
     // The store has answered after the node has stopped.
     if (this.#loop === "closed") return;
 
-    this.#holdMemory(record === undefined ? 0 : heapBytes.after(this.#record?.state ?? null, record.state));
+    const stateBytes = record === undefined ? 0 : heapBytes.after(this.#record?.state ?? null, record.state);
+    this.#holdMemory(stateBytes + heapBytesOfMembers(record));
+    this.#firstState.forget();
     this.#record = record;
     if (record !== undefined) this.#storeEpoch = record.storeEpoch;
     if (hasGap) this.#replies.forget();
@@ -539,7 +568,13 @@ export class OpenRoom {
     this.#queue.dropExpired();
 
     if (this.#queue.size > 0 || this.#readers.size > 0) await this.#pause(RETRY_MS);
-    else if (this.#loop === "running") this.#loop = "idle";
+    else if (this.#loop === "running") this.#rest();
+  }
+
+  #rest(): void {
+    this.#loop = "idle";
+    // A later join must not get a first state that was loaded long before.
+    if (this.#queue.size === 0 && !this.#firstState.isLoading) this.#firstState.forget();
   }
 
   async #remove(record: RoomRecord): Promise<void> {
@@ -569,7 +604,7 @@ export class OpenRoom {
   }
 
   get isBusy(): boolean {
-    return this.#loop === "running" || this.#replies.status === "loading" || this.#calls.size > 0;
+    return this.#loop === "running" || this.#isLoading || this.#calls.size > 0;
   }
 
   get hasUnsentOutput(): boolean {
@@ -590,7 +625,7 @@ export class OpenRoom {
 
   /** This node as the writer of the next commit. */
   get writer(): Writer {
-    const { context, format, leases, peers, pubsub, store, storeHealth } = this.#host;
+    const { context, format, leases, peers, pubsub, store, storeHealth, uptime } = this.#host;
     const { topic, definition, tasks } = this;
 
     return {
@@ -598,6 +633,9 @@ export class OpenRoom {
       definition,
       hasClients: this.clients.size > 0,
       hasStoreFailedLately: storeHealth.hasFailedLately,
+      mayHaveOldNodes: !format.writesChanges,
+      firstState: () => this.#firstState.get(),
+      uptimeMs: () => uptime.ms,
       stateBytesMax: format.stateBytesMax,
       recordBytesMax: store.recordBytesMax,
       hasMemoryToGrow: context.memory.takesStates,
@@ -624,6 +662,7 @@ export class OpenRoom {
     this.#readers.close();
     this.#link.close();
     this.#queue.clear();
+    this.#firstState.forget();
     this.#replies.forget();
     this.#holdMemory(0);
 

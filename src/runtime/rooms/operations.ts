@@ -1,13 +1,19 @@
 import type { UntypedRoom } from "../session/room-definition.js";
+import type { CallOptions } from "../session/room-types.js";
 
 /** What a node asks of a room. Each operation gets one reply, which is stored under its id. */
 export type Operation = Forwardable | TaskUpdate | TaskEnd;
 
 /** Operations that are plain JSON, and can be sent to the owner of the room. */
-export type Forwardable = ActionCall | Use;
+export type Forwardable = ActionCall | Use | Enter | ConnectionChange;
 
 export function isForwardable(operation: Operation): operation is Forwardable {
-  return operation.kind === "action" || operation.kind === "use";
+  return operation.kind !== "task-update" && operation.kind !== "task-end";
+}
+
+/** Whether a node without memory may refuse an operation. The others finish what the node has accepted before. */
+export function isRefusable(operation: Operation): boolean {
+  return isForwardable(operation) && operation.kind !== "connection";
 }
 
 interface Identified {
@@ -29,6 +35,9 @@ export interface ActionCall extends Identified {
   readonly epoch?: string | undefined;
   /** For nodes of 0.3.0, in place of `epoch`. An action of a channel begins no room. */
   readonly from: "channel" | "server";
+  /** The id of the member that calls the action. It counts only while that member is in the room. */
+  readonly member?: string | undefined;
+  readonly only?: CallOptions["only"];
 }
 
 /** The id of an action that a push calls, after so many earlier calls of the same action. */
@@ -40,6 +49,25 @@ export function idOfPushedCall(pushKey: string, name: string, earlierCalls: numb
 export interface Use extends Identified {
   readonly kind: "use";
   readonly epoch?: string | undefined;
+}
+
+/** A client joins at a process. Its member enters, unless it is in the room already. */
+export interface Enter extends Identified {
+  readonly kind: "enter";
+  readonly epoch: string;
+  readonly process: string;
+  readonly member: string;
+  /** The user and the assigns, as JSON text. */
+  readonly identity: string;
+}
+
+/** Whether a member has a channel at a process. It does nothing for a member that is not in the room. */
+export interface ConnectionChange extends Identified {
+  readonly kind: "connection";
+  readonly process: string;
+  /** Undefined: all members. */
+  readonly member?: string;
+  readonly isConnected: boolean;
 }
 
 export interface TaskUpdate extends Identified {
@@ -61,6 +89,7 @@ export interface TaskEnd extends Identified {
 
 /** The memory of an operation that waits. */
 export function heapBytesOf(operation: Operation): number {
+  if (operation.kind === "enter") return OPERATION_BYTES + 2 * operation.identity.length;
   if (operation.kind !== "action") return OPERATION_BYTES;
 
   const { payload, assigns } = operation;

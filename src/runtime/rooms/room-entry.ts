@@ -10,6 +10,7 @@ import { pushKeyOf } from "../session/client-identity.js";
 import { moveToAnotherNode } from "./channel-client.js";
 import { isNewerThanCode } from "./commit/state.js";
 import { failures } from "./failures.js";
+import { IDENTITY_BYTES_MAX, identityOf, memberIdOf } from "./members/identity.js";
 import type { NodeRooms } from "./node-rooms.js";
 import type { OpenRoom } from "./open-room.js";
 import { idOfPushedCall } from "./operations.js";
@@ -21,6 +22,9 @@ import type { Upkeep } from "./upkeep.js";
 const INVALID_REJOIN = new Refusal("invalid payload", {
   issues: [{ message: "expected { epoch }, with the epoch of the last room_state", path: [REJOIN_PARAM] }],
 });
+
+/** The room has ended during the join. The next join learns its fate, or enters the next room. */
+const ROOM_CHANGED = new Refusal("room changed", { retry_after_ms: 1 });
 
 /** No room has this epoch, so an action with it never runs. */
 const NO_EPOCH = "";
@@ -44,6 +48,8 @@ export class RoomEntry {
   /** Empty from `prepare` on: the client chooses their size, and this object lives as long as the channel. */
   #unanswered: UnansweredPushes = [];
   #unfollow: Cancel | undefined = undefined;
+  #member: string | undefined = undefined;
+  #releaseMember: Cancel | undefined = undefined;
   #admitting: Promise<Reply | undefined> | undefined = undefined;
 
   constructor(rooms: NodeRooms) {
@@ -54,6 +60,13 @@ export class RoomEntry {
   get epoch(): string | undefined {
     const fate = this.#fate;
     return fate.kind === "alive" || fate.kind === "ended" ? fate.rejoin.epoch : undefined;
+  }
+
+  /** The id of the channel's member. Undefined if the channel has no members. */
+  memberOf(channel: AttachedChannel): string | undefined {
+    if (channel.callbacks.room?.members !== undefined)
+      this.#member ??= memberIdOf(channel, this.#rooms.context.ids);
+    return this.#member;
   }
 
   takeParams(given: Payload): Payload {
@@ -107,6 +120,9 @@ export class RoomEntry {
     const reply = beginsRoom ? await upkeep.use() : OK;
     if (reply.status !== "ok") return reply;
 
+    const entry = await this.#enter(channel, upkeep);
+    if (entry !== undefined) return entry;
+
     await room.clients.prepareToAdd();
     if (this.#fate.kind !== "alive") return undefined;
 
@@ -115,7 +131,43 @@ export class RoomEntry {
   }
 
   close(): void {
+    this.#releaseMember?.();
     this.#unfollow?.();
+  }
+
+  /** Makes the client a member, if the channel has members. Resolves with the refusal, if there is one. */
+  async #enter(channel: AttachedChannel, { attendance, room }: Upkeep): Promise<Reply | undefined> {
+    const member = this.memberOf(channel);
+    if (attendance === undefined || member === undefined || !channel.alive) return undefined;
+
+    const { clientLimits, context } = this.#rooms;
+    const { session, topic } = channel;
+    const refusal = session.joinRefusal(topic) ?? clientLimits.admitAction(session);
+    if (refusal !== undefined) return refusal;
+
+    const identity = identityOf(channel);
+    if (Buffer.byteLength(identity) > IDENTITY_BYTES_MAX) {
+      context.logger.warn("room refused a client", {
+        topic,
+        limit: "bytes of a member's assigns",
+        max: IDENTITY_BYTES_MAX,
+      });
+      return failures.assignsTooLarge;
+    }
+
+    const epoch = this.epoch ?? room.record?.epoch ?? NO_EPOCH;
+    this.#releaseMember = attendance.hold(member);
+    const reply = await attendance.enter(member, identity, epoch);
+    clientLimits.countReply(session, reply);
+
+    if (reply.status === "ok") {
+      // From now on, the client belongs to this room, even if that ends before the reply to the join.
+      this.#fate = { kind: "alive", rejoin: { epoch } };
+      return undefined;
+    }
+
+    const hasEnded = reply instanceof Refusal && reply.code === failures.ended.code;
+    return hasEnded ? ROOM_CHANGED : reply;
   }
 
   /** Reads the room. If it does not exist, this client may be about to begin it. Resolves with the refusal, if there is one. */
@@ -126,7 +178,7 @@ export class RoomEntry {
     const failure = (await room.refresh()) ?? (await upkeep.postponeEnd()) ?? (await this.#findFate(room));
     if (failure !== undefined || room.record?.status === "open" || this.epoch !== undefined) return failure;
 
-    return this.#rooms.clientLimits.admitNewRoom(session);
+    return room.definition.onlyExisting ? failures.notFound : this.#rooms.clientLimits.admitNewRoom(session);
   }
 
   async #findFate(room: OpenRoom): Promise<Reply | undefined> {
@@ -162,7 +214,8 @@ export class RoomEntry {
     const last = fate.kind === "ended" ? fate.ended.last : undefined;
     // A refused join gets no messages of the history.
     const recovered = channel.callbacks.history === undefined;
-    const lastState = last && (await room.clients.lastStateFor(context.assigns, last, recovered));
+    const client = { assigns: context.assigns, member: this.memberOf(channel) };
+    const lastState = last && (await room.clients.lastStateFor(client, last, recovered));
 
     const denial = channel.session.joinRefusal(topic);
     if (denial !== undefined) return denial;

@@ -10,13 +10,16 @@ export function roomHandle(rooms: NodeRooms | undefined, topic: string): RoomHan
   if (rooms?.routes.find(topic) === undefined) throw unknownRoom(topic);
 
   return {
-    async call(name, payload, { id, assigns = {} } = {}) {
+    async call(name, payload, { id, assigns = {}, only } = {}) {
       if (id !== undefined && (typeof id !== "string" || id.length > ID_LENGTH_MAX)) {
         throw new TypeError(`the id of a call must be a string of up to ${ID_LENGTH_MAX} characters`);
       }
+      if (only !== undefined && only !== "new" && only !== "existing") {
+        throw new TypeError('the option only of a call must be "new" or "existing"');
+      }
 
       const ownId = id === undefined ? undefined : `call:${id}/${name}`;
-      return rooms.call(topic, { id: ownId, name, payload, assigns });
+      return rooms.call(topic, { id: ownId, name, payload, assigns, only });
     },
 
     state: () => rooms.state(topic),

@@ -2,8 +2,10 @@ import type { RoomStore } from "../../contracts/store.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { Peers } from "./cluster/peers.js";
+import type { Uptime } from "./cluster/uptime.js";
 import type { Inbox } from "./cluster/wire.js";
 import type { CommitGatherer } from "./commit/commit-gatherer.js";
+import type { AttendedRooms } from "./members/attended-rooms.js";
 import type { RoomContext } from "./room-context.js";
 import type { EndedRooms } from "./store/ended-rooms.js";
 import type { ProcessLeases } from "./store/process-leases.js";
@@ -19,8 +21,12 @@ export interface RoomHost {
   readonly format: StoreFormat;
   readonly leases: ProcessLeases;
   readonly endedRooms: EndedRooms;
+  readonly attendedRooms: AttendedRooms;
+  readonly uptime: Uptime;
   readonly pubsub: PubSub<NodeHistory>;
   readonly peers: Peers;
   readonly inbox: Inbox;
   isStopping(): boolean;
+  /** Opens another room on this node, and commits what is due in it. */
+  runDueWork(room: string): void;
 }

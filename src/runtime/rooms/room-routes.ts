@@ -1,9 +1,11 @@
+import type { Logger } from "../../contracts/logger.js";
 import { compileRoutes, type TopicRoutes } from "../../core/socket/routes.js";
 import { SimurghError } from "../errors.js";
 import { invalid } from "../options/option-checks.js";
 import type { SessionHost } from "../session/host.js";
 import { isJoinable } from "../session/joinable-topics.js";
 import type { RoomDefinition, RoomRoute } from "../session/room-definition.js";
+import { endedTopicOf, lastTasksDefinition } from "./last-tasks.js";
 
 /** Which topics are rooms. A topic is one room for all sockets, so they must agree on its code. */
 export class RoomRoutes {
@@ -14,8 +16,10 @@ export class RoomRoutes {
     readonly pattern: string;
     readonly definition: RoomDefinition | undefined;
   }>[];
+  /** By the pattern of the channel. */
+  readonly #ofLastTasks = new Map<string, RoomRoute>();
 
-  constructor(sockets: readonly SessionHost["socket"][]) {
+  constructor(sockets: readonly SessionHost["socket"][], logger: Logger) {
     const bySocket = sockets.map((socket) =>
       socket.routes.map(([pattern, { callbacks }]) => ({ pattern, definition: callbacks.room })),
     );
@@ -29,6 +33,11 @@ export class RoomRoutes {
       const isRival = (other: RoomRoute): boolean =>
         other.pattern === route.pattern && other.definition !== route.definition;
       if (this.all.some(isRival)) throw twoDefinitions(route.pattern);
+
+      this.#ofLastTasks.set(route.pattern, {
+        ...route,
+        definition: lastTasksDefinition(route.definition, logger),
+      });
     }
   }
 
@@ -39,6 +48,14 @@ export class RoomRoutes {
       if (definition !== undefined && isJoinable(topic, pattern)) return { pattern, definition };
     }
     return undefined;
+  }
+
+  /** Like `find`, for a name that comes from the store or another node. That can also be a room of last tasks. */
+  findStored(room: string): RoomRoute | undefined {
+    const endedTopic = endedTopicOf(room);
+    const route = this.find(endedTopic ?? room);
+
+    return endedTopic === undefined || route === undefined ? route : this.#ofLastTasks.get(route.pattern);
   }
 
   require(topic: string): RoomRoute {

@@ -85,7 +85,7 @@ export class StoreWatch {
   /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
   wake(): void {
     this.#restFromMs = this.#context.clock.monotonic() + 2 * QUIET_MS;
-    if (this.#leases.hasLostProcesses) this.#searchFromMs = 0;
+    if (this.#leases.lost.size > 0) this.#searchFromMs = 0;
   }
 
   /** Does nothing while the round before runs, or the watch rests. Never rejects. */

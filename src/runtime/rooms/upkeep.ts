@@ -1,10 +1,13 @@
 import type { Cancel } from "../../contracts/clock.js";
+import { isMemberJob } from "../../core/rooms/members.js";
 import { dueAtOf } from "../../core/rooms/record.js";
+import { Refusal } from "../delivery/refusal.js";
 import type { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import { Alarm } from "./alarm.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { dueWorkOf, findUnknownJob, LOOK_AHEAD_MS, turnAtMs } from "./due-work.js";
+import { Attendance } from "./members/attendance.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomHost } from "./room-host.js";
 
@@ -23,6 +26,8 @@ const ROOM_BYTES = 8_000;
 /** All that an open room needs although no client asks for it: its due work, its idle end, its standby, and its closing. */
 export class Upkeep {
   readonly room: OpenRoom;
+  /** Undefined if the channel has no members. */
+  readonly attendance: Attendance | undefined;
   /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
   checkedAtMs: number;
 
@@ -41,10 +46,12 @@ export class Upkeep {
 
     this.room = new OpenRoom(topic, route, host, ({ record }) => {
       this.checkedAtMs = clock.monotonic();
+      this.attendance?.follow(record);
       if (record?.status !== "open") this.#keepForClients();
       if (host.isStopping()) this.#tellHeirs();
       this.#setAlarm();
     });
+    this.attendance = route.definition.members && new Attendance(this.room, host);
     this.#alarm = new Alarm(clock, () => {
       if (host.peers.haveCommonStore) this.room.runDueWork();
     });
@@ -53,13 +60,18 @@ export class Upkeep {
   /** Whether this node must learn of every commit, also of one whose notice is lost. */
   get isWatched(): boolean {
     const { clients, tasks, isCurrent } = this.room;
-    return clients.isFollowed || tasks.size > 0 || !isCurrent;
+    return clients.isFollowed || tasks.size > 0 || !isCurrent || this.attendance?.isActive === true;
+  }
+
+  get isBusy(): boolean {
+    return this.room.isBusy || this.attendance?.isBusy === true;
   }
 
   get isUnused(): boolean {
     const { room } = this;
     const { clock, memory } = this.#host.context;
     if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
+    if (this.attendance?.isActive) return false;
 
     // A write without an answer may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
@@ -101,7 +113,7 @@ export class Upkeep {
     if (record?.status !== "open" || record.expiresAtMs === null) return undefined;
 
     const leftMs = record.expiresAtMs - clock.now();
-    if (leftMs >= (definition.idleMs ?? 0)) return undefined;
+    if (leftMs >= (definition.idleMs ?? 0) || record.jobs.some(isMemberJob)) return undefined;
 
     const using = this.use();
     // If this commit fails, the next ticks try again.
@@ -135,6 +147,7 @@ export class Upkeep {
 
   tick(): void {
     this.room.clients.catchUp();
+    this.attendance?.tick();
     this.#keepForClients();
     this.#keepStandby();
     this.#setAlarm();
@@ -142,6 +155,7 @@ export class Upkeep {
 
   close(): void {
     this.#alarm.set(undefined);
+    this.attendance?.close();
     this.room.close();
     this.#host.context.memory.hold(-ROOM_BYTES);
   }
@@ -153,7 +167,16 @@ export class Upkeep {
 
     if (record?.status === "open") void this.postponeEnd();
     // Unsent output may close the channels.
-    else if (!hasUnsentOutput) void this.use();
+    else if (!hasUnsentOutput) void this.#beginForClients();
+  }
+
+  /** If the next room may refuse the clients, they join again, and learn the reason from the reply. */
+  async #beginForClients(): Promise<void> {
+    const { clients, definition } = this.room;
+    const reply = definition.onlyExisting ? undefined : await this.use();
+
+    const hasBegunOrMayBegin = reply?.status === "ok" || reply instanceof Refusal;
+    if (!hasBegunOrMayBegin) clients.dismiss("lost");
   }
 
   /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */

@@ -115,7 +115,7 @@ export interface AttachedChannel extends FeedReader, Address {
   /** Calls `onPermissionsChanged` of the attachments. */
   applyPermissions(): void;
   /** Ends the broadcasts to the client now. After the callbacks that run or wait, the channel closes with this payload of `phx_close`. */
-  closeAfterCallbacks(payload: object): void;
+  closeAfterCallbacks(payload: object, reason?: TerminateReason): void;
   /** Not before `onJoined`: `prepareJoin` refuses a join. */
   end(reason: TerminateReason): void;
 }

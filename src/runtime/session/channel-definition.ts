@@ -4,19 +4,34 @@ import type { Payload } from "../delivery/broadcast.js";
 import type { KeyFunction } from "../delivery/latest-keys.js";
 import type { SimurghError } from "../errors.js";
 import { invalid } from "../options/option-checks.js";
-import type { HandlerResult, MaybePromise, ReplyOf, Sendable } from "../result.js";
+import type { HandlerResult, MaybePromise, Reply, ReplyOf, Sendable } from "../result.js";
 import type { ChannelContext, EventMap, TerminateReason } from "./channel-types.js";
 import {
   type ActionDefinition,
   defineRoom,
+  type MemberCallback,
   type RoomDefinition,
   type UntypedRoom,
   type UntypedTask,
   withAction,
+  withEnter,
+  withLeave,
   withTask,
   withTimer,
 } from "./room-definition.js";
-import type { ActionCaller, ActionTypes, Room, RoomTypes, StateOptions, Task } from "./room-types.js";
+import type {
+  ActionCaller,
+  ActionTypes,
+  GivenUp,
+  LeaveOptions,
+  Member,
+  MemberRoom,
+  RetryOptions,
+  RoomTypes,
+  StateOptions,
+  Task,
+  Viewer,
+} from "./room-types.js";
 
 /** What a client sends with an event, and the reply. `never`: the handler does not reply. */
 export interface PushTypes<Payload, Answer> {
@@ -89,6 +104,9 @@ type Handler<Assigns extends object, Sends, Stateful, Message, Result> = (
 ) => MaybePromise<Result>;
 
 type StateOf<Stateful> = Stateful extends RoomTypes<infer State> ? State : never;
+
+type RoomOf<Stateful, Sends, Assigns> = MemberRoom<StateOf<Stateful>, Sends, Assigns>;
+type TaskOf<Stateful, Sends, Assigns> = Task<StateOf<Stateful>, Sends, RoomOf<Stateful, Sends, Assigns>>;
 
 /** The types of a room with one more action. */
 type WithAction<Stateful, Name extends string, Action> =
@@ -275,7 +293,8 @@ export interface Channel<
 
   /**
    * Gives each topic of this channel a room: one state for the whole cluster, kept in the endpoint's `store`. `initial` makes the state
-   * of a new room, which must be plain JSON. Clients get the state after each join, and then its changes. See docs/rooms.md.
+   * of a new room, which must be plain JSON. It can load that state from a database, and refuse with `error(…)`. Clients get the state
+   * after each join, and then its changes. See docs/rooms.md.
    *
    * @example
    * ```ts
@@ -285,7 +304,7 @@ export interface Channel<
    * ```
    */
   state<State>(
-    initial: (topic: string) => State,
+    initial: (topic: string) => State | Reply<"error"> | PromiseLike<State | Reply<"error">>,
     options?: StateOptions<NoInfer<State>>,
   ): Channel<Sends, Assigns, Params, Joined, Pushes, History, RoomTypes<State, State, Nothing>>;
 
@@ -309,7 +328,7 @@ export interface Channel<
     name: Name,
     schema: Schema,
     run: (
-      room: Room<StateOf<Stateful>, Sends>,
+      room: RoomOf<Stateful, Sends, Assigns>,
       payload: StandardSchemaV1.InferOutput<Schema>,
       assigns: Readonly<Assigns>,
     ) => Result,
@@ -324,7 +343,7 @@ export interface Channel<
   >;
   action<Name extends string, Result extends HandlerResult>(
     name: Name,
-    run: (room: Room<StateOf<Stateful>, Sends>, payload: Json, assigns: Readonly<Assigns>) => Result,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, payload: Json, assigns: Readonly<Assigns>) => Result,
   ): Channel<
     Sends,
     Assigns,
@@ -348,7 +367,7 @@ export interface Channel<
   internalAction<Name extends string, Schema extends StandardSchemaV1, Result extends HandlerResult>(
     name: Name,
     schema: Schema,
-    run: (room: Room<StateOf<Stateful>, Sends>, payload: StandardSchemaV1.InferOutput<Schema>) => Result,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, payload: StandardSchemaV1.InferOutput<Schema>) => Result,
   ): Channel<
     Sends,
     Assigns,
@@ -360,7 +379,7 @@ export interface Channel<
   >;
   internalAction<Name extends string, Result extends HandlerResult>(
     name: Name,
-    run: (room: Room<StateOf<Stateful>, Sends>, payload: Json) => Result,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, payload: Json) => Result,
   ): Channel<
     Sends,
     Assigns,
@@ -383,7 +402,12 @@ export interface Channel<
    *   });
    * ```
    */
-  timer(name: string, run: (room: Room<StateOf<Stateful>, Sends>, key: string) => HandlerResult): this;
+  timer(
+    name: string,
+    options: RetryOptions,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => HandlerResult,
+  ): this;
+  timer(name: string, run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => HandlerResult): this;
 
   /**
    * Defines asynchronous work that `room.start` starts, such as sending a mail. It runs at least once: if it throws or its node fails,
@@ -399,7 +423,66 @@ export interface Channel<
    *   });
    * ```
    */
-  task(name: string, run: (task: Task<StateOf<Stateful>, Sends>) => Promise<unknown>): this;
+  task(
+    name: string,
+    options: RetryOptions,
+    run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>,
+  ): this;
+  task(name: string, run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>): this;
+
+  /**
+   * Changes the room as an action does when a task or timer is given up, for example to show an error.
+   *
+   * @example
+   * ```ts
+   * poll.givenUp((room, { name }) => room.broadcast("said", { body: `${name} has failed` }));
+   * ```
+   */
+  givenUp(run: (room: RoomOf<Stateful, Sends, Assigns>, job: GivenUp) => HandlerResult): this;
+
+  /**
+   * Runs when the room ends by `idleMs`. Tasks that it starts outlive the room, with its last state.
+   *
+   * @example
+   * ```ts
+   * channel()
+   *   .state(() => ({ votes: 0 }), { idleMs: 60_000 })
+   *   .idle((room) => room.start("report"))
+   *   .task("report", async ({ topic, state }) => console.log(topic, state.votes));
+   * ```
+   */
+  idle(run: (room: RoomOf<Stateful, Sends, Assigns>) => void): this;
+
+  /**
+   * Changes the room as an action does when a client joins that is no member yet. It runs after `join`, and before the client gets its
+   * first state. `error(…)` refuses the join. See docs/members.md.
+   *
+   * @example
+   * ```ts
+   * poll.enter((room, { assigns }) => {
+   *   if (room.members.length > 12) return error({ reason: "the jury is complete" });
+   *
+   *   return room.broadcast("said", { body: `${assigns.name} is here` });
+   * });
+   * ```
+   */
+  enter(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult): this;
+
+  /**
+   * Changes the room as an action does when a member has had no connection to it for `afterMs`, or is removed. It cannot refuse.
+   *
+   * @example
+   * ```ts
+   * poll.leave({ afterMs: 20_000 }, (room) => {
+   *   if (room.members.length === 0) room.end();
+   * });
+   * ```
+   */
+  leave(
+    options: LeaveOptions,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => void,
+  ): this;
+  leave(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => void): this;
 
   /**
    * Decides what one client sees of the state. The rest never reaches a client. Default: the whole state.
@@ -410,7 +493,7 @@ export interface Channel<
    * ```
    */
   view<View extends Sendable>(
-    view: (state: Readonly<StateOf<Stateful>>, assigns: Readonly<Assigns>) => View,
+    view: (state: Readonly<StateOf<Stateful>>, assigns: Readonly<Assigns>, viewer: Viewer<Assigns>) => View,
   ): Channel<Sends, Assigns, Params, Joined, Pushes, History, WithView<Stateful, View>>;
 }
 
@@ -447,6 +530,8 @@ export function channel<
 }
 
 type SchemaAndHandler = readonly [StandardSchemaV1, AnyHandler] | readonly [AnyHandler];
+
+type OptionsAnd<Options, Callback> = readonly [Options, Callback] | readonly [Callback];
 
 class ChannelBuilder {
   readonly callbacks: ChannelCallbacks;
@@ -521,20 +606,52 @@ class ChannelBuilder {
     return this.#withRoom(withAction(this.#room(call), name, actionOf(call, rest, false)));
   }
 
-  timer(name: string, run: (room: UntypedRoom, key: string) => unknown): ChannelBuilder {
+  timer(
+    name: string,
+    ...rest: OptionsAnd<RetryOptions, (room: UntypedRoom, key: string) => unknown>
+  ): ChannelBuilder {
     const call = `timer(${JSON.stringify(name)})`;
-    return this.#withRoom(withTimer(this.#room(call), name, requireHandler(call, run)));
+    return this.#withRoom(withTimer(this.#room(call), name, ...withOptions(call, rest)));
   }
 
-  task(name: string, run: (task: UntypedTask) => unknown): ChannelBuilder {
+  task(name: string, ...rest: OptionsAnd<RetryOptions, (task: UntypedTask) => unknown>): ChannelBuilder {
     const call = `task(${JSON.stringify(name)})`;
-    return this.#withRoom(withTask(this.#room(call), name, requireHandler(call, run)));
+    return this.#withRoom(withTask(this.#room(call), name, ...withOptions(call, rest)));
+  }
+
+  givenUp(run: NonNullable<RoomDefinition["givenUp"]>): ChannelBuilder {
+    return this.#withRoomCallback("givenUp", run);
+  }
+
+  idle(run: NonNullable<RoomDefinition["idle"]>): ChannelBuilder {
+    if (this.#room("idle").idleMs === undefined)
+      throw invalid("idle would never run: give .state(…) the option idleMs");
+    return this.#withRoomCallback("idle", run);
+  }
+
+  enter(run: MemberCallback): ChannelBuilder {
+    const room = this.#room("enter");
+    if (room.members?.enter !== undefined) throw calledTwice("enter");
+    return this.#withRoom(withEnter(room, requireHandler("enter", run)));
+  }
+
+  leave(...rest: OptionsAnd<LeaveOptions, MemberCallback>): ChannelBuilder {
+    const room = this.#room("leave");
+    if (room.members?.leave !== undefined) throw calledTwice("leave");
+    return this.#withRoom(withLeave(room, ...withOptions("leave", rest)));
   }
 
   view(view: NonNullable<RoomDefinition["view"]>): ChannelBuilder {
-    const room = this.#room("view");
-    if (room.view !== undefined) throw calledTwice("view");
-    return this.#withRoom({ ...room, view: requireHandler("view", view) });
+    return this.#withRoomCallback("view", view);
+  }
+
+  #withRoomCallback<Name extends "view" | "idle" | "givenUp">(
+    name: Name,
+    callback: RoomDefinition[Name],
+  ): ChannelBuilder {
+    const room = this.#room(name);
+    if (room[name] !== undefined) throw calledTwice(name);
+    return this.#withRoom({ ...room, [name]: requireHandler(name, callback) });
   }
 
   #room(call: string): RoomDefinition {
@@ -587,6 +704,13 @@ function withSchema(call: string, rest: SchemaAndHandler): SchemaHandler {
     throw invalid(`the schema of ${call} is not a Standard Schema: use one of zod, valibot or arktype`);
   }
   return { schema, handle: requireHandler(call, handle) };
+}
+
+function withOptions<Options, Callback>(
+  call: string,
+  rest: OptionsAnd<Options, Callback>,
+): [Partial<Options>, Callback] {
+  return rest.length === 2 ? [rest[0], requireHandler(call, rest[1])] : [{}, requireHandler(call, rest[0])];
 }
 
 /** Schemas of some libraries are functions. */

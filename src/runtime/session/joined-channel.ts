@@ -572,11 +572,14 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     else this.#endJoining();
   }
 
-  closeAfterCallbacks(payload: object): void {
+  closeAfterCallbacks(
+    payload: object,
+    reason: TerminateReason = { kind: "stopped", reason: "normal" },
+  ): void {
     const notice: EndNotice = { event: phx.close, json: JSON.stringify(payload) };
 
     this.session.mount.feeds.leave(this);
-    this.post(() => this.end({ kind: "stopped", reason: "normal" }, notice));
+    this.post(() => this.end(reason, notice));
   }
 
   /** The client gets no reply `ok` to its join. */

@@ -2,10 +2,28 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalid } from "../options/option-checks.js";
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
-import type { Room, StateOptions, Task } from "./room-types.js";
+import type {
+  GivenUp,
+  LeaveOptions,
+  Member,
+  MemberRoom,
+  RetryOptions,
+  StateOptions,
+  Task,
+  Viewer,
+} from "./room-types.js";
 
-export type UntypedRoom = Room<unknown, Readonly<Record<string, object>>>;
-export type UntypedTask = Task<unknown, Readonly<Record<string, object>>>;
+export type UntypedRoom = MemberRoom<unknown, Readonly<Record<string, object>>>;
+export type UntypedTask = Task<unknown, Readonly<Record<string, object>>, UntypedRoom>;
+export type MemberCallback = (room: UntypedRoom, member: Member) => unknown;
+
+export const LEAVE_AFTER_MS = optionTables.leave.defaults.afterMs;
+
+export interface MembersDefinition {
+  readonly enter?: MemberCallback;
+  readonly leave?: MemberCallback;
+  readonly afterMs: number;
+}
 
 export interface ActionDefinition {
   readonly schema: StandardSchemaV1 | undefined;
@@ -20,10 +38,17 @@ export interface RoomDefinition {
   readonly stateVersion: number;
   readonly migrate: ((stored: unknown, storedVersion: number) => unknown) | undefined;
   readonly idleMs: number | undefined;
-  readonly view: ((state: unknown, assigns: object) => unknown) | undefined;
+  readonly onlyExisting: boolean;
+  /** Undefined: the room does not know who is in it. */
+  readonly members: MembersDefinition | undefined;
+  readonly idle: ((room: UntypedRoom) => unknown) | undefined;
+  readonly givenUp: ((room: UntypedRoom, job: GivenUp) => unknown) | undefined;
+  readonly view: ((state: unknown, assigns: object, viewer?: Viewer) => unknown) | undefined;
   readonly actions: ReadonlyMap<string, ActionDefinition>;
   readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;
   readonly tasks: ReadonlyMap<string, (task: UntypedTask) => unknown>;
+  /** By the name of a timer or task. */
+  readonly retryMs: ReadonlyMap<string, number>;
 }
 
 /** The channel that the topic of a room is routed to. */
@@ -37,7 +62,7 @@ export function defineRoom(
   initialState: RoomDefinition["initialState"],
   options: StateOptions<unknown>,
 ): RoomDefinition {
-  const { version, idleMs } = readOptions(optionTables.state, options);
+  const { version, idleMs, onlyExisting } = readOptions(optionTables.state, options);
   const { migrate } = options;
   if (version > 1 && typeof migrate !== "function") {
     throw invalid(
@@ -51,10 +76,15 @@ export function defineRoom(
     // The application declares the type of its earlier states.
     migrate: migrate as RoomDefinition["migrate"],
     idleMs: Number.isFinite(idleMs) ? idleMs : undefined,
+    onlyExisting,
+    members: undefined,
+    idle: undefined,
+    givenUp: undefined,
     view: undefined,
     actions: new Map(),
     timers: new Map(),
     tasks: new Map(),
+    retryMs: new Map(),
   };
 }
 
@@ -67,19 +97,38 @@ export function withAction(room: RoomDefinition, name: string, action: ActionDef
 export function withTimer(
   room: RoomDefinition,
   name: string,
+  options: RetryOptions,
   run: (room: UntypedRoom, key: string) => unknown,
 ): RoomDefinition {
   requireNewJob(room, name);
-  return { ...room, timers: new Map(room.timers).set(name, run) };
+
+  const retryMs = new Map(room.retryMs).set(name, readOptions(optionTables.timer, options).retryMs);
+  return { ...room, timers: new Map(room.timers).set(name, run), retryMs };
 }
 
 export function withTask(
   room: RoomDefinition,
   name: string,
+  options: RetryOptions,
   run: (task: UntypedTask) => unknown,
 ): RoomDefinition {
   requireNewJob(room, name);
-  return { ...room, tasks: new Map(room.tasks).set(name, run) };
+
+  const retryMs = new Map(room.retryMs).set(name, readOptions(optionTables.task, options).retryMs);
+  return { ...room, tasks: new Map(room.tasks).set(name, run), retryMs };
+}
+
+export function withEnter(room: RoomDefinition, enter: MemberCallback): RoomDefinition {
+  return { ...room, members: { afterMs: LEAVE_AFTER_MS, ...room.members, enter } };
+}
+
+export function withLeave(
+  room: RoomDefinition,
+  options: LeaveOptions,
+  leave: MemberCallback,
+): RoomDefinition {
+  const { afterMs } = readOptions(optionTables.leave, options);
+  return { ...room, members: { ...room.members, afterMs, leave } };
 }
 
 /** Timers and tasks share their names, because `room.cancel` takes both. */

@@ -9,7 +9,10 @@ import type { HandlerResult, Reply, ReplyOf } from "../result.js";
  */
 export interface Room<State, Sends> {
   readonly topic: string;
-  /** The state. Change it in place, or assign a new one. It must remain plain JSON. */
+  /**
+   * The state. Change it in place, or assign a new one. It must remain plain JSON, so an object that you put in two places becomes two
+   * objects: keep it in one place, and its id in the other.
+   */
   state: State;
   /** The time in milliseconds since 1970, by the clock of PostgreSQL, Redis or NATS. With other stores, by that of most nodes. */
   readonly now: number;
@@ -57,7 +60,8 @@ export interface Room<State, Sends> {
   cancel(name: string, key?: string): void;
 
   /**
-   * Ends the room: its state, timers and tasks are removed, and the channels of its clients are closed.
+   * Ends the room: its state, timers and tasks are removed, and the channels of its clients are closed. Tasks that the same
+   * callback starts still run, with the last state.
    *
    * @example
    * ```ts
@@ -67,8 +71,71 @@ export interface Room<State, Sends> {
   end(): void;
 }
 
-/** One attempt at a task. */
-export interface Task<State, Sends> {
+/** A user in a room, with all its connections on all nodes. Without a user, it is one `simurgh/client`, or else one connection. */
+export interface Member<Assigns = object> {
+  /** The same in all rooms of a socket, and for each visit. Use it as a key in the state. Other clients may see it. */
+  readonly id: string;
+  /** The user of the socket, if it has one. */
+  readonly user?: string;
+  /** A JSON copy of the assigns with which the member has entered. */
+  readonly assigns: Readonly<Assigns>;
+  /** False while the room waits for the member to return. */
+  readonly isConnected: boolean;
+}
+
+/** A room with its members. These properties throw unless the channel has `enter` or `leave`. */
+export interface MemberRoom<State, Sends, Assigns = object> extends Room<State, Sends> {
+  /** In the order of their entry. During `enter` they include the newcomer, and during `leave` they lack the member who leaves. */
+  readonly members: readonly Member<Assigns>[];
+  /** The member whose client has called the action. Undefined in timers and tasks, and for calls of the server or of `join`. */
+  readonly member: Member<Assigns> | undefined;
+
+  /**
+   * Removes a member: `leave` runs at once, and the member's channels close. The member can join again unless `enter` refuses that.
+   *
+   * @example
+   * ```ts
+   * poll
+   *   .leave(() => {})
+   *   .action("quit", (room) => {
+   *     if (room.member !== undefined) room.remove(room.member);
+   *   });
+   * ```
+   */
+  remove(member: Pick<Member, "id">): void;
+}
+
+/** The third argument of a view. Only a channel with `enter` or `leave` passes it. */
+export interface Viewer<Assigns = object> {
+  /** The member that gets this view. */
+  readonly member: Member<Assigns>;
+  readonly members: readonly Member<Assigns>[];
+}
+
+/** Options of `.leave(…)`. */
+export interface LeaveOptions {
+  /** Milliseconds without a connection to the room after which a member leaves. At most a year. Default: 30,000. */
+  readonly afterMs?: number | undefined;
+}
+
+/** Options of `.task(…)` and `.timer(…)`. */
+export interface RetryOptions {
+  /**
+   * Milliseconds for which it is tried again after errors. Only the pauses between the attempts count. Then it is given up. 0 allows
+   * one error, and `Infinity` any number. Default: 240,000, which is ten attempts.
+   */
+  readonly retryMs?: number | undefined;
+}
+
+/** A task or timer that was given up. */
+export interface GivenUp {
+  readonly name: string;
+  /** The key that it was started with, or an empty string. */
+  readonly key: string;
+}
+
+/** One attempt at a task. `Changed` is the room that its updates get. */
+export interface Task<State, Sends, Changed = Room<State, Sends>> {
   readonly topic: string;
   /** The key that `room.start` was given, or an empty string. */
   readonly key: string;
@@ -82,6 +149,7 @@ export interface Task<State, Sends> {
   /**
    * Changes the room as an action does, and resolves when the change is stored. Rejects if this attempt is no longer the newest one, if
    * the change throws or exceeds a limit, or if the store does not answer. The attempt is then over, and `signal` has aborted.
+   * In a task that outlives its room, it always rejects.
    *
    * @example
    * ```ts
@@ -95,7 +163,7 @@ export interface Task<State, Sends> {
    * });
    * ```
    */
-  update(change: (room: Room<State, Sends>) => HandlerResult): Promise<void>;
+  update(change: (room: Changed) => HandlerResult): Promise<void>;
 }
 
 /** Options of `.state(…)`. */
@@ -105,10 +173,12 @@ export interface StateOptions<State> {
   /** Converts a state of an earlier version. It may run on any node, and more than once. Required if `version` is above 1. */
   readonly migrate?: ((stored: never, storedVersion: number) => State) | undefined;
   /**
-   * Milliseconds after which a room ends if it has no clients, actions, timers or tasks. Default: the room stays in the store until
-   * `room.end()`.
+   * Milliseconds after which a room ends if it has no clients, members, actions, timers or tasks. Default: the room stays in the store
+   * until `room.end()`.
    */
   readonly idleMs?: number | undefined;
+  /** Joins and calls get `room not found` instead of beginning a room. Only a call with `only: "new"` begins one. Default: false. */
+  readonly onlyExisting?: boolean | undefined;
 }
 
 /** The types of a channel with state. They have no value at run time. */
@@ -168,6 +238,11 @@ export interface CallOptions<Assigns = object> {
   readonly id?: string | undefined;
   /** The third argument of the action, in place of the assigns of a client. */
   readonly assigns?: Assigns | undefined;
+  /**
+   * `"new"`: the action begins the room, or gets `room exists`. `"existing"`: it gets `room not found` instead of beginning the room.
+   * Default: it runs in either case, unless the state has `onlyExisting`.
+   */
+  readonly only?: "new" | "existing" | undefined;
 }
 
 /** An action that reads assigns must be given some. */

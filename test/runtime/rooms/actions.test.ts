@@ -268,7 +268,7 @@ describe("the state that a client gets", () => {
     const ada = await node.join("room:1", "Ada");
 
     await ada.ask("draw");
-    expect(eve.events.map(({ event }) => event)).toEqual(["phx_error"]);
+    expect(eve.events).toEqual([{ event: "phx_close", payload: { reason: "view crashed" } }]);
     expect(ada.state).toEqual({ own: [7] });
   });
 

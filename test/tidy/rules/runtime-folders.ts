@@ -68,6 +68,7 @@ const knownInRooms: Readonly<Record<string, readonly string[]>> = {
   store: [...sharedInRooms, "commit"],
   tasks: [...sharedInRooms, "commit"],
   cluster: [...sharedInRooms, "commit"],
+  members: [...sharedInRooms, "commit", "cluster", "store", "due-work.ts", "room-host.ts", "room-routes.ts"],
   clients: [...sharedInRooms, "commit", "room-host.ts"],
 };
 

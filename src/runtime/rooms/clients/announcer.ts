@@ -3,8 +3,9 @@ import { isLastRecord } from "../../../core/rooms/lives.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { Broadcast } from "../../delivery/broadcast.js";
 import type { RoomHost } from "../room-host.js";
-import type { Clients, KnownDiff } from "./clients.js";
+import type { Clients } from "./clients.js";
 import { type Audience, Output, type Step } from "./output.js";
+import type { KnownDiff } from "./snapshot.js";
 
 /** A step from one known record to a later one. */
 export interface Advance {
@@ -90,6 +91,9 @@ export class Announcer implements Audience {
 
     for (const commit of commits) {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
+
+      const { removed } = commit;
+      if (removed !== undefined) steps.push(() => this.#clients.dismissMembers(removed));
 
       // After the newest commit, `#showState` does this.
       if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#showEnd(missedEnd?.last));

@@ -1,42 +1,40 @@
 import type { Cancel } from "../../../contracts/clock.js";
-import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../../../core/protocol/room.js";
-import type { Change } from "../../../core/rooms/changes.js";
-import { type CommonParts, diff } from "../../../core/rooms/diff.js";
+import { roomEvents } from "../../../core/protocol/room.js";
 import { isAlive, isSameLife } from "../../../core/rooms/lives.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
-import { shared } from "../../delivery/payload.js";
 import type { Pacer } from "../../pacer.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
-import { migratedStateOf } from "../commit/state.js";
+import { reportCrash } from "../commit/crashes.js";
 import { jsonBytes } from "../commit/state-size.js";
-import { isConstant } from "./view-json.js";
-import { Views } from "./views.js";
+import type { RoomContext } from "../room-context.js";
+import { type KnownDiff, Snapshot } from "./snapshot.js";
 
 /** A node encodes and sends about this much of a state in a millisecond. */
 const BYTES_PER_MS = 200_000;
 
+/**
+ * Why a client must go. `ended`: by `room.end()`. `removed`: by `room.remove`. `outdated`: a newer release has written the room, so the
+ * client needs another node. `lost`: its room or its member is no more, so it must join again.
+ */
+export type Dismissal = "ended" | "removed" | "outdated" | "lost";
+
 /** A client in a room. None of these functions may throw. */
 export interface Client {
   readonly assigns: object;
+  /** The id of its member. Undefined if the channel has no members. */
+  readonly member: string | undefined;
   readonly takesDiffs: boolean;
   /** Whether the client has not read what it was sent before. */
   readonly isBehind: boolean;
   send(event: string, payload: object): void;
   /** The next state has another epoch. */
   changeEpoch(epoch: string, isNewLife: boolean): void;
-  /** `view` or `migrate` has thrown. */
+  /** `view` or `migrate` has thrown. The client joins again. */
   crash(cause: unknown): void;
-  /** The room has ended. */
-  close(): void;
-  /** A newer release has written the room, so the client must go to another node. */
-  move(): void;
-}
-
-/** The changes of a commit. They serve the clients that have the state before it, and no view. */
-export interface KnownDiff {
-  readonly from: Json | undefined;
-  readonly changes: readonly Change[];
+  /** `view` has thrown for the client's first state, so another join would not help. */
+  refuse(cause: unknown): void;
+  dismiss(reason: Dismissal): void;
 }
 
 /** What a client has. */
@@ -50,6 +48,8 @@ interface Shown {
 /** The clients of one node in a room, and the state that each of them has. */
 export class Clients {
   readonly definition: RoomDefinition;
+  readonly #topic: string;
+  readonly #context: RoomContext;
   readonly #pacer: Pacer;
   readonly #clients = new Map<Client, Shown>();
   /** Clients that lack the newest state, the longest waiting first. */
@@ -59,9 +59,11 @@ export class Clients {
   #followers = 0;
   #isCatchingUp = false;
 
-  constructor(definition: RoomDefinition, pacer: Pacer) {
+  constructor(topic: string, definition: RoomDefinition, context: RoomContext) {
     this.definition = definition;
-    this.#pacer = pacer;
+    this.#topic = topic;
+    this.#context = context;
+    this.#pacer = context.pacer;
   }
 
   /** Whether a channel or a subscription needs the commits of the room. A client follows from the start of its join. */
@@ -88,13 +90,24 @@ export class Clients {
     return this.#snapshot?.record;
   }
 
-  /** The payload of `room_state` for a client that has missed the end of its room. Rejects with what `view` or `migrate` throws. */
-  async lastStateFor(assigns: object, last: RoomRecord, recovered: boolean): Promise<object | undefined> {
+  /** The payload of `room_state` for a client that has missed the end of its room. Undefined if there is none for this client. */
+  async lastStateFor(
+    client: Pick<Client, "assigns" | "member">,
+    last: RoomRecord,
+    recovered: boolean,
+  ): Promise<object | undefined> {
     if (last.stateVersion > this.definition.stateVersion) return undefined;
 
     await this.#pacer.reserve(jsonBytes.of(last.state) / BYTES_PER_MS);
     const snapshot = new Snapshot(this.definition, last, undefined);
-    return snapshot.whole(snapshot.views().of(assigns), recovered);
+    if (!mayShow(snapshot, client)) return undefined;
+
+    try {
+      return snapshot.whole(viewOf(snapshot, client), recovered);
+    } catch (cause) {
+      reportCrash(this.#context, { kind: "view", cause }, { topic: this.#topic });
+      return undefined;
+    }
   }
 
   /**
@@ -125,10 +138,14 @@ export class Clients {
 
     // The last state of a room, and the first state of the next, go to all clients at once.
     const continues = known !== undefined && isAlive(record, known.epoch);
-    this.#snapshot = new Snapshot(this.definition, record, this.size > 0 ? knownDiff : undefined);
+    // A node without the code for members does not say who was in the room at its end.
+    const lacksMembers = !isOpen && record.lastMembers === undefined;
+    const withMembers = lacksMembers ? { ...record, jobs: known?.jobs ?? [] } : record;
+
+    this.#snapshot = new Snapshot(this.definition, withMembers, this.size > 0 ? knownDiff : undefined);
     for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
-      const maySkip = continues && !shown.hasGap;
+      const maySkip = continues && !shown.hasGap && mayShow(this.#snapshot, client);
       if (maySkip) this.#behind.add(client);
       else this.#update(client, shown);
     }
@@ -164,35 +181,55 @@ export class Clients {
   }
 
   /** Removes all clients, and the state. */
-  dismiss(reason: "ended" | "outdated"): void {
+  dismiss(reason: Dismissal): void {
     const clients = [...this.#clients.keys()];
     this.#clients.clear();
     this.#behind.clear();
     this.#snapshot = undefined;
 
-    for (const client of clients) {
-      if (reason === "ended") client.close();
-      else client.move();
+    for (const client of clients) client.dismiss(reason);
+  }
+
+  /** Closes the channels of members that were removed. */
+  dismissMembers(members: readonly string[]): void {
+    for (const client of this.#clients.keys()) {
+      if (client.member !== undefined && members.includes(client.member)) this.#dismissOne(client, "removed");
     }
+  }
+
+  #dismissOne(client: Client, reason: Dismissal): void {
+    this.remove(client);
+    client.dismiss(reason);
   }
 
   #update(client: Client, shown: Shown): void {
     const snapshot = this.#snapshot;
     if (snapshot === undefined) return;
 
+    if (!mayShow(snapshot, client)) {
+      this.#dismissOne(client, snapshot.record.status === "open" ? "lost" : "ended");
+      return;
+    }
+
     this.#behind.delete(client);
     try {
       this.#send(client, shown, snapshot);
     } catch (cause) {
       this.remove(client);
-      client.crash(cause);
+      if (shown.sent === undefined) this.#refuse(client, cause);
+      else client.crash(cause);
     }
+  }
+
+  #refuse(client: Client, cause: unknown): void {
+    reportCrash(this.#context, { kind: "view", cause, record: this.record }, { topic: this.#topic });
+    client.refuse(cause);
   }
 
   #send(client: Client, shown: Shown, snapshot: Snapshot): void {
     const { epoch } = snapshot.record;
     const { sent, hasGap } = shown;
-    const state = snapshot.views().of(client.assigns);
+    const state = viewOf(snapshot, client);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
@@ -218,57 +255,11 @@ export class Clients {
   }
 }
 
-/** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
-class Snapshot {
-  readonly record: RoomRecord;
-  readonly #definition: RoomDefinition;
-  readonly #knownDiff: KnownDiff | undefined;
-  #views: Views | undefined = undefined;
-  /** By the state that the clients see. */
-  readonly #wholes = new Map<Json, object>();
-  /** By the state that the clients see, then by the one that they had before. */
-  readonly #changes = new Map<Json, Map<Json, object | undefined>>();
-  readonly #commonParts: CommonParts = { has: isConstant, compared: new Map() };
+/** Only members get the state of a room that has members. */
+function mayShow(snapshot: Snapshot, { member }: Pick<Client, "member">): boolean {
+  return member === undefined || snapshot.viewerOf(member) !== undefined;
+}
 
-  constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
-    this.#definition = definition;
-    this.record = record;
-    this.#knownDiff = knownDiff;
-  }
-
-  /** Throws what `migrate` throws. */
-  views(): Views {
-    this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
-    return this.#views;
-  }
-
-  whole(state: Json, recovered: boolean): object {
-    const { revision: version, epoch } = this.record;
-    const payload: RoomStatePayload = { state, version, epoch, recovered };
-    if (!this.#views?.isShared(state) || !recovered) return payload;
-
-    const whole = this.#wholes.get(state) ?? shared(payload);
-    this.#wholes.set(state, whole);
-    return whole;
-  }
-
-  /** Undefined if the states are equal. */
-  changes(before: Json, after: Json): object | undefined {
-    if (!this.#views?.isShared(after)) return this.#diff(before, after, this.#commonParts);
-
-    const byOldState = this.#changes.get(after) ?? new Map<Json, object | undefined>();
-    this.#changes.set(after, byOldState);
-
-    if (!byOldState.has(before)) {
-      const payload = this.#diff(before, after);
-      byOldState.set(before, payload && shared(payload));
-    }
-    return byOldState.get(before);
-  }
-
-  #diff(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
-    const known = after === this.record.state ? this.#knownDiff : undefined;
-    const changes = known?.from === before ? known.changes : diff(before, after, common);
-    return changes.length === 0 ? undefined : { changes, version: this.record.revision };
-  }
+function viewOf(snapshot: Snapshot, { assigns, member }: Pick<Client, "assigns" | "member">): Json {
+  return snapshot.views().of(assigns, member === undefined ? undefined : snapshot.viewerOf(member));
 }

@@ -1,6 +1,7 @@
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
+import type { Viewer } from "../../session/room-types.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
 type View = NonNullable<RoomDefinition["view"]>;
@@ -10,7 +11,7 @@ type Sight =
   | { readonly kind: "personal"; readonly view: View }
   | { readonly kind: "common"; readonly result: Json };
 
-/** What the clients see of one frozen state. A view that does not read its assigns runs once for all of them. */
+/** What the clients see of one frozen state. A view that reads only the state runs once for all of them. */
 export class Views {
   readonly #state: Json;
   #sight: Sight;
@@ -23,10 +24,10 @@ export class Views {
   }
 
   /** Throws what the view throws. */
-  of(assigns: object): Json {
-    if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns);
+  of(assigns: object, viewer?: Viewer): Json {
+    if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns, viewer);
 
-    return this.#sight.kind === "common" ? this.#sight.result : this.#run(this.#sight.view, assigns);
+    return this.#sight.kind === "common" ? this.#sight.result : this.#run(this.#sight.view, assigns, viewer);
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -38,7 +39,7 @@ export class Views {
    * `length` counts neither default nor rest parameters, so the view gets a proxy that notices every use. A view that uses the proxy, or
    * throws, runs again with the real assigns: a proxy cannot be cloned, for example.
    */
-  #tryOut(view: View, assigns: object): Sight {
+  #tryOut(view: View, assigns: object, viewer: Viewer | undefined): Sight {
     let wasRead = false;
     // Each operation on a proxy looks up its trap. It finds none here, and goes on to the assigns.
     const traps = new Proxy(
@@ -51,14 +52,14 @@ export class Views {
     );
 
     try {
-      const result = this.#run(view, new Proxy(assigns, traps));
+      const result = this.#run(view, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps));
       return wasRead ? { kind: "personal", view } : { kind: "common", result };
     } catch {
       return { kind: "personal", view };
     }
   }
 
-  #run(view: View, assigns: object): Json {
-    return viewToJson(requireSync("view", view(this.#state, assigns)) ?? null);
+  #run(view: View, assigns: object, viewer: Viewer | undefined): Json {
+    return viewToJson(requireSync("view", view(this.#state, assigns, viewer)) ?? null);
   }
 }

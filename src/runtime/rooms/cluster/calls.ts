@@ -3,7 +3,7 @@ import type { StoredReply } from "../../../core/rooms/record.js";
 import type { Reply } from "../../result.js";
 import { fromStored } from "../commit/stored-reply.js";
 import { failures } from "../failures.js";
-import { type ActionCall, heapBytesOf, isForwardable, type Operation } from "../operations.js";
+import { type ActionCall, heapBytesOf, isRefusable, type Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 
 /** The shortest and the longest time that an owner has for a reply. Then the operation goes to another node. */
@@ -67,7 +67,7 @@ export class Calls {
     const repeated = this.#calls.get(operation.id);
     if (repeated !== undefined) return repeated.reply;
     if (this.#groupCount >= this.#context.options.waitingMax) return this.#refuseAsBusy();
-    if (isForwardable(operation) && !this.#context.memory.takesActions(0)) return failures.busy;
+    if (isRefusable(operation) && !this.#context.memory.takesActions(0)) return failures.busy;
 
     const writer = this.#send([operation], undefined);
     return typeof writer === "string" ? this.#add(operation, this.#beginGroup(writer)) : writer;

@@ -2,9 +2,11 @@ import type { Cancel } from "../../../contracts/clock.js";
 import { type Candidate, rankNodes } from "../../../core/rooms/ranking.js";
 import type { Job } from "../../../core/rooms/record.js";
 import type { PubSub } from "../../delivery/pubsub.js";
-import type { RoomRoute } from "../../session/room-definition.js";
+import type { RoomDefinition, RoomRoute } from "../../session/room-definition.js";
+import type { Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 import type { Silence } from "./calls.js";
+import type { Uptime } from "./uptime.js";
 
 const TOPIC = "phx_rooms";
 
@@ -20,6 +22,25 @@ const INTRODUCTION_MS = 500;
 /** A node that has made a commit within this time works, although it may be slow. */
 const WORKING_MS = 400;
 
+/** Among the names of its actions, a node announces that a channel has members, and that it knows the option `only` of a call. */
+export const MEMBERS_CODE = "phx_members";
+const ONLY_CODE = "phx_only";
+
+export function codeOf({ actions, members }: RoomDefinition): string[] {
+  return [...actions.keys(), ONLY_CODE, ...(members === undefined ? [] : [MEMBERS_CODE])];
+}
+
+/** The names that the writer of an operation must have announced. */
+export function codeFor(operation: Operation): string[] {
+  if (operation.kind === "enter" || operation.kind === "connection") return [MEMBERS_CODE];
+  if (operation.kind !== "action") return [];
+
+  const names = [operation.name];
+  if (operation.member !== undefined) names.push(MEMBERS_CODE);
+  if (operation.only !== undefined) names.push(ONLY_CODE);
+  return names;
+}
+
 /** What a node with rooms tells the others. */
 interface Announcement {
   readonly node: string;
@@ -27,16 +48,17 @@ interface Announcement {
   readonly process: string;
   readonly store: string;
   readonly stage: "starting" | "ready" | "draining" | "stopped";
-  /** The code that the node has, by the pattern of the route. `names` are those of the actions. */
+  /** The code that the node has, by the pattern of the route. `names` are those of `codeOf`. */
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
   /** Nodes of 0.3.0 do not send it. They know neither groups of actions, notices with changes, leases of processes, nor format 2. */
   readonly protocol?: 2;
-  /** Nodes of 0.3.0 send neither of these times. */
+  /** Nodes of 0.3.0 send none of these times. */
   readonly startedAtMs?: number;
   /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
   readonly sentAtMs?: number;
+  readonly uptimeMs?: number;
 }
 
 interface Peer {
@@ -54,7 +76,7 @@ export interface Need {
   readonly pattern: string;
   /** The version of the stored state, or 0. */
   readonly stateVersion: number;
-  /** The names of the actions that it must know. */
+  /** The names of `codeFor`. */
   readonly actions?: readonly string[] | undefined;
   readonly jobs?: readonly Job[] | undefined;
 }
@@ -63,6 +85,7 @@ export interface Need {
 export class Peers {
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
+  readonly #uptime: Uptime;
   readonly #peers = new Map<string, Peer>();
   /** Nodes with another version that have vanished without a drain. They count until the store shows that they are dead. */
   readonly #unlinked = new Map<string, Peer>();
@@ -75,14 +98,21 @@ export class Peers {
   #sinceRepeatedMs = 0;
   #onAnnouncement: (() => void) | undefined = undefined;
 
-  constructor(pubsub: PubSub, context: RoomContext, store: string, routes: readonly RoomRoute[]) {
+  constructor(
+    pubsub: PubSub,
+    context: RoomContext,
+    store: string,
+    routes: readonly RoomRoute[],
+    uptime: Uptime,
+  ) {
     this.#pubsub = pubsub;
     this.#context = context;
+    this.#uptime = uptime;
     this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
 
     const code = routes.map(({ pattern, definition }) => [
       pattern,
-      { stateVersion: definition.stateVersion, names: [...definition.actions.keys()] },
+      { stateVersion: definition.stateVersion, names: codeOf(definition) },
     ]);
     const process = context.ids.process;
     this.#own = {
@@ -135,6 +165,18 @@ export class Peers {
 
   get isAlone(): boolean {
     return this.#peers.size === 0 && this.#pubsub.nodes().length === 0;
+  }
+
+  /** Whether this node or a linked one takes new clients. */
+  get haveReadyNode(): boolean {
+    if (this.#own.stage === "ready") return true;
+    return [...this.#peers.values()].some(({ announcement }) => announcement.stage === "ready");
+  }
+
+  /** The name of the linked node that runs a process. */
+  nodeOf(process: string): string | undefined {
+    for (const [node, { announcement }] of this.#peers) if (announcement.process === process) return node;
+    return undefined;
   }
 
   /** The name of a linked node that runs 0.3.0, if there is one. */
@@ -268,7 +310,8 @@ export class Peers {
   }
 
   #announce(): void {
-    this.#pubsub.broadcast(TOPIC, "node", { ...this.#own, sentAtMs: this.#context.clusterClock.ownNow() });
+    const times = { sentAtMs: this.#context.clusterClock.ownNow(), uptimeMs: this.#uptime.ms };
+    this.#pubsub.broadcast(TOPIC, "node", { ...this.#own, ...times });
   }
 
   #repeat(): void {
@@ -299,7 +342,7 @@ export class Peers {
   }
 
   #hear(announcement: Announcement): void {
-    const { node, process, store, stage, sentAtMs } = announcement;
+    const { node, process, store, stage, sentAtMs, uptimeMs = 0 } = announcement;
     if (process === this.#own.process) return;
 
     this.#unlinked.delete(node);
@@ -318,6 +361,7 @@ export class Peers {
 
     if (store !== this.#own.store) this.#reportOtherStore(announcement);
     if (isNew && sentAtMs !== undefined) this.#context.clusterClock.report(node, sentAtMs);
+    if (isNew) this.#uptime.inherit(uptimeMs);
     if (isNew) this.#pubsub.afterDispatch(() => this.#announce());
     this.#onAnnouncement?.();
   }

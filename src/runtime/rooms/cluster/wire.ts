@@ -8,6 +8,7 @@ import {
   type RoomHead,
   type RoomRecord,
   type SnapshotName,
+  type StoredReply,
 } from "../../../core/rooms/record.js";
 import type { Broadcast } from "../../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../../delivery/pubsub.js";
@@ -40,9 +41,12 @@ interface CommitListener {
   /** Undefined: there is a commit that only the store can tell. */
   onNotice(notice: Notice | undefined): void;
   onClaim(node: string, claim: Claim): void;
+  /** A writer has given replies without a commit. */
+  onReplies(replies: readonly StoredReply[]): void;
 }
 
 type SentClaim = Claim & { readonly from: string };
+type SentReplies = { readonly replies: readonly StoredReply[] };
 
 /** The commits of one room, between the nodes that have it open. */
 export class CommitLink implements Subscriber {
@@ -84,17 +88,22 @@ export class CommitLink implements Subscriber {
     this.#send("claim", { ...claim, from: this.#pubsub.nodeName });
   }
 
-  #send(event: string, notice?: Notice | WholeNotice | SentClaim): void {
+  reply(replies: readonly StoredReply[]): void {
+    this.#send("replies", { replies });
+  }
+
+  #send(event: string, notice?: Notice | WholeNotice | SentClaim | SentReplies): void {
     this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
   }
 
   receive({ event, payload }: Broadcast): void {
     // Only nodes can publish on this topic. A later format of notices gets another event.
-    const notice = payload as unknown as Notice & WholeNotice & SentClaim;
+    const notice = payload as unknown as Notice & WholeNotice & SentClaim & SentReplies;
 
     if (event === "changes") this.#listener.onNotice(notice);
     else if (event === "commit") this.#listener.onNotice(asChanges(notice));
     else if (event === "claim") this.#listener.onClaim(notice.from, notice);
+    else if (event === "replies") this.#listener.onReplies(notice.replies);
     else this.#listener.onNotice(undefined);
   }
 
@@ -112,7 +121,7 @@ export interface InboxListener {
   onOperations(room: string, operations: readonly Forwardable[]): boolean;
   /** Another node has no memory for operations of this one. */
   onRefused(room: string, ids: readonly string[]): void;
-  /** This node is next in line for a busy room, or inherits its tasks. */
+  /** This node is next in line for a busy room, inherits its tasks, or should check its members. */
   onStandby(room: string): void;
 }
 
@@ -148,7 +157,7 @@ export class Inbox implements Subscriber {
   send(node: string, room: string, operations: readonly Forwardable[]): void {
     const from = this.#pubsub.nodeName;
     const [operation] = operations;
-    const isAlone = operation !== undefined && operations.length === 1;
+    const isAlone = operations.length === 1 && (operation?.kind === "action" || operation?.kind === "use");
 
     try {
       // Nodes of 0.3.0 understand only the first form.

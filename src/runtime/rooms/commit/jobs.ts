@@ -14,9 +14,6 @@ export function renewalAtMs({ dueAtMs }: Job, leaseMs: number): number {
 /** The heir of a task has this time to take it. Then any node may. */
 export const INHERITANCE_MS = 5_000;
 
-/** A timer or task that has failed this often is dropped. */
-export const FAILED_ATTEMPTS_MAX = 10;
-
 /** A task is dropped when this many attempts in a row have lost their node: the task may be what kills the nodes. */
 export const LOST_ATTEMPTS_MAX = 5;
 
@@ -32,6 +29,13 @@ const LOST_PAUSE_MS = 20_000;
 /** The pause after a number of failed attempts. */
 export function retryDelayMs(failedAttempts: number): number {
   return Math.min(FIRST_RETRY_MS * 2 ** (failedAttempts - 1), RETRY_MS_MAX);
+}
+
+/** The sum of the pauses between a number of failed attempts. */
+export function retriedMs(failedAttempts: number): number {
+  let sumMs = 0;
+  for (let failed = 1; failed < failedAttempts; failed++) sumMs += retryDelayMs(failed);
+  return sumMs;
 }
 
 /**

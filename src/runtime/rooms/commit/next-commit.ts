@@ -1,8 +1,10 @@
 import type { Change } from "../../../core/rooms/changes.js";
 import { diff } from "../../../core/rooms/diff.js";
 import { epochAfter, inStoreEpoch, isAlive } from "../../../core/rooms/lives.js";
+import { isMemberJob, membersOf, visibleOf } from "../../../core/rooms/members.js";
 import {
   type Commit,
+  hasLastTasks,
   type Job,
   LOG_MS,
   ROOM_FORMAT,
@@ -11,24 +13,25 @@ import {
 } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { Refusal } from "../../delivery/refusal.js";
-import { stackOf } from "../../errors.js";
 import { SLICE_MS } from "../../pacer.js";
-import { isPromise, onRejection, type Reply } from "../../result.js";
-import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import { isPromise, onRejection, type Reply, requireSync } from "../../result.js";
+import type { UntypedRoom } from "../../session/room-definition.js";
 import { check } from "../../session/schema.js";
 import { failures } from "../failures.js";
 import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 import {
-  FAILED_ATTEMPTS_MAX,
   INHERITANCE_MS,
   idOf,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
   renewalAtMs,
+  retriedMs,
   retryDelayMs,
   waitingJob,
 } from "./jobs.js";
+import { MemberChanges, type MemberWriter } from "./member-changes.js";
+import { jsonBytes } from "./state-size.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
 import { type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
 
@@ -44,10 +47,16 @@ const LATE_MS = 1_000;
 /** A room stays this much longer than `idleMs`, so that a node with clients in it needs to say so only now and then. */
 const IDLE_MARGIN = 1.25;
 
+/** A state fits into a record twice if it takes up to this share of it. */
+const COPIED_STATE_SHARE = 0.25;
+
 /** What a commit must know about the node that writes it. */
-export interface Writer extends StateLimits {
+export interface Writer extends StateLimits, MemberWriter {
   readonly topic: string;
-  readonly definition: RoomDefinition;
+  /** Whether a node of 0.3.0 may write the room next. */
+  readonly mayHaveOldNodes: boolean;
+  /** See `FirstState.get`. */
+  firstState(): Json | Reply;
   readonly hasClients: boolean;
   /** Other nodes may then have been unable to renew a lease, or to say that they have clients in the room. */
   readonly hasStoreFailedLately: boolean;
@@ -88,11 +97,14 @@ export interface Proposal {
  * and `finish`.
  */
 export class NextCommit {
+  /** The replies to joins that could not begin the room. They are not stored, so that such a join leaves no record. */
+  readonly refusedJoins: StoredReply[] = [];
   readonly #writer: Writer;
   readonly #context: RoomContext;
   readonly #base: RoomRecord | undefined;
   readonly #next: CommitHead;
   readonly #room: WorkingCopy;
+  readonly #members: MemberChanges;
   readonly #replies: StoredReply[] = [];
   readonly #repeated: string[] = [];
   /** Operations, timers and leases that this commit has handled. */
@@ -116,25 +128,36 @@ export class NextCommit {
       nowMs: Math.floor(context.clock.now()),
       limits: writer,
       hasHistory: (event) => writer.hasHistory(event),
+      firstState: () => writer.firstState(),
     };
     const outbox = base?.outbox.filter(({ historyId }) => !writer.isInHistory(historyId)) ?? [];
     this.#room = new WorkingCopy(this.#next, context, base, outbox);
+    this.#members = new MemberChanges(this.#room, writer, context, this.#next.nowMs);
   }
 
   /** Whether further operations must wait for the next commit. */
   get isFull(): boolean {
-    const { status, outputBytes } = this.#room;
+    const { status, outputBytes, removed } = this.#room;
     const isLarge = outputBytes > this.#room.outputBytesMax;
     const isSlow = this.#steps > 0 && this.#context.clock.monotonic() - this.#beganAtMs >= SLICE_MS;
-    return status === "ending" || isLarge || isSlow || this.#steps >= STEPS_MAX;
+    // Clients get all broadcasts of the commit that closes their channels.
+    const closesChannels = status === "ending" || removed.length > 0;
+    return closesChannels || isLarge || isSlow || this.#steps >= STEPS_MAX;
   }
 
   fireDueTimers(): void {
-    const { jobs } = this.#room;
-    const due = [...jobs.values()].filter((job) => job.dueAtMs <= this.#next.nowMs);
+    const { jobs, members } = this.#room;
+    const leaves = this.#writer.definition.members === undefined ? [] : members.values();
+    const due = [...jobs.values(), ...leaves].filter((job) => job.dueAtMs <= this.#next.nowMs);
 
     for (const job of due.sort((a, b) => a.dueAtMs - b.dueAtMs)) {
       if (this.isFull) return;
+
+      if (isMemberJob(job)) {
+        this.#steps++;
+        this.#members.leave(job);
+        continue;
+      }
 
       // A timer that this release does not know is left for one that does.
       const callback = this.#writer.definition.timers.get(job.name);
@@ -145,7 +168,11 @@ export class NextCommit {
   }
 
   run(operation: Operation): void {
-    this.#addReply(toStored(operation.id, this.#replyTo(operation)));
+    const reply = this.#replyTo(operation);
+    const stored = toStored(operation.id, reply);
+
+    if (operation.kind === "use" && reply.status !== "ok") this.refusedJoins.push(stored);
+    else this.#addReply(stored);
   }
 
   /** Gives a reply again that an earlier commit has given. */
@@ -168,8 +195,10 @@ export class NextCommit {
 
     const base = this.#base;
     const { version, tag } = this.#next;
-    const { status, broadcasts, outbox } = this.#room;
-    if (this.#steps === 0 && outbox.length === (base?.outbox.length ?? 0)) return undefined;
+    const { status, broadcasts, outbox, removed } = this.#room;
+    const dropsLastTasks = base !== undefined && hasLastTasks(base);
+    if (this.#steps === 0 && !dropsLastTasks && outbox.length === (base?.outbox.length ?? 0))
+      return undefined;
 
     const commit: Commit = {
       format: ROOM_FORMAT,
@@ -179,11 +208,13 @@ export class NextCommit {
       broadcasts,
       replies: this.#replies,
       repeated: this.#repeated.length > 0 ? this.#repeated : undefined,
+      // At the end of the room, they get the last state like the others.
+      removed: removed.length > 0 && status === "open" ? removed : undefined,
       endsRoom: status === "ending",
     };
     const { state, changes } = this.#stateAndChanges();
     return {
-      record: this.#record(storeEpoch, state, changes.length > 0),
+      record: this.#record(storeEpoch, state, changes.length > 0 || this.#haveMembersChanged),
       commit,
       changes,
       lateTimers: this.#lateTimers,
@@ -199,7 +230,7 @@ export class NextCommit {
     // Removed first, because the callback may set it again.
     this.#room.jobs.delete(idOf(job));
     // This timer has waited for the lag of the clock already. A game loop must not wait for it in each round.
-    const reply = this.#guard("timer", job.name, () => this.#room.change([job.key], callback, { lagMs: 0 }));
+    const reply = this.#room.change({ kind: "timer", name: job.name, input: [job.key], lagMs: 0 }, callback);
 
     // An `error(…)` of the timer itself is no refusal.
     if (reply instanceof Refusal) this.#retryLater({ ...job, attempts: job.attempts + 1 });
@@ -208,11 +239,19 @@ export class NextCommit {
   #replyTo(operation: Operation): Reply {
     switch (operation.kind) {
       case "action":
-        return this.#guard("action", operation.name, () => this.#runAction(operation));
+        return this.#refusalOf(operation) ?? this.#tryAction(operation);
 
       case "use":
         if (this.#room.status === "open" || operation.epoch !== undefined) return DONE;
-        return this.#guard("state", "", () => this.#room.change([], () => {}));
+        if (this.#writer.definition.onlyExisting) return failures.notFound;
+        return this.#room.change({ kind: "state" }, () => {});
+
+      case "enter":
+        return isAlive(this.#base, operation.epoch) ? this.#members.enter(operation) : failures.ended;
+
+      case "connection":
+        this.#members.changeConnection(operation);
+        return DONE;
 
       case "task-update":
         return this.#updateByTask(operation);
@@ -223,11 +262,30 @@ export class NextCommit {
     }
   }
 
-  #runAction({ name, payload, assigns, epoch, from }: ActionCall): Reply {
+  /** Undefined if the room is the one that the action is meant for. */
+  #refusalOf({ epoch, from, member, only }: ActionCall): Reply | undefined {
+    const isOpen = this.#room.status === "open";
+    if (epoch !== undefined && !isAlive(this.#base, epoch)) return failures.ended;
+    if (from === "channel" && !isOpen) return failures.ended;
+    if (member !== undefined && !this.#room.members.has(member)) return failures.notMember;
+
+    if (only === "new") return isOpen ? failures.exists : undefined;
+    const needsRoom = only === "existing" || this.#writer.definition.onlyExisting;
+    return needsRoom && !isOpen ? failures.notFound : undefined;
+  }
+
+  #tryAction(call: ActionCall): Reply {
+    try {
+      return this.#runAction(call);
+    } catch (cause) {
+      return this.#room.crash({ kind: "action", name: call.name }, cause);
+    }
+  }
+
+  /** Throws what the schema throws. */
+  #runAction({ name, payload, assigns, member: memberId }: ActionCall): Reply {
     const action = this.#writer.definition.actions.get(name);
     if (action === undefined) return failures.unknownAction;
-    if (epoch !== undefined && !isAlive(this.#base, epoch)) return failures.ended;
-    if (from === "channel" && this.#room.status !== "open") return failures.ended;
 
     // Checked here, and not where the push arrived: the output of a schema need not be JSON, and that node may run another release.
     const checked = check(action.schema, JSON.parse(payload));
@@ -251,26 +309,17 @@ export class NextCommit {
       return refusal;
     }
 
+    const caller = memberId === undefined ? undefined : this.#room.members.get(memberId);
+    const member = caller && visibleOf(caller);
+
     let runs = 0;
-    return this.#room.change([payload, assigns], (room) => {
+    return this.#room.change({ kind: "action", name, input: [payload, assigns], member }, (room) => {
       // An earlier run may have changed its payload.
       const fresh = runs++ === 0 ? checked : check(action.schema, JSON.parse(payload));
       const value = "value" in fresh ? fresh.value : checked.value;
 
       return action.run(room, value, JSON.parse(assigns));
     });
-  }
-
-  /** Runs a callback of the application. An error is logged, and changes nothing. */
-  #guard(kind: "state" | "action" | "timer" | "task", name: string, work: () => Reply): Reply {
-    try {
-      return work();
-    } catch (cause) {
-      const { counters, logger } = this.#context;
-      counters.crashes_total++;
-      logger.error(`${kind} crashed`, { topic: this.#writer.topic, name, error: stackOf(cause) });
-      return failures.crashed;
-    }
   }
 
   #jobWithLease(lease: string): Job | undefined {
@@ -282,7 +331,7 @@ export class NextCommit {
     const job = this.#jobWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
-    const reply = this.#guard("task", job.name, () => this.#room.change([job.key], change, { needsCopy }));
+    const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
     if (reply.status === "ok") return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had counted.
@@ -327,13 +376,24 @@ export class NextCommit {
     const { name, key, attempts } = job;
     const failedAttempts = (job.failedAttempts ?? 0) + 1;
 
-    if (failedAttempts >= FAILED_ATTEMPTS_MAX) {
+    if (retriedMs(failedAttempts) >= (this.#writer.definition.retryMs.get(name) ?? 0)) {
       this.#context.logger.error("timer or task dropped", { topic: this.#writer.topic, name, key, attempts });
+      this.#giveUp(job);
       return;
     }
 
     const dueAtMs = this.#next.nowMs + retryDelayMs(failedAttempts);
     this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), failedAttempts });
+  }
+
+  /** The same commit drops the job and tells the room, so the room is told once. */
+  #giveUp(job: Job): void {
+    const { name, key } = job;
+    const { givenUp } = this.#writer.definition;
+
+    this.#room.jobs.delete(idOf(job));
+    if (givenUp !== undefined)
+      this.#room.change({ kind: "givenUp", name, input: [key] }, (room) => givenUp(room, { name, key }));
   }
 
   /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
@@ -342,7 +402,9 @@ export class NextCommit {
     const { leaseMs } = this.#writer;
 
     for (const job of [...this.#room.jobs.values()]) {
-      if (!this.#writer.definition.tasks.has(job.name)) continue;
+      // The `givenUp` of an earlier task may have cancelled this one.
+      const isStillSet = this.#room.jobs.get(idOf(job)) === job;
+      if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
 
       if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
         if (renewalAtMs(job, leaseMs) <= nowMs) this.#lease(job);
@@ -373,7 +435,7 @@ export class NextCommit {
         fix: "check whether the task ends the process, exhausts its memory or blocks it",
       });
       this.#steps++;
-      this.#room.jobs.delete(idOf(job));
+      this.#giveUp(job);
       return;
     }
 
@@ -405,13 +467,36 @@ export class NextCommit {
 
   #endIfIdle(): void {
     const expiresAtMs = this.#base?.expiresAtMs ?? Number.POSITIVE_INFINITY;
-    const isUnused = this.#room.status === "open" && this.#steps === 0 && this.#room.jobs.size === 0;
+    const { status, jobs, members } = this.#room;
+    const isUnused = status === "open" && this.#steps === 0 && jobs.size === 0 && members.size === 0;
     if (!isUnused || expiresAtMs > this.#next.nowMs || this.#writer.hasStoreFailedLately) return;
 
     // A step also postpones the end: this node has clients, or its release has no `idleMs`.
     this.#steps++;
-    if (!this.#writer.hasClients && this.#writer.definition.idleMs !== undefined)
-      this.#room.status = "absent";
+    if (this.#writer.hasClients || this.#writer.definition.idleMs === undefined) return;
+
+    if (this.#runIdle()) this.#room.status = "absent";
+  }
+
+  /** Returns false if the callback has failed. The room then stays, because its result is not saved. */
+  #runIdle(): boolean {
+    const { idle } = this.#writer.definition;
+    if (idle === undefined) return true;
+
+    const reply = this.#room.change({ kind: "idle" }, (room) => {
+      requireSync("idle", idle(room));
+      room.end();
+    });
+    return reply.status === "ok";
+  }
+
+  /** Views can show the members, so their change counts as one of the state. */
+  get #haveMembersChanged(): boolean {
+    const { members } = this.#room;
+    const before = membersOf(this.#base);
+    return (
+      before.length !== members.size || before.some(({ key, member }) => members.get(key)?.member !== member)
+    );
   }
 
   /** The record before, if this commit belongs to the same room. An idle room leaves nothing behind. */
@@ -422,7 +507,7 @@ export class NextCommit {
   #stateAndChanges(): { readonly state: Json; readonly changes: readonly Change[] } {
     const before = this.#base?.state ?? null;
     const kept = this.#continued?.state ?? null;
-    const state = this.#room.state === undefined ? kept : this.#room.state;
+    const state = this.#room.state === undefined || this.#room.status === "absent" ? kept : this.#room.state;
 
     const changes = diff(before, state);
     return { state: changes.length === 0 ? before : state, changes };
@@ -430,9 +515,10 @@ export class NextCommit {
 
   #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
     const { version, tag, nowMs, definition } = this.#next;
-    const { status, jobs, outbox } = this.#room;
+    const { status, jobs, members, left, outbox } = this.#room;
     const continued = this.#continued;
     const isMigrated = continued === undefined || this.#room.state !== undefined;
+    const endsWithMembers = status === "ending" && definition.members !== undefined;
 
     return {
       format: ROOM_FORMAT,
@@ -444,11 +530,26 @@ export class NextCommit {
       state,
       revision: continued === undefined || hasChanged ? version : continued.revision,
       stateVersion: isMigrated ? definition.stateVersion : continued.stateVersion,
-      jobs: [...jobs.values()],
+      jobs: status === "open" ? [...jobs.values(), ...members.values()] : this.#lastJobs(),
       outbox,
       committedAtMs: nowMs,
       expiresAtMs: this.#expiresAtMs(),
+      lastMembers: endsWithMembers ? { stayed: [...members.values()], left } : undefined,
     };
+  }
+
+  #lastJobs(): Job[] {
+    const { tag, nowMs, definition } = this.#next;
+    const { lastTasks: tasks, state = null, status } = this.#room;
+    const { mayHaveOldNodes, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
+    if (tasks.length === 0) return [];
+
+    // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
+    const fitsTwice = jsonBytes.of(state) <= recordBytesMax * COPIED_STATE_SHARE;
+    const needsState = status === "absent" || (mayHaveOldNodes && fitsTwice);
+
+    const last = { tasks, state: needsState ? state : undefined, stateVersion: definition.stateVersion };
+    return [{ name: "phx_last", key: tag, dueAtMs: nowMs, attempts: 0, last }];
   }
 
   /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are away. */

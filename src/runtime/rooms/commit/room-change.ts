@@ -1,9 +1,12 @@
 import { roomEvents } from "../../../core/protocol/room.js";
+import { type MemberJob, visibleOf } from "../../../core/rooms/members.js";
 import type { Job } from "../../../core/rooms/record.js";
 import { bytesOf, toObjectJson } from "../../delivery/payload.js";
 import { checkRoomEvent } from "../../delivery/reserved-names.js";
 import { SimurghError } from "../../errors.js";
-import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import { requireSync } from "../../result.js";
+import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import type { Member } from "../../session/room-types.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 
 /** What a callback has asked for, besides the new state. */
@@ -12,7 +15,20 @@ export interface Effects {
   readonly broadcasts: { readonly event: string; readonly payload: string }[];
   /** By the id of the job. Undefined cancels it. */
   readonly jobs: Map<string, Job | undefined>;
+  /** The members that have left. */
+  readonly left: MemberJob[];
   endsRoom: boolean;
+}
+
+/** All that a callback can read, besides the state. */
+export interface Scene {
+  readonly definition: RoomDefinition;
+  readonly topic: string;
+  readonly nowMs: number;
+  /** How far `nowMs` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
+  readonly lagMs: number;
+  readonly members: ReadonlyMap<string, MemberJob>;
+  readonly member: Member | undefined;
 }
 
 /** The `room` that one callback gets. It only takes notes: the working copy decides whether they count. */
@@ -21,17 +37,42 @@ export class RoomChange implements UntypedRoom {
   readonly now: number;
   state: unknown;
   readonly #definition: RoomDefinition;
-  readonly #lagMs: number;
+  readonly #scene: Scene;
   /** Undefined after the callback has returned. */
-  #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), endsRoom: false };
+  #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), left: [], endsRoom: false };
+  /** Undefined until the callback reads them. */
+  #members: readonly Member[] | undefined = undefined;
 
-  /** `lagMs`: how far `now` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
-  constructor(definition: RoomDefinition, topic: string, state: unknown, now: number, lagMs: number) {
-    this.#lagMs = lagMs;
-    this.#definition = definition;
-    this.topic = topic;
+  constructor(scene: Scene, state: unknown) {
+    this.#scene = scene;
+    this.#definition = scene.definition;
+    this.topic = scene.topic;
     this.state = state;
-    this.now = now;
+    this.now = scene.nowMs;
+  }
+
+  get members(): readonly Member[] {
+    this.#requireMembers("members");
+    this.#members ??= Object.freeze([...this.#scene.members.values()].map(visibleOf));
+    return this.#members;
+  }
+
+  get member(): Member | undefined {
+    this.#requireMembers("member");
+    return this.#scene.member;
+  }
+
+  remove(member: Pick<Member, "id">): void {
+    const { leave } = this.#requireMembers("remove");
+    const { left } = this.#open("remove");
+    if (typeof member?.id !== "string") throw new TypeError("room.remove takes one of room.members");
+
+    const job = this.#scene.members.get(member.id);
+    if (job === undefined || left.includes(job)) return;
+
+    left.push(job);
+    this.#members = Object.freeze(this.members.filter(({ id }) => id !== member.id));
+    requireSync("leave", leave?.(this, visibleOf(job)));
   }
 
   broadcast(event: string, payload: object): void {
@@ -50,7 +91,7 @@ export class RoomChange implements UntypedRoom {
   after(delayMs: number, timer: string, key = ""): void {
     if (!this.#definition.timers.has(timer)) throw notDefined("timer", timer);
 
-    const dueAtMs = delayMs <= 0 ? this.now : Math.ceil(this.now + this.#lagMs + delayMs);
+    const dueAtMs = delayMs <= 0 ? this.now : Math.ceil(this.now + this.#scene.lagMs + delayMs);
     if (typeof delayMs !== "number" || !Number.isSafeInteger(dueAtMs)) {
       throw new TypeError(`room.after takes a number of milliseconds first, not ${delayMs}`);
     }
@@ -93,6 +134,11 @@ export class RoomChange implements UntypedRoom {
     if (job.key.length > KEY_LENGTH_MAX) throw new KeyTooLong(rule);
 
     this.#open(call).jobs.set(idOf(job), job);
+  }
+
+  #requireMembers(property: string): MembersDefinition {
+    if (this.#definition.members !== undefined) return this.#definition.members;
+    throw new TypeError(`room.${property} needs a channel with members: add .enter(…) or .leave(…)`);
   }
 
   #open(call: string): Effects {

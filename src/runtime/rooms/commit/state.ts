@@ -146,8 +146,9 @@ export function copyOf(state: Json): unknown {
   return JSON.parse(JSON.stringify(state));
 }
 
-export function initialStateOf(definition: RoomDefinition, topic: string): Json {
-  return settle(requireSync("the callback of state", definition.initialState(topic)));
+/** A frozen copy of a value. Throws if that is not plain JSON. */
+export function toState(value: unknown): Json {
+  return settle(value);
 }
 
 /** The state of a record in the shape that this node's code expects. The record MUST NOT be newer than the code. */

@@ -1,4 +1,6 @@
 import { historyIdOf } from "../../../core/rooms/history-id.js";
+import { InheritedNames } from "../../../core/rooms/inherited-names.js";
+import { bytesOfMembers, isMemberJob, type MemberJob } from "../../../core/rooms/members.js";
 import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { SMALL_STATE_BYTES } from "../../../core/rooms/snapshots.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../../../core/rooms/state-errors.js";
@@ -6,11 +8,13 @@ import type { Json } from "../../../core/shared/json.js";
 import { bytesOf, toJson } from "../../delivery/payload.js";
 import { Reply, requireSync, Stop, toReply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.js";
+import type { Member } from "../../session/room-types.js";
 import { failures } from "../failures.js";
 import type { RoomContext } from "../room-context.js";
+import { type CallbackKind, reportCrash } from "./crashes.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
-import { edit, initialStateOf, migratedStateOf } from "./state.js";
+import { edit, migratedStateOf } from "./state.js";
 import { jsonBytes, partCount } from "./state-size.js";
 
 /** The reply of a callback without a result. */
@@ -48,9 +52,17 @@ export interface CommitHead {
   readonly nowMs: number;
   readonly limits: StateLimits;
   hasHistory(event: string): boolean;
+  firstState(): Json | Reply;
 }
 
 interface ChangeOptions {
+  readonly kind: CallbackKind;
+  /** For the log. */
+  readonly name?: string;
+  /** That of `edit`. */
+  readonly input?: readonly string[];
+  /** `room.member`. */
+  readonly member?: Member | undefined;
   /** Gives the callback a plain copy, even of a large state. Default: false. */
   readonly needsCopy?: boolean | undefined;
   /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
@@ -59,7 +71,16 @@ interface ChangeOptions {
 
 /** A room while callbacks change it. Each change is applied as a whole, or not at all. */
 export class WorkingCopy {
-  readonly jobs: Map<string, Job>;
+  /** The timers and tasks. */
+  readonly jobs = new Map<string, Job>();
+  /** By id, in the order of their entry. */
+  readonly members = new Map<string, MemberJob>();
+  /** The members that have left in this commit. */
+  readonly left: MemberJob[] = [];
+  /** The ids of those that did not leave by being away. */
+  readonly removed: string[] = [];
+  /** The tasks that the ending callback has started. */
+  lastTasks: readonly Job[] = [];
   readonly broadcasts: RoomBroadcast[] = [];
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
@@ -87,8 +108,13 @@ export class WorkingCopy {
     this.#context = context;
     this.#base = base;
     this.status = base?.status === "open" ? "open" : "absent";
-    this.jobs = new Map(base?.jobs.map((job) => [idOf(job), job]));
     this.outbox = outbox;
+
+    // The writer has handed over the last tasks of an earlier room.
+    for (const job of base?.jobs ?? []) {
+      if (isMemberJob(job)) this.members.set(job.key, job);
+      else if (job.last === undefined) this.jobs.set(idOf(job), job);
+    }
 
     const { recordBytesMax = Number.POSITIVE_INFINITY } = next.limits;
     this.outputBytesMax = Math.min(
@@ -98,40 +124,41 @@ export class WorkingCopy {
     this.#isOutboxFull = JSON.stringify(outbox).length > this.outputBytesMax;
   }
 
-  /**
-   * Runs a callback, and applies its change unless it refuses or exceeds a limit. Returns its reply, as plain JSON. Throws what the
-   * callback throws. `input` is that of `edit`.
-   */
-  change(
-    input: readonly string[],
-    callback: (room: UntypedRoom) => unknown,
-    options: ChangeOptions = {},
-  ): Reply {
+  /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
+  change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
     try {
-      return this.#change(input, callback, options);
+      return this.#change(options, callback);
     } catch (cause) {
-      if (cause instanceof TooDeep)
-        return this.#refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
+      if (cause instanceof TooDeep) return this.refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
       if (cause instanceof TooManyKeys)
-        return this.#refuse(failures.stateTooLarge, "keys of an object", KEYS_MAX);
+        return this.refuse(failures.stateTooLarge, "keys of an object", KEYS_MAX);
       if (cause instanceof KeyTooLong)
-        return this.#refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
-      throw cause;
+        return this.refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
+      return this.crash(options, cause);
     }
   }
 
-  #change(input: readonly string[], callback: (room: UntypedRoom) => unknown, options: ChangeOptions): Reply {
-    const { needsCopy = false, lagMs = this.#context.clock.lagMsMax } = options;
+  crash({ kind, name }: ChangeOptions, cause: unknown): Reply {
+    reportCrash(this.#context, { kind, cause, record: this.#base }, { topic: this.#next.topic, name });
+    return failures.crashed;
+  }
+
+  #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
+    const { kind, input = [], member, needsCopy = false, lagMs = this.#context.clock.lagMsMax } = options;
     const { definition, topic, nowMs } = this.#next;
+    const scene = { definition, topic, nowMs, lagMs, members: this.members, member };
+
     const before = this.state === undefined ? this.#firstState() : this.state;
+    if (before === failures.loadCrashed && kind !== "state") return failures.crashed;
+    if (before instanceof Reply) return before;
 
     const { result, change } = edit({
       state: before,
-      input: [topic, ...input],
+      input: [topic, ...input, ...inputOfMembers(this.members)],
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       needsCopy,
       callback(state) {
-        const room = new RoomChange(definition, topic, state, nowMs, lagMs);
+        const room = new RoomChange(scene, state);
         const returned = requireSync("an action or timer", callback(room));
         const effects = room.finish();
         const { reply, bytes: replyBytes } = storableReply(returned);
@@ -146,7 +173,7 @@ export class WorkingCopy {
       replyBytes,
     );
     if (outputBytes > this.outputBytesMax)
-      return this.#refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
+      return this.refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
 
     // The size of an output is unknown when its action is admitted, and the log keeps it for minutes.
     if (outputBytes > SMALL_STATE_BYTES && !this.#next.limits.hasMemoryToGrow) {
@@ -159,62 +186,68 @@ export class WorkingCopy {
       return reply;
     }
 
-    const refusal = this.#exceededLimit(before, change.state, effects);
+    const refusal =
+      this.#exceededByState(before, change.state, effects, kind === "enter") ??
+      this.#exceededByEffects(effects);
     if (refusal !== undefined) return refusal;
 
     this.#apply(change.state, effects);
+    for (const { key } of effects.left) if (kind !== "leave" || key !== member?.id) this.removed.push(key);
+
     this.outputBytes += outputBytes;
     return reply;
   }
 
-  #end(): void {
+  #end({ jobs }: Effects): void {
+    const { tasks } = this.#next.definition;
+
     this.status = "ending";
+    this.lastTasks = [...jobs.values()].flatMap((job) =>
+      job !== undefined && tasks.has(job.name) ? [job] : [],
+    );
     this.jobs.clear();
   }
 
-  #firstState(): Json {
-    const { definition, topic } = this.#next;
-    if (this.#base?.status === "open") return migratedStateOf(definition, this.#base);
-    return initialStateOf(definition, topic);
+  #firstState(): Json | Reply {
+    if (this.#base?.status === "open") return migratedStateOf(this.#next.definition, this.#base);
+    return this.#next.firstState();
   }
 
-  #exceededLimit(before: Json, after: Json, effects: Effects): Reply | undefined {
-    return this.#exceededByState(before, after, effects) ?? this.#exceededByEffects(effects);
-  }
-
-  #exceededByState(before: Json, after: Json, effects: Effects): Reply | undefined {
+  #exceededByState(before: Json, after: Json, effects: Effects, addsMember: boolean): Reply | undefined {
     const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
     const bytes = jsonBytes.after(before, after);
     // After a limit was lowered, a room that is above it can still shrink.
     const hasGrown = this.status === "absent" || bytes > jsonBytes.of(before);
 
     if (hasGrown && bytes > stateBytesMax)
-      return this.#refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
+      return this.refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
 
     if (this.#addsTooManyParts(before, after, bytes))
-      return this.#refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
+      return this.refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
 
     // The end of a room frees its record, even if that grows by a result first.
     const freesRecord =
       effects.endsRoom && this.status === "open" && bytes - jsonBytes.of(before) <= RECORD_BYTES;
-    if (isStoreFull && !freesRecord && (hasGrown || this.#countAddedJobs(effects) > 0)) {
+    if (isStoreFull && !freesRecord && (hasGrown || addsMember || this.#countAddedJobs(effects) > 0)) {
       this.#context.memory.reportFullStore();
       return failures.storeFull;
     }
 
-    if (hasGrown && bytes > SMALL_STATE_BYTES && !hasMemoryToGrow) {
+    const growsLargeState = hasGrown && bytes > SMALL_STATE_BYTES;
+    const growsCrowd = addsMember && bytesOfMembers(this.members.values()) > SMALL_STATE_BYTES;
+    if ((growsLargeState || growsCrowd) && !hasMemoryToGrow) {
       this.#context.memory.reportRefusal();
       return failures.busy;
     }
 
-    const mayGrowRecord = hasGrown || effects.jobs.size > 0 || effects.broadcasts.length > 0;
+    const mayGrowRecord = hasGrown || addsMember || effects.jobs.size > 0 || effects.broadcasts.length > 0;
     if (
       recordBytesMax === undefined ||
       !mayGrowRecord ||
       bytes + this.#bytesBesideState(effects) <= recordBytesMax
     )
       return undefined;
-    return this.#refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
+    return this.refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
   }
 
   #addsTooManyParts(before: Json, after: Json, bytes: number): boolean {
@@ -224,7 +257,8 @@ export class WorkingCopy {
   }
 
   #bytesBesideState({ jobs, broadcasts }: Effects): number {
-    let bytes = RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox));
+    let bytes =
+      RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox)) + bytesOfMembers(this.members.values());
 
     for (const [id, job] of new Map([...this.jobs, ...jobs])) {
       if (job !== undefined) bytes += JOB_BYTES + Buffer.byteLength(JSON.stringify(id));
@@ -251,7 +285,7 @@ export class WorkingCopy {
 
     const addedJobs = this.#countAddedJobs(effects);
     if (addedJobs > 0 && this.jobs.size + addedJobs > timersMax)
-      return this.#refuse(failures.tooManyTimers, "rooms.timersMax", timersMax);
+      return this.refuse(failures.tooManyTimers, "rooms.timersMax", timersMax);
 
     const addsToOutbox = effects.broadcasts.some(({ event }) => this.#next.hasHistory(event));
     if (addsToOutbox && this.#isOutboxFull) return failures.historyUnavailable;
@@ -259,7 +293,7 @@ export class WorkingCopy {
     return undefined;
   }
 
-  #refuse(failure: Reply, limit: string, max: number): Reply {
+  refuse(failure: Reply, limit: string, max: number): Reply {
     this.#context.logger.warn("room refused a change", { topic: this.#next.topic, limit, max });
     return failure;
   }
@@ -276,7 +310,12 @@ export class WorkingCopy {
     for (const { event, payload } of effects.broadcasts)
       this.#addBroadcast({ event, payload: JSON.parse(payload) });
 
-    if (effects.endsRoom) this.#end();
+    for (const job of effects.left) {
+      this.members.delete(job.key);
+      this.left.push(job);
+    }
+
+    if (effects.endsRoom) this.#end(effects);
   }
 
   #addBroadcast(broadcast: RoomBroadcast): void {
@@ -290,6 +329,25 @@ export class WorkingCopy {
     this.broadcasts.push(withId);
     this.outbox.push(withId);
   }
+}
+
+/** By the assigns of a member. */
+const inputs = new WeakMap<object, string>();
+
+/** The text of those members whose user or assigns contain an inherited name, which a callback may use as a key. */
+function inputOfMembers(members: ReadonlyMap<string, MemberJob>): string[] {
+  const texts: string[] = [];
+
+  for (const { member } of members.values()) {
+    if (!inputs.has(member.assigns)) {
+      const text = JSON.stringify(member);
+      inputs.set(member.assigns, new InheritedNames(null, [text]).areInInput ? text : "");
+    }
+
+    const text = inputs.get(member.assigns);
+    if (text) texts.push(text);
+  }
+  return texts;
 }
 
 /** The reply that a result stands for, as every node will read it from the store. */

@@ -36,7 +36,9 @@ export class EndedRooms {
   async keep(topic: string, last: RoomRecord): Promise<void> {
     const { ids, memory } = this.#context;
     const hasMemory = (this.#store.heapBytes ?? 0) < memory.bytesMax / 2;
-    const value: EndedRoom = hasMemory ? { last: { ...headOf(last), outbox: [], state: last.state } } : {};
+    const value: EndedRoom = hasMemory
+      ? { last: { ...headOf(last), jobs: [], outbox: [], state: last.state } }
+      : {};
     const dueAtMs = last.committedAtMs + KEPT_MS;
 
     // A conflict means that another writer has stored the same.

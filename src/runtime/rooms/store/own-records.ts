@@ -38,3 +38,19 @@ export async function writeOwn<Value>(
   });
   return isWritten ? written : undefined;
 }
+
+/** Writes a record that no other process writes. `content` is called for each attempt. */
+export async function replaceOwn<Value>(
+  store: RoomStore,
+  key: string,
+  base: OwnRecord<Value> | undefined,
+  content: () => { readonly value: Value; readonly dueAtMs?: number },
+  ids: Ids,
+): Promise<OwnRecord<Value>> {
+  const write = (replaced: OwnRecord<Value> | undefined) => writeOwn(store, key, replaced, content(), ids);
+
+  // A write without an answer may have counted, or another node has removed the record.
+  const written = (await write(base)) ?? (await write(await readOwn(store, key)));
+  if (written === undefined) throw new Error(`the store has refused ${key} twice`);
+  return written;
+}

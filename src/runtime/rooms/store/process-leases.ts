@@ -2,14 +2,14 @@ import type { DueRoom, RoomStore } from "../../../contracts/store.js";
 import type { Job } from "../../../core/rooms/record.js";
 import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
 import type { RoomContext } from "../room-context.js";
-import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
+import { type OwnRecord, readOwn, replaceOwn } from "./own-records.js";
 
 const PREFIX = "phx_process:";
 
 /** A process renews its lease after this time. */
 const RENEW_MS = 1_500;
 
-/** A process gives up its lease when it has had no task for this time. */
+/** A process gives up its lease when it has not needed it for this time. */
 const UNUSED_MS = 10_000;
 
 /** Of the time between two looks at a lease, only this much counts as silence. During the rest, the store may have stalled. */
@@ -23,9 +23,9 @@ interface Look {
 }
 
 /**
- * Which processes are alive. A process with tasks renews one lease in the store, however many they are. If that lease runs out, so do
- * the long leases that the process has in rooms. Nodes with different versions of a state also hold leases, so that a broken link
- * is no reason to migrate.
+ * Which processes are alive. A process with tasks or members renews one lease in the store, however many they are. If that lease runs
+ * out, so do the long leases that the process has in rooms. Nodes with different versions of a state also hold leases, so that a broken
+ * link is no reason to migrate.
  */
 export class ProcessLeases {
   readonly #store: RoomStore;
@@ -37,7 +37,6 @@ export class ProcessLeases {
   /** Undefined while this process needs no lease. Monotonic. */
   #usedAtMs: number | undefined = undefined;
   #changing: Promise<void> | undefined = undefined;
-  /** The end of each lease that has run out, by its process. */
   readonly #lost = new Map<string, number>();
   /** For `findDead`, by process. */
   #looks = new Map<string, Look>();
@@ -54,8 +53,18 @@ export class ProcessLeases {
     return this.#hasOldNodes() ? PROCESS_LEASE_MS : ROOM_LEASE_MS;
   }
 
-  get hasLostProcesses(): boolean {
-    return this.#lost.size > 0;
+  /** The end of each lease that has run out, by its process. */
+  get lost(): ReadonlyMap<string, number> {
+    return this.#lost;
+  }
+
+  read(process: string): Promise<OwnRecord<number> | undefined> {
+    return readOwn(this.#store, PREFIX + process);
+  }
+
+  /** Call it no sooner than `ROOM_LEASE_MS` after the end of the lease. By then, its leases in rooms have run out by themselves. */
+  remove(process: string, { tag }: OwnRecord<number>): Promise<void> {
+    return this.#store.remove(PREFIX + process, tag);
   }
 
   /** When a node should run a timer or task. */
@@ -82,7 +91,7 @@ export class ProcessLeases {
     else if (this.#leftMs <= PROCESS_LEASE_MS - RENEW_MS) await this.#change(() => this.#renew());
   }
 
-  /** Call it only if the process has no task. */
+  /** Call it only if the process has no task and no member. */
   async release(): Promise<void> {
     const own = this.#own;
     if (own === undefined) this.#usedAtMs = undefined;
@@ -129,15 +138,10 @@ export class ProcessLeases {
   }
 
   async #review(process: string, nowMs: number): Promise<boolean> {
-    const lease = await readOwn<number>(this.#store, PREFIX + process);
+    const lease = await this.read(process);
     const wasLost = this.#lost.has(process);
 
-    const isOverdue = lease !== undefined && lease.value <= nowMs;
-    // By then, its leases in rooms have run out by themselves.
-    const isObsolete = isOverdue && lease.value + ROOM_LEASE_MS < nowMs;
-    if (isObsolete) await this.#store.remove(PREFIX + process, lease.tag);
-
-    if (isOverdue && !isObsolete) this.#lost.set(process, lease.value);
+    if (lease !== undefined && lease.value <= nowMs) this.#lost.set(process, lease.value);
     else this.#lost.delete(process);
     return !wasLost && this.#lost.has(process);
   }
@@ -156,13 +160,11 @@ export class ProcessLeases {
 
   async #renew(): Promise<void> {
     const { clock, ids } = this.#context;
-    const write = (base: OwnRecord<number> | undefined) => {
+    const nextEnd = () => {
       const dueAtMs = Math.ceil(clock.now()) + PROCESS_LEASE_MS;
-      return writeOwn(this.#store, this.#key, base, { value: dueAtMs, dueAtMs }, ids);
+      return { value: dueAtMs, dueAtMs };
     };
 
-    // A write without an answer may have counted, or another node has removed the lease.
-    this.#own = (await write(this.#own)) ?? (await write(await readOwn(this.#store, this.#key)));
-    if (this.#own === undefined) throw new Error("the store has refused the lease of this process twice");
+    this.#own = await replaceOwn(this.#store, this.#key, this.#own, nextEnd, ids);
   }
 }

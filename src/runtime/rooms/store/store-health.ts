@@ -11,6 +11,7 @@ export class StoreHealth {
   /** Both are monotonic. */
   #upSinceMs: number | undefined;
   #failedAtMs = Number.NEGATIVE_INFINITY;
+  #hadOutage = false;
   #isClosed = false;
 
   constructor(name: string, context: RoomContext) {
@@ -23,6 +24,12 @@ export class StoreHealth {
   get upSinceMs(): number | undefined {
     const { clock } = this.#context;
     return this.#upSinceMs === undefined ? undefined : clock.now() - (clock.monotonic() - this.#upSinceMs);
+  }
+
+  /** Milliseconds since the end of the last outage that this node has seen. */
+  get sinceOutageMs(): number {
+    if (this.#upSinceMs === undefined) return 0;
+    return this.#hadOutage ? this.#context.clock.monotonic() - this.#upSinceMs : Number.POSITIVE_INFINITY;
   }
 
   get hasFailedLately(): boolean {
@@ -42,6 +49,7 @@ export class StoreHealth {
     }
 
     this.#upSinceMs = undefined;
+    this.#hadOutage = true;
     logger.error("store failed, so rooms wait", { store: this.#name, error: stackOf(cause) });
   }
 

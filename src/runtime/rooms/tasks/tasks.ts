@@ -1,7 +1,8 @@
 import type { Job, RoomRecord } from "../../../core/rooms/record.js";
-import { SimurghError, stackOf } from "../../errors.js";
+import { SimurghError } from "../../errors.js";
 import type { Reply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../session/room-definition.js";
+import { reportCrash } from "../commit/crashes.js";
 import { isFailedClone, isNewerThanCode } from "../commit/state.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
@@ -232,10 +233,8 @@ class Attempt {
     // An aborted task usually throws. That is how it ends, and no fault.
     if (this.#isOver) return;
 
-    const { counters, logger } = this.#context;
     const { name, attempts } = this.#job;
-    counters.crashes_total++;
-    logger.error("task crashed", { topic: this.#host.topic, name, attempt: attempts, error: stackOf(cause) });
+    reportCrash(this.#context, { kind: "task", cause }, { topic: this.#host.topic, name, attempt: attempts });
 
     this.abort("the attempt has failed");
     this.#submitEnd("failed");

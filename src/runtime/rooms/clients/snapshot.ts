@@ -1,0 +1,87 @@
+import type { RoomDiffPayload, RoomStatePayload } from "../../../core/protocol/room.js";
+import type { Change } from "../../../core/rooms/changes.js";
+import { type CommonParts, diff } from "../../../core/rooms/diff.js";
+import { isMemberJob, visibleOf } from "../../../core/rooms/members.js";
+import type { RoomRecord } from "../../../core/rooms/record.js";
+import type { Json } from "../../../core/shared/json.js";
+import { shared } from "../../delivery/payload.js";
+import type { RoomDefinition } from "../../session/room-definition.js";
+import type { Viewer } from "../../session/room-types.js";
+import { migratedStateOf } from "../commit/state.js";
+import { isConstant } from "./view-json.js";
+import { Views } from "./views.js";
+
+/** The changes of a commit. They serve the clients that have the state before it, and no view. */
+export interface KnownDiff {
+  readonly from: Json | undefined;
+  readonly changes: readonly Change[];
+}
+
+/** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
+export class Snapshot {
+  readonly record: RoomRecord;
+  readonly #definition: RoomDefinition;
+  readonly #knownDiff: KnownDiff | undefined;
+  #views: Views | undefined = undefined;
+  #viewers: ReadonlyMap<string, Viewer> | undefined = undefined;
+  /** By the state that the clients see. */
+  readonly #wholes = new Map<Json, object>();
+  /** By the state that the clients see, then by the one that they had before. */
+  readonly #changes = new Map<Json, Map<Json, object | undefined>>();
+  readonly #commonParts: CommonParts = { has: isConstant, compared: new Map() };
+
+  constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
+    this.#definition = definition;
+    this.record = record;
+    this.#knownDiff = knownDiff;
+  }
+
+  /** Throws what `migrate` throws. */
+  views(): Views {
+    this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
+    return this.#views;
+  }
+
+  /** Undefined if this state is not for the member. */
+  viewerOf(member: string): Viewer | undefined {
+    this.#viewers ??= viewersOf(this.record);
+    return this.#viewers.get(member);
+  }
+
+  whole(state: Json, recovered: boolean): object {
+    const { revision: version, epoch } = this.record;
+    const payload: RoomStatePayload = { state, version, epoch, recovered };
+    if (!this.#views?.isShared(state) || !recovered) return payload;
+
+    const whole = this.#wholes.get(state) ?? shared(payload);
+    this.#wholes.set(state, whole);
+    return whole;
+  }
+
+  /** Undefined if the states are equal. */
+  changes(before: Json, after: Json): object | undefined {
+    if (!this.#views?.isShared(after)) return this.#diff(before, after, this.#commonParts);
+
+    const byOldState = this.#changes.get(after) ?? new Map<Json, object | undefined>();
+    this.#changes.set(after, byOldState);
+
+    if (!byOldState.has(before)) {
+      const payload = this.#diff(before, after);
+      byOldState.set(before, payload && shared(payload));
+    }
+    return byOldState.get(before);
+  }
+
+  #diff(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
+    const known = after === this.record.state ? this.#knownDiff : undefined;
+    const changes = known?.from === before ? known.changes : diff(before, after, common);
+    return changes.length === 0 ? undefined : { changes, version: this.record.revision };
+  }
+}
+
+function viewersOf({ jobs, lastMembers }: RoomRecord): Map<string, Viewer> {
+  const members = Object.freeze((lastMembers?.stayed ?? jobs).filter(isMemberJob).map(visibleOf));
+  const left = lastMembers?.left.filter(isMemberJob).map(visibleOf) ?? [];
+
+  return new Map([...left, ...members].map((member) => [member.id, { member, members }]));
+}

@@ -1,0 +1,48 @@
+import type { RoomContext } from "../room-context.js";
+
+/** If the cluster has taken no clients for this time, or this node has stood still, that was an outage. */
+const OUTAGE_MS = 2_000;
+
+interface StoreHealth {
+  readonly sinceOutageMs: number;
+}
+
+/** For how long members have been able to connect, as far as this node knows. A wrong result is too short, and only delays a leave. */
+export class Uptime {
+  readonly #clock: RoomContext["clock"];
+  readonly #storeHealth: StoreHealth;
+  /** Both by `clock.elapsed()`. */
+  #sinceMs: number;
+  #servedAtMs: number;
+  #hadOutage = false;
+
+  constructor(clock: RoomContext["clock"], storeHealth: StoreHealth) {
+    this.#clock = clock;
+    this.#storeHealth = storeHealth;
+    this.#sinceMs = clock.elapsed();
+    this.#servedAtMs = this.#sinceMs;
+  }
+
+  get ms(): number {
+    const nowMs = this.#clock.elapsed();
+    if (nowMs - this.#servedAtMs > OUTAGE_MS) return 0;
+
+    return Math.min(Math.max(nowMs - this.#sinceMs, 0), this.#storeHealth.sinceOutageMs);
+  }
+
+  /** Call it at each tick at which a node of the cluster takes clients. */
+  markServing(): void {
+    const nowMs = this.#clock.elapsed();
+
+    if (nowMs - this.#servedAtMs > OUTAGE_MS) {
+      this.#sinceMs = nowMs;
+      this.#hadOutage = true;
+    }
+    this.#servedAtMs = nowMs;
+  }
+
+  /** A new node takes the uptime of the others, so that a deploy is no outage. After an outage, their messages may be from before it. */
+  inherit(uptimeMs: number): void {
+    if (!this.#hadOutage) this.#sinceMs = Math.min(this.#sinceMs, this.#clock.elapsed() - uptimeMs);
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Tasks that outlive their room. The commit that ends the room holds them as one job. Before the next commit drops that job, they move
+ * into a room of their own, with the last state. There they have the leases and retries of all tasks, and no successor can reach them.
+ */
+
+import type { Logger } from "../../contracts/logger.js";
+import { headOf, ROOM_FORMAT, type RoomRecord } from "../../core/rooms/record.js";
+import { SimurghError } from "../errors.js";
+import type { RoomDefinition, UntypedTask } from "../session/room-definition.js";
+import type { RoomHost } from "./room-host.js";
+import { StoredRoom } from "./store/stored-room.js";
+
+const PREFIX = "phx_last:";
+
+/** The room of last tasks ends this long after they have. */
+const IDLE_MS = 1_000;
+
+/** The topic of the ended room. Undefined if `key` is no room of last tasks. */
+export function endedTopicOf(key: string): string | undefined {
+  return key.startsWith(PREFIX) ? key.slice(key.indexOf(":", PREFIX.length) + 1) : undefined;
+}
+
+/** Stores the rooms of the last tasks that a record holds, and starts them. It can run again. */
+export async function handOverLastTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
+  const { context, store } = host;
+
+  for (const { key: endTag, last } of record.jobs) {
+    if (last === undefined) continue;
+
+    const stateOfRecord = record.tag === endTag ? record.state : undefined;
+    const { tasks: jobs, stateVersion, state = stateOfRecord } = last;
+    if (state === undefined) {
+      context.logger.error("last tasks dropped, because a node of 0.3.0 has replaced their state", { topic });
+      continue;
+    }
+
+    const key = `${PREFIX}${endTag}:${topic}`;
+    const first = { format: ROOM_FORMAT, version: 1, tag: context.ids.next() } as const;
+    const room: RoomRecord = {
+      ...headOf(record),
+      ...first,
+      status: "open",
+      epoch: first.tag,
+      revision: 1,
+      state,
+      stateVersion,
+      jobs,
+      outbox: [],
+      lastMembers: undefined,
+    };
+
+    // A conflict means that another writer has stored the same.
+    const commit = { ...first, parent: null, broadcasts: [], replies: [], endsRoom: false };
+    await new StoredRoom(store, key, context).write(undefined, room, commit);
+    host.runDueWork(key);
+  }
+}
+
+/** The code of the rooms that run a channel's last tasks. */
+export function lastTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
+  const tasks = [...definition.tasks].map(
+    ([name, run]) => [name, (task: UntypedTask) => runLast(name, run, task, logger)] as const,
+  );
+
+  return {
+    ...definition,
+    tasks: new Map(tasks),
+    idleMs: IDLE_MS,
+    members: undefined,
+    idle: undefined,
+    givenUp: undefined,
+  };
+}
+
+async function runLast(
+  name: string,
+  run: (task: UntypedTask) => unknown,
+  task: UntypedTask,
+  logger: Logger,
+): Promise<void> {
+  const { key, attempt, signal } = task;
+  const topic = endedTopicOf(task.topic) ?? task.topic;
+
+  const hasEnded = new SimurghError("room_unavailable", "task.update failed: room ended");
+  const rejection = Promise.reject(hasEnded);
+  // A task need not await its updates.
+  rejection.catch(() => {});
+
+  try {
+    await run({
+      topic,
+      key,
+      attempt,
+      get state() {
+        return task.state;
+      },
+      signal,
+      update: () => rejection,
+    });
+  } catch (cause) {
+    if (cause !== hasEnded) throw cause;
+
+    // Each further attempt would repeat the work, and stop at the same place.
+    logger.warn("task stopped at task.update, because its room has ended", {
+      topic,
+      name,
+      fix: "catch the error if the task has work to do after this update",
+    });
+  }
+}
