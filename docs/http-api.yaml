@@ -171,6 +171,11 @@ paths:
                 payload: { description: "Any JSON value. Default: an empty object" }
                 assigns:
                   { type: object, description: What the action gets in place of the assigns of a client }
+                only:
+                  {
+                    enum: [new, existing],
+                    description: Limits the call to a room that it begins or to one that exists,
+                  }
       responses:
         "200":
           description: The reply of the action

@@ -143,8 +143,8 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 
   function room(topic: string, { signal }: RequestOptions = {}) {
     return {
-      async call(action: string, payload?: unknown, { id = randomKey(), assigns }: CallOptions = {}) {
-        const body = { action, payload: requireJson(payload), assigns };
+      async call(action: string, payload?: unknown, { id = randomKey(), assigns, only }: CallOptions = {}) {
+        const body = { action, payload: requireJson(payload), assigns, only };
         const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
         const path = topicPath("call", topic);
         return request({ path, body, ...retries, resultField: "status", signal });

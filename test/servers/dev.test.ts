@@ -1,8 +1,10 @@
 import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { pathToFileURL } from "node:url";
+import { expect, onTestFinished, test } from "vitest";
 import { ask, freePort } from "../support/http.js";
+import { root } from "../support/installed-package.js";
 import { main, startProgram } from "../support/program.js";
 import { until } from "../support/wait.js";
 
@@ -74,4 +76,42 @@ test("simurgh dev restarts the node after each change, also after an error", asy
     rmSync(folder, { recursive: true });
   }
   await expect(ask(port)).rejects.toMatchObject({ code: "ECONNREFUSED" });
+});
+
+const roomServer = (state: string, change: string) => `
+import { channel, createEndpoint, socket } from "${pathToFileURL(join(root, "dist/index.js"))}";
+const game = channel().state(() => (${state})).join(() => {}).action("play", (room) => void ${change});
+export default (options) => {
+  const http = async (_request, response) => response.end((await endpoint.room("game:1").call("play")).status);
+  const endpoint = createEndpoint({ ...options, http, sockets: { "/socket": socket().channel("game:*", game) } });
+  return endpoint;
+};
+`;
+
+test("simurgh dev names the stored state after a field was added, and --fresh begins without it", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "simurgh-test-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+
+  async function play(source: string, ...flags: string[]) {
+    const [app, port] = [join(folder, "app.mjs"), await freePort()];
+    writeFileSync(app, source);
+    const env = { SIMURGH_STORE_FOLDER: join(folder, ".store") };
+    const dev = startProgram(process.execPath, [main, "dev", app, "--port", String(port), ...flags], env);
+
+    try {
+      await until(() => dev.stdout.includes(" listens at "), "the node listens", 40_000);
+      const { body } = await ask(port);
+      if (body !== "ok")
+        await until(() => /stored state.*--fresh/.test(dev.stdout + dev.stderr), "the log has the hint");
+      return body;
+    } finally {
+      dev.child.kill("SIGINT");
+      await dev.ended;
+    }
+  }
+
+  const withMoves = roomServer("{ moves: [] }", "room.state.moves.push(1)");
+  expect(await play(roomServer("{ score: 0 }", "room.state.score++"))).toBe("ok");
+  expect(await play(withMoves, "--fresh")).toBe("ok");
+  expect(await play(withMoves)).toBe("error");
 });

@@ -23,10 +23,19 @@ export function addDev(program: Command): void {
     )
     .argument("[app]", "the module of the application", "./app.js")
     .addOption(portOption("port for clients"))
+    .option(
+      "--fresh",
+      "begin without rooms after each restart: use the memory store, and leave stored rooms alone",
+    )
     .action(dev);
 }
 
-async function dev(app: string, { port }: { readonly port: number }): Promise<void> {
+interface DevOptions {
+  readonly port: number;
+  readonly fresh?: boolean;
+}
+
+async function dev(app: string, { port, fresh = false }: DevOptions): Promise<void> {
   const { program, folder, env: inherited } = launchContext();
   const path = appPath({ app, folder });
   const token = randomBytes(32).toString("base64url");
@@ -42,6 +51,8 @@ async function dev(app: string, { port }: { readonly port: number }): Promise<vo
   for (let isStopped = false; !isStopped; ) {
     const changed = changeIn(dirname(path));
     const args = [...process.execArgv, program, "node", path, "--host", loopback, "--port", String(port)];
+    if (fresh) args.push("--store", "memory");
+
     node = spawn(process.execPath, args, { stdio: "inherit", env });
     const exited = once(node, "exit").then(([code]) => code !== null && out("waiting for a change"));
 

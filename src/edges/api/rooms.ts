@@ -23,13 +23,15 @@ const temporaryFailures: readonly Reply[] = [
 export async function callAction(call: Call): Promise<HttpAnswer> {
   const { rooms, topic } = admit(call, "call");
 
-  const { action, payload, assigns = {} } = objectBody(call);
+  const { action, payload, assigns = {}, only } = objectBody(call);
   if (typeof action !== "string" || action === "") throw badBody("action must be the name of an action");
   if (!isRecord(assigns)) throw badBody("assigns must be a JSON object");
+  if (only !== undefined && only !== "new" && only !== "existing")
+    throw badBody('only must be "new" or "existing"');
   if (!call.caller.allowsEvent(action, topic)) throw forbidden(`the action ${action}`);
 
   const id = idOf(call, action);
-  const reply = await rooms.call(topic, { id, name: action, payload, assigns });
+  const reply = await rooms.call(topic, { id, name: action, payload, assigns, only });
 
   if (reply === failures.unknownAction) {
     throw new ApiFailure(404, "no_action", `the room has no action ${JSON.stringify(action)}`);

@@ -258,6 +258,7 @@ export class OpenRoom {
     if (this.#firstState.isLoading) return;
 
     if (next.refusedJoins.length > 0) {
+      this.#firstState.forget();
       this.#answerWithoutCommit(next.refusedJoins);
       this.#link.reply(next.refusedJoins);
     }

@@ -52,9 +52,20 @@ type RoomOfChannel<Channel> = Channel extends { readonly room?: infer Room }
   ? Extract<Room, RoomTypes>
   : never;
 
+type ActionName<Room extends RoomTypes> = Room extends unknown ? keyof Room["actions"] : never;
+
+type ActionNamed<Room extends RoomTypes, Name> = Room extends unknown
+  ? Room["actions"][Name & keyof Room["actions"]]
+  : never;
+
+/** A topic of the type `string` may be that of any room, so it has the actions of all. */
+type OneOf<Room extends RoomTypes> = [ActionName<Room>] extends [keyof Room["actions"]]
+  ? Room
+  : RoomTypes<Room["state"], Room["view"], { readonly [Name in ActionName<Room>]: ActionNamed<Room, Name> }>;
+
 /** The types of the room of a topic. Any room, if the types do not tell. */
 export type RoomAt<Channels, Topic, Room = RoomOfChannel<Channels[PatternOf<Channels, Topic>]>> = [
   Room,
 ] extends [never]
   ? AnyRoom
-  : Extract<Room, RoomTypes>;
+  : OneOf<Extract<Room, RoomTypes>>;

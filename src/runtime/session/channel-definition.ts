@@ -441,7 +441,7 @@ export interface Channel<
   givenUp(run: (room: RoomOf<Stateful, Sends, Assigns>, job: GivenUp) => HandlerResult): this;
 
   /**
-   * Runs when the room ends by `idleMs`. Tasks that it starts outlive the room, with its last state.
+   * Runs when the room ends by `idleMs`. Tasks that it starts outlive the room, with its last state. It cannot refuse.
    *
    * @example
    * ```ts
@@ -451,7 +451,7 @@ export interface Channel<
    *   .task("report", async ({ topic, state }) => console.log(topic, state.votes));
    * ```
    */
-  idle(run: (room: RoomOf<Stateful, Sends, Assigns>) => void): this;
+  idle(run: (room: RoomOf<Stateful, Sends, Assigns>) => HandlerResult): this;
 
   /**
    * Changes the room as an action does when a client joins that is no member yet. It runs after `join`, and before the client gets its
@@ -480,9 +480,9 @@ export interface Channel<
    */
   leave(
     options: LeaveOptions,
-    run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => void,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult,
   ): this;
-  leave(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => void): this;
+  leave(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult): this;
 
   /**
    * Decides what one client sees of the state. The rest never reaches a client. Default: the whole state.

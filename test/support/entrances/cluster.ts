@@ -4,6 +4,7 @@ import {
   createEndpoint,
   type Endpoint,
   type EndpointOptions,
+  error,
   memoryStore,
   mesh,
   presence,
@@ -33,6 +34,8 @@ export const DISCREET = "room:discreet:";
 
 /** These topics are rooms with state. */
 export const STATEFUL = "room:stateful:";
+/** These topics are rooms for one member. */
+export const SEATED = "room:seated:";
 export const stateBytesMax = 5_000;
 
 export type Transport = "websocket" | "longpoll";
@@ -76,6 +79,16 @@ function application(): EndpointOptions {
       if (Object(whisper).to === ch.assigns.user) ch.push("whisper", whisper);
     });
 
+  const seat = channel<object, { user: string; text?: string }>()
+    .state(() => ({ leaves: 0 }))
+    .join((ch, params) => {
+      ch.assigns.text = Object(params).text;
+    })
+    .enter((room) => (room.members.length > 1 ? error({ reason: "taken" }) : undefined))
+    .leave({ afterMs: 0 }, (room) => void room.state.leaves++)
+    .action("say", (room) => ({ caller: room.member?.user ?? null }))
+    .action("whisper", (room) => room.member && room.remove(room.member));
+
   const users = socket({
     auth: {
       verifier,
@@ -94,6 +107,8 @@ function application(): EndpointOptions {
       room.intercept("presence_diff", () => {}),
     )
     .channel(`${STATEFUL}*`, notes)
+    .channel(`${SEATED}*`, seat)
+    .channel("locked:seat", seat)
     .channel("locked:*", notes)
     .channel("room:*", room)
     .channel("user:*", room);

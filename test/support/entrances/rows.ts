@@ -11,6 +11,7 @@ import {
   limits,
   NO_PAST,
   type Node,
+  SEATED,
   STATEFUL,
   stateBytesMax,
   type Transport,
@@ -458,6 +459,60 @@ const rooms: Row = {
   },
 };
 
+const members: Row = {
+  async Who({ one, two, ada, bob, room }) {
+    const topic = SEATED + room;
+    const [adas, bobs] = [await one.connect(tokenOf(ada)), await two.connect(tokenOf(bob))];
+    for (const visitor of [adas, bobs]) await visitor.introduce("the-same-name");
+
+    await adas.join(topic);
+    expect((await adas.receive("room_state")).payload.state).toEqual({ leaves: 0 });
+    expect((await bobs.join(topic)).response).toEqual({ reason: "taken" });
+
+    const asAda = { action: "say", assigns: { user: ada }, member: ada };
+    expect((await two.request(apiKey, `call/${topic}`, asAda)).body.response).toEqual({ caller: null });
+  },
+
+  async Topics({ two, bob }) {
+    expect(await (await two.connect(tokenOf(bob))).join("locked:seat")).toEqual(unauthorized);
+    expect(await two.endpoint.room("locked:seat").state()).toBeUndefined();
+  },
+
+  async Events({ two, bob, room }) {
+    const topic = SEATED + room;
+    const bobs = await enter(two, bob, topic);
+    expect((await bobs.push(topic, "say")).response).toEqual({ caller: bob });
+
+    await bobs.push(topic, "whisper");
+    await bobs.receive("phx_close");
+    expect((await bobs.push(topic, "say")).status).toBe("error");
+  },
+
+  async Rates({ one, two, ada, bob, room }) {
+    await enter(one, ada, SEATED + room);
+    const bobs = await two.connect(tokenOf(bob));
+
+    const isLimited = async () => (await bobs.join(SEATED + room)).response.reason === "too many joins";
+    await expectRefusedSoon(limits.joinsBurstMax, isLimited);
+  },
+
+  async Sizes({ two, bob, room }) {
+    const bobs = await two.connect(tokenOf(bob));
+    expect((await bobs.join(SEATED + room, large(4_000))).response).toEqual({ reason: "assigns too large" });
+  },
+
+  async Revocation({ one, two, bob, room }) {
+    await enter(two, bob, SEATED + room);
+
+    one.endpoint.revoke({ user: bob });
+
+    await until(
+      async () => Object(await one.endpoint.room(SEATED + room).state()).leaves === 1,
+      "he has left",
+    );
+  },
+};
+
 async function openView(node: Node): Promise<Visitor> {
   const operator = await node.openDashboard();
   await operator.join(VIEW_TOPIC);
@@ -601,6 +656,7 @@ export const rows: Readonly<Record<string, Row>> = {
   History: history,
   Presence: presence,
   Rooms: rooms,
+  Members: members,
   Dashboard: dashboard,
   SQL: sql,
 };
