@@ -59,6 +59,18 @@ describe("rooms in the HTTP API", () => {
     ]);
   });
 
+  it("limits a call to a new or an existing room", async () => {
+    const { request, publisher } = await open();
+    const room = publisher().room("auction:1");
+    const bid = (only: "new" | "existing") =>
+      room.call("bid", { amount: 5 }, { assigns: { name: "Ada" }, only });
+
+    expect((await bid("existing")).response).toEqual({ reason: "room not found" });
+    expect((await bid("new")).response).toEqual({ amount: 5 });
+    expect((await bid("new")).response).toEqual({ reason: "room exists" });
+    expect(await request("call/counter:1", { action: "add", only: true })).toEqual([400, "invalid_body"]);
+  });
+
   it("names what is wrong with a request", async () => {
     const { request } = await open();
 
