@@ -255,7 +255,7 @@ export class OpenRoom {
     if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
 
     const next = await pacer.run(() => this.#runOperations(base));
-    if (this.#firstState.isLoading) return;
+    if (next === undefined) return;
 
     if (next.refusedJoins.length > 0) {
       this.#firstState.forget();
@@ -289,16 +289,19 @@ export class OpenRoom {
     return !peers.rank(this.need(known)).includes(pubsub.nodeName);
   }
 
-  #runOperations(base: RoomRecord | undefined): NextCommit {
+  /** Returns undefined if an operation needs a first state that is being loaded. All operations then run again after the load. */
+  #runOperations(base: RoomRecord | undefined): NextCommit | undefined {
     const next = new NextCommit(this.writer, this.#host.context, base);
     next.fireDueTimers();
 
     for (const operation of this.#queue.unexpired()) {
-      if (next.isFull || this.#firstState.isLoading) break;
+      if (next.isFull) break;
 
       const earlierReply = this.#replies.get(operation.id);
       if (earlierReply === undefined) next.run(operation);
       else next.repeat(earlierReply);
+
+      if (this.#firstState.isLoading) return undefined;
     }
     return next;
   }

@@ -1,6 +1,7 @@
 import { channel, error, type Reply } from "simurgh";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { Pacer } from "../../../src/runtime/pacer.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -54,6 +55,19 @@ describe("a first state that is loaded", () => {
 
     await settled(Promise.all([room.call("add", { n: 1 }), room.call("end"), room.call("add", { n: 5 })]));
     expect([await stateAt(node), load.mock.calls.length]).toEqual([{ n: 15 }, 2]);
+  });
+
+  it("counts if it resolves at once, while the node is too busy to go on", async () => {
+    const node = await cluster().start(counter(async () => ({ n: 1 })));
+    const { run } = Pacer.prototype;
+    const paused = vi.spyOn(Pacer.prototype, "run").mockImplementation(async function (this: Pacer, work) {
+      const result = await run.call(this, work);
+      await delay(1);
+      return result;
+    });
+    onTestFinished(() => paused.mockRestore());
+
+    expect((await node.join("room:1")).state).toEqual({ n: 1 });
   });
 
   it("can refuse, which stores nothing", async () => {

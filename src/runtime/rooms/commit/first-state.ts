@@ -35,8 +35,8 @@ export class FirstState {
   }
 
   /**
-   * The state, or the reason why the room does not begin. Throws what a synchronous callback throws. If `isLoading` is true afterwards,
-   * the commit MUST be thrown away, and made again after the load.
+   * The state, or the reason why the room does not begin. Throws what a synchronous callback throws. If `isLoading` is true right
+   * afterwards, the commit MUST be thrown away, and made again after the load.
    */
   get(): Json | Reply {
     if (this.#load.kind === "done") return this.#load.result;
