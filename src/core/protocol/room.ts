@@ -11,7 +11,14 @@ export const roomEvents = {
   wantDiffs: "phx_room_diffs",
   /** The client goes on in another room of the topic. It must drop the pushes that it has not sent yet. */
   lost: "phx_room_lost",
+  /** Only for `simurgh/client`, before the reply to a join: a state follows the reply. No field of the reply, which can be binary. */
+  joining: "phx_room_joining",
+  /** Every later state has the change of the push with this `id`. */
+  counted: "phx_room_counted",
 } as const;
+
+/** `simurgh/client` ends the id of a push with this to ask for `phx_room_counted`. */
+export const OPTIMISTIC_SUFFIX = "-o";
 
 /** The payload of `phx_close` after `room.end()`. With a `reason`, clients would take the close for an error. */
 export const ROOM_ENDED_CLOSE = { room: "ended" } as const;

@@ -1,5 +1,5 @@
 import type { Message } from "../../core/protocol/message.js";
-import { roomEvents } from "../../core/protocol/room.js";
+import { OPTIMISTIC_SUFFIX, roomEvents } from "../../core/protocol/room.js";
 import { isAlive } from "../../core/rooms/lives.js";
 import type { Payload } from "../delivery/broadcast.js";
 import { Refusal } from "../delivery/refusal.js";
@@ -60,8 +60,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     return this.#entry.takeParams(params);
   }
 
-  prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
-    return this.#entry.prepare(channel);
+  async prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
+    const refusal = await this.#entry.prepare(channel);
+
+    const isAccepted = refusal === undefined && channel.alive;
+    if (isAccepted && channel.session.clientName !== undefined)
+      channel.writer.push(channel, roomEvents.joining, {});
+    return refusal;
   }
 
   onJoined(channel: AttachedChannel): void {
@@ -109,13 +114,14 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const collected = this.#collected;
-    if (collected === undefined) return this.#callAlone(channel, name, payload);
+    const request = this.#requestOf(channel, name, payload);
+    const reply =
+      collected === undefined
+        ? this.#callAlone(channel, request)
+        : this.#collect(channel, request, collected);
 
-    const { clientLimits } = this.#rooms;
-    const refusal = clientLimits.admitAction(channel.session) ?? clientLimits.admitPayload(payload);
-    const action = refusal ?? this.#rooms.encode(this.#requestOf(channel, name, payload));
-    if (action instanceof Reply) return Promise.resolve(action);
-    return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
+    this.#reportWhenCounted(channel, request, reply);
+    return reply;
   }
 
   callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined> {
@@ -133,8 +139,26 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     this.#entry.close();
   }
 
-  async #callAlone(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
-    const request = this.#requestOf(channel, name, payload);
+  /** The reply comes too late for a client that shows the change already: on top of the state before it, the change would count twice. */
+  #reportWhenCounted(channel: AttachedChannel, { id }: ActionRequest, reply: Promise<Reply>): void {
+    const { room } = this.#entry;
+    const pushId = channel.call?.pushId;
+    const isOptimistic = channel.session.clientName !== undefined && pushId?.endsWith(OPTIMISTIC_SUFFIX);
+    if (!isOptimistic || id === undefined || room === undefined) return;
+
+    const unwatch = room.clients.watch(id, () => this.#client?.send(roomEvents.counted, { id: pushId }));
+    void reply.then(unwatch, unwatch);
+  }
+
+  #collect(channel: AttachedChannel, request: ActionRequest, collected: PushedAction[]): Promise<Reply> {
+    const { clientLimits } = this.#rooms;
+    const refusal = clientLimits.admitAction(channel.session) ?? clientLimits.admitPayload(request.payload);
+    const action = refusal ?? this.#rooms.encode(request);
+    if (action instanceof Reply) return Promise.resolve(action);
+    return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
+  }
+
+  async #callAlone(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
     if (this.#refuseIfStale(channel, this.#runningPush(channel))) return failures.timeout;
 
     const refusal =

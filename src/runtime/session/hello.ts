@@ -6,7 +6,10 @@ import type { SessionHost } from "./host.js";
 
 const NAME = /^[a-z0-9]{1,32}$/;
 
-/** Tells clients what this server adds to the protocol. 1: refusals have a `code`, and a ref can begin with `late:`. 2: `phx_room`. */
+/**
+ * Tells clients what this server adds to the protocol. 1: refusals have a `code`, and a ref can begin with `late:`.
+ * 2: `phx_room` and `phx_room_counted`.
+ */
 const REVISION = 2;
 
 interface Greeter {

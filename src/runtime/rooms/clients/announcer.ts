@@ -91,6 +91,7 @@ export class Announcer implements Audience {
 
     for (const commit of commits) {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
+      steps.push(() => this.#clients.reportCounted(commit));
 
       const { removed } = commit;
       if (removed !== undefined) steps.push(() => this.#clients.dismissMembers(removed));

@@ -1,7 +1,7 @@
 import type { Cancel } from "../../../contracts/clock.js";
 import { roomEvents } from "../../../core/protocol/room.js";
 import { isAlive, isSameLife } from "../../../core/rooms/lives.js";
-import type { RoomRecord } from "../../../core/rooms/record.js";
+import type { Commit, RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import type { Pacer } from "../../pacer.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
@@ -54,6 +54,8 @@ export class Clients {
   readonly #clients = new Map<Client, Shown>();
   /** Clients that lack the newest state, the longest waiting first. */
   readonly #behind = new Set<Client>();
+  /** By the id of the action. */
+  readonly #watchers = new Map<string, () => void>();
   /** Undefined while the room is not open. */
   #snapshot: Snapshot | undefined = undefined;
   #followers = 0;
@@ -128,6 +130,21 @@ export class Clients {
   remove(client: Client): void {
     this.#clients.delete(client);
     this.#behind.delete(client);
+  }
+
+  /** Calls `onCounted` when an action has counted, before any client gets a state with it. A repetition replaces the earlier watcher. */
+  watch(id: string, onCounted: () => void): Cancel {
+    this.#watchers.set(id, onCounted);
+
+    return () => {
+      if (this.#watchers.get(id) === onCounted) this.#watchers.delete(id);
+    };
+  }
+
+  reportCounted({ replies }: Commit): void {
+    if (this.#watchers.size === 0) return;
+
+    for (const [id, status] of replies) if (status === "ok") this.#watchers.get(id)?.();
   }
 
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
