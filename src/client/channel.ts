@@ -1,6 +1,6 @@
 import type { ChannelError } from "./errors.js";
 import { type GivenParams, Handle } from "./handle.js";
-import type { PushOptions } from "./options.js";
+import type { PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
 import type { TopicStatus } from "./topic.js";
 import type {
@@ -30,7 +30,7 @@ export interface ClientChannel<Types = unknown> {
   /** Why the latest join failed. `status` says whether the client tries again. */
   readonly error: ChannelError | undefined;
   /**
-   * In a channel with state: what its `view` shows this client. Undefined until the first state has arrived, right after the join. It is
+   * In a channel with state: what its `view` shows this client, with its optimistic changes. Undefined until the join. It is
    * frozen. Each change makes a new object, in which the unchanged parts are the same objects as before.
    */
   readonly state: StateOf<Types> | undefined;
@@ -55,7 +55,7 @@ export interface ClientChannel<Types = unknown> {
    */
   push<Event extends keyof Pushes<Types> & string>(
     event: Event,
-    ...args: [...PushArguments<Pushes<Types>[Event]>, options?: PushOptions]
+    ...args: [...PushArguments<Pushes<Types>[Event]>, options?: RoomPushOptions<StateOf<Types>>]
   ): Promise<ReplyTo<Pushes<Types>[Event]>>;
   /** Calls `listener` for each event until the returned function is called. */
   on<Event extends keyof Sends<Types> & string>(

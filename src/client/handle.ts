@@ -1,7 +1,8 @@
+import type { Json } from "../core/shared/json.js";
 import { ChannelError } from "./errors.js";
 import { noticeEvent } from "./history.js";
 import { add, Listeners, safely } from "./listeners.js";
-import type { PushOptions } from "./options.js";
+import type { RoomPushOptions } from "./options.js";
 import { Presences } from "./presence.js";
 import type { Socket } from "./socket.js";
 import type { Params, Subscriber } from "./subscriber.js";
@@ -122,9 +123,9 @@ export class Handle implements Subscriber {
     this.#topic?.unsubscribe(this);
   }
 
-  push(event: string, payload: unknown, options: PushOptions = {}): Promise<unknown> {
+  push(event: string, payload: unknown, options: RoomPushOptions<Json> = {}): Promise<unknown> {
     if (this.#topic === undefined) throw new Error(`push ${event}: join ${this.#name} first`);
-    const { timeoutMs } = options;
+    const { timeoutMs, optimistic } = options;
     if (timeoutMs !== undefined && !(timeoutMs > 0)) {
       throw new RangeError(`push ${event}: timeoutMs must be above 0, but is ${timeoutMs}`);
     }
@@ -141,7 +142,8 @@ export class Handle implements Subscriber {
     }
 
     this.#socket.start();
-    return this.#socket.pushes.add(topic, event, payload, options);
+    const observer = optimistic && topic.room.observerFor(optimistic);
+    return this.#socket.pushes.add(topic, event, payload, options, observer);
   }
 
   on(event: string, listener: Listener): () => void {
@@ -161,8 +163,11 @@ export class Handle implements Subscriber {
   }
 
   stateChanged(): void {
-    const { state } = this;
-    for (const [listener] of [...this.#stateListeners]) safely(() => listener(state));
+    // A listener can change the state by a push or a join, so it is read anew for each.
+    for (const [listener] of [...this.#stateListeners]) {
+      const { state } = this;
+      if (state !== undefined) safely(() => listener(state));
+    }
   }
 
   deliver(event: string, payload: unknown): void {

@@ -8,7 +8,7 @@ type Data = string | ArrayBuffer;
  */
 export class Inbox {
   readonly #handle: (data: Data) => void;
-  readonly #held: Data[] = [];
+  readonly #held: (() => void)[] = [];
   #isYielding = false;
 
   constructor(handle: (data: Data) => void) {
@@ -24,20 +24,33 @@ export class Inbox {
   }
 
   receive(data: Data): void {
-    if (!this.#isYielding && this.#held.length === 0) {
-      this.#handle(data);
-      return;
-    }
+    this.#run(() => this.#handle(data));
+  }
 
-    this.#held.push(data);
-    if (this.#held.length > 1) return;
-    after(0, () => {
-      for (const held of this.#held.splice(0)) this.receive(held);
-    });
+  /** Runs `step` in the next turn, before all further messages. */
+  postpone(step: () => void): void {
+    this.#held.unshift(step);
+    this.#resumeLater();
   }
 
   /** Handles the held messages now. */
   flush(): void {
-    for (const data of this.#held.splice(0)) this.#handle(data);
+    while (this.#held.length > 0) this.#held.shift()?.();
+  }
+
+  #run(step: () => void): void {
+    if (!this.#isYielding && this.#held.length === 0) {
+      step();
+      return;
+    }
+
+    this.#held.push(step);
+    if (this.#held.length === 1) this.#resumeLater();
+  }
+
+  #resumeLater(): void {
+    after(0, () => {
+      for (const step of this.#held.splice(0)) this.#run(step);
+    });
   }
 }

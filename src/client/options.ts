@@ -34,3 +34,12 @@ export interface PushOptions {
   /** Rejects the push with the signal's reason. A push that still waits is not sent; one that was sent may be handled. */
   readonly signal?: AbortSignal | undefined;
 }
+
+/** Options of `push` in a channel with state. */
+export interface RoomPushOptions<State> extends PushOptions {
+  /**
+   * Returns the state as the push will leave it. The channel shows that at once, until the server's state has the push or the push
+   * fails. It runs again for each state that arrives meanwhile, so it must have no effects. Its argument is frozen.
+   */
+  readonly optimistic?: ((state: State) => State) | undefined;
+}

@@ -1,3 +1,4 @@
+import { OPTIMISTIC_SUFFIX } from "../core/protocol/room.js";
 import { ChannelError } from "./errors.js";
 import { MessageRate } from "./message-rate.js";
 import type { PushOptions } from "./options.js";
@@ -32,11 +33,19 @@ export interface PushTopic {
   readonly canRepeat: boolean;
 }
 
+/** Follows an optimistic push. */
+export interface PushObserver {
+  added(push: Push): void;
+  /** Before the promise of the push settles. MUST NOT call the application, because the queues may be in the middle of a change. */
+  settled(push: Push, isOk: boolean): void;
+}
+
 export interface Push {
   readonly id: string;
   readonly topic: PushTopic;
   readonly event: string;
   readonly payload: string | Uint8Array;
+  readonly observer: PushObserver | undefined;
   readonly calledAtMs: number;
   /** When the caller's own timeout ends. Undefined: the default timeouts apply. */
   readonly deadlineMs: number | undefined;
@@ -74,17 +83,25 @@ export class Pushes {
   }
 
   /** Returns the reply. The promise is never an unhandled rejection. */
-  add(topic: PushTopic, event: string, payload: unknown = {}, options: PushOptions = {}): Promise<unknown> {
+  add(
+    topic: PushTopic,
+    event: string,
+    payload: unknown = {},
+    options: PushOptions = {},
+    observer?: PushObserver,
+  ): Promise<unknown> {
     const { timeoutMs, signal } = options;
+    const id = this.#sender.createPushId() + (observer ? OPTIMISTIC_SUFFIX : "");
     let abort = () => {};
 
     const reply = new Promise((resolve, reject) => {
       const nowMs = Date.now();
       const push: Push = {
-        id: this.#sender.createPushId(),
+        id,
         topic,
         event,
         payload: bytesOf(payload) ?? JSON.stringify(payload),
+        observer,
         calledAtMs: nowMs,
         deadlineMs: timeoutMs === undefined ? undefined : nowMs + timeoutMs,
         sinceMs: nowMs,
@@ -101,6 +118,7 @@ export class Pushes {
 
       abort = () => {
         this.#remove(push);
+        observer?.settled(push, false);
         // React Native's signals have no reason.
         reject(signal?.reason ?? new ChannelError(`push ${event}`, "aborted"));
       };
@@ -112,6 +130,9 @@ export class Pushes {
     reply.then(release, release);
 
     if (topic.canPush) this.flush();
+
+    const pending = this.#pending.get(id);
+    if (pending) observer?.added(pending);
     return reply;
   }
 
@@ -311,6 +332,7 @@ export class Pushes {
 
   #settle(push: Push, { status, response, code }: ServerReply): void {
     this.#remove(push);
+    push.observer?.settled(push, status === "ok");
     if (status === "ok") push.resolve(response);
     else push.reject(new ChannelError(`push ${push.event}`, status, response, code));
   }

@@ -3,6 +3,8 @@ import { applyChanges } from "../core/rooms/changes.js";
 import { keepEqualParts } from "../core/rooms/equal-parts.js";
 import { deepFreeze } from "../core/rooms/plain-json.js";
 import type { Json } from "../core/shared/json.js";
+import { OptimisticChanges, type Updater } from "./optimistic.js";
+import type { PushObserver } from "./pushes.js";
 import type { ServerFeatures } from "./server-features.js";
 import type { Subscriber } from "./subscriber.js";
 
@@ -10,7 +12,7 @@ import type { Subscriber } from "./subscriber.js";
 const gapEvent = "room_gap";
 
 interface RoomTopic {
-  readonly isJoined: boolean;
+  readonly isAccepted: boolean;
   readonly joinRef: string | null;
   readonly features: ServerFeatures;
   readonly subscribers: ReadonlySet<Subscriber>;
@@ -25,64 +27,143 @@ export class TopicRoom {
   readonly #topic: RoomTopic;
   /** Undefined before the first state, and in topics without a room. It stays while the connection is lost. */
   #snapshot: Snapshot | undefined;
-  /** The ref of the latest join for which diffs were requested. */
-  #diffsJoinRef: string | null | undefined;
+  /** The ref of the join that the snapshot belongs to. */
+  #joinRef: string | null | undefined;
+  #changes = new OptimisticChanges();
+  /** What the application sees: the server's state with the optimistic changes. */
+  #shown: Json | undefined;
+  /** Whether the subscribers have yet to hear of a state, and of a gap. */
+  #owesState = false;
+  #owesGap = false;
 
   constructor(topic: RoomTopic) {
     this.#topic = topic;
   }
 
   get state(): Json | undefined {
-    return this.#snapshot?.state;
+    return this.#shown;
   }
 
   get epoch(): string | undefined {
     return this.#snapshot?.epoch;
   }
 
+  get hasOptimisticChanges(): boolean {
+    return !this.#changes.isEmpty;
+  }
+
   /** Returns false if the event belongs to the application. In a channel without state, it can have the same name. */
   receive(event: string, payload: unknown): boolean {
+    if (event === roomEvents.counted) {
+      this.#changes.advance(Object(payload).id, "counted");
+      return true;
+    }
+
     if (event === roomEvents.state && this.#topic.features.hasRooms && isStatePayload(payload)) {
-      this.#receiveState(payload);
+      this.takeState(payload);
+      this.announce();
       return true;
     }
 
     if (event === roomEvents.diff && this.#snapshot !== undefined) {
       const { changes, version } = payload as RoomDiffPayload; // As servers send it in a room.
       const { state, epoch } = this.#snapshot;
-      this.#show({ state: applyChanges(state, changes), version, epoch });
+      this.#take({ state: applyChanges(state, changes), version, epoch }, true);
+      this.announce();
       return true;
     }
 
     return false;
   }
 
-  #receiveState({ state, version, epoch, recovered }: RoomStatePayload): void {
+  /** The subscribers hear of the state with the next `announce`. */
+  takeState({ state, version, epoch, recovered }: RoomStatePayload): void {
     const topic = this.#topic;
-    if (topic.isJoined && this.#diffsJoinRef !== topic.joinRef) {
-      this.#diffsJoinRef = topic.joinRef;
-      topic.requestDiffs();
-    }
+    const isFirstOfJoin = this.#joinRef !== topic.joinRef;
+    this.#joinRef = topic.joinRef;
+    if (isFirstOfJoin && topic.isAccepted) topic.requestDiffs();
 
     const before = this.#snapshot;
     const continues = before === undefined || (epoch === before.epoch && version >= before.version);
-    this.#show({ state, version, epoch });
-
-    if (recovered && continues) return;
-    for (const subscriber of [...topic.subscribers]) subscriber.deliver(gapEvent, {});
+    this.#owesGap ||= !recovered || !continues;
+    this.#take({ state, version, epoch }, recovered && !isFirstOfJoin);
   }
 
-  #show(snapshot: Snapshot): void {
-    // A whole state, a `set` and a moved item all arrive as new objects, also where nothing has changed.
-    const state = keepEqualParts(this.state, snapshot.state);
+  announce(subscribers: Iterable<Subscriber> = this.#topic.subscribers): void {
+    if (this.#owesState) {
+      this.#owesState = false;
+      for (const subscriber of [...subscribers]) subscriber.stateChanged();
+    }
 
+    // The event follows the state with the gap, which is not shown during a doubt.
+    if (this.#owesGap && !this.#changes.isInDoubt) {
+      this.#owesGap = false;
+      for (const subscriber of [...subscribers]) subscriber.deliver(gapEvent, {});
+    }
+  }
+
+  /** Shows a change for as long as the server's state lacks its push. */
+  observerFor(update: Updater): PushObserver {
+    return {
+      added: (push) => {
+        const state = this.#changes.add(push, update, this.#shown);
+        if (state !== undefined) this.#show(state);
+        this.announce();
+      },
+      settled: ({ id }, isOk) => this.#settled(id, isOk),
+    };
+  }
+
+  dropOptimisticChanges(): void {
+    this.#changes = new OptimisticChanges();
+    this.#rebase();
+  }
+
+  #settled(id: string, isOk: boolean): void {
+    if (!this.#changes.has(id)) return;
+
+    // A state precedes its replies, but the topic ignores the states of an earlier join.
+    const isUpToDate = this.#joinRef === this.#topic.joinRef;
+    if (isOk) this.#changes.advance(id, isUpToDate ? "included" : "counted");
+    else this.#changes.delete(id);
+
+    // This runs before the code that awaits the push.
+    void Promise.resolve().then(() => {
+      this.#rebase();
+      this.announce();
+    });
+  }
+
+  /** `isSeamless`: the client has missed nothing since the state before. */
+  #take(snapshot: Snapshot, isSeamless: boolean): void {
     // The next diff applies to this state. If a page sorted one of its lists in place, that diff would change the wrong items.
-    this.#snapshot = deepFreeze({ ...snapshot, state });
-    for (const subscriber of [...this.#topic.subscribers]) subscriber.stateChanged();
+    this.#snapshot = deepFreeze(snapshot);
+    // A state that only confirms an optimistic change is no news.
+    this.#owesState ||= this.#changes.isEmpty;
+
+    this.#changes.stateArrived(isSeamless && this.#topic.features.namesCountedPushes);
+    this.#rebase();
+  }
+
+  #rebase(): void {
+    if (this.#snapshot === undefined) return;
+
+    const state = this.#show(this.#changes.rebase(this.#snapshot.state));
+    // Both are equal. With the same objects, the next comparison skips the unchanged parts.
+    if (this.#changes.isEmpty) this.#snapshot = { ...this.#snapshot, state };
+  }
+
+  #show(next: Json): Json {
+    // A whole state, a `set` and a moved item all arrive as new objects, also where nothing has changed.
+    const state = deepFreeze(keepEqualParts(this.#shown, next));
+
+    this.#owesState ||= state !== this.#shown;
+    this.#shown = state;
+    return state;
   }
 }
 
-function isStatePayload(payload: unknown): payload is RoomStatePayload {
+export function isStatePayload(payload: unknown): payload is RoomStatePayload {
   const { state, version, epoch, recovered } = Object(payload);
   return (
     state !== undefined &&

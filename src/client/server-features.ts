@@ -23,6 +23,8 @@ export interface ServerFeatures {
   readonly hasRooms: boolean;
   /** Whether a join can name the room that the client was in. Other servers would pass that param to the application. */
   readonly knowsRejoins: boolean;
+  /** Whether the server names an optimistic push before the first state that has it. */
+  readonly namesCountedPushes: boolean;
 }
 
 export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures {
@@ -35,6 +37,7 @@ export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures
     knowsStalePushes: revision >= 1,
     hasRooms: revision >= 1,
     knowsRejoins: revision >= 2,
+    namesCountedPushes: revision >= 2,
   };
 }
 

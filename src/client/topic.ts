@@ -12,7 +12,7 @@ import { TopicHistory } from "./history.js";
 import { Presences, presenceChanged } from "./presence.js";
 import type { PushTopic } from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
-import { TopicRoom } from "./room.js";
+import { isStatePayload, TopicRoom } from "./room.js";
 import { type ServerFeatures, sinceParam } from "./server-features.js";
 import type { Socket } from "./socket.js";
 import type { Params, Subscriber } from "./subscriber.js";
@@ -30,11 +30,20 @@ const roomEnded: ServerReply = { status: "error", response: { reason: "room ende
 
 export type TopicStatus = "closed" | "joining" | "joined" | "errored";
 
+/** The server has accepted the join, and a call of `join` waits for the state of the room. */
+interface Loading {
+  readonly kind: "loading";
+  readonly reply: unknown;
+  /** What precedes the state, such as the messages of the history. */
+  readonly early: ServerMessage[];
+}
+
 type State =
   /** It joins when there is a connection. */
   | { readonly kind: "disconnected" }
   /** The join is sent. */
   | { readonly kind: "joining" }
+  | Loading
   | { readonly kind: "joined" }
   /** The backoff after a failure that may pass. */
   | { readonly kind: "waiting"; readonly cancel: Cancel }
@@ -50,9 +59,9 @@ interface JoinCall {
 /**
  * The join that all handles of a topic share. It is repeated after each failure that may pass:
  *
- *     disconnected ⇄ joining → joined        any state → ended
- *                      ↑ ↓       ↓
- *                    waiting ←───┘
+ *     disconnected ⇄ joining → (loading) → joined        any state → ended
+ *                      ↑ ↓         ↓         ↓
+ *                    waiting ←─────┴─────────┘
  */
 export class Topic implements PushTopic {
   readonly name: string;
@@ -84,6 +93,9 @@ export class Topic implements PushTopic {
   #isJoinRequested = false;
   /** The ref of the latest join that the server has accepted. Undefined before the first one. */
   #acceptedJoinRef: string | null | undefined;
+  /** The ref of the latest join for which the server has promised a state. */
+  #roomJoinRef: string | undefined;
+  #hasBeenJoined = false;
 
   /** `position`: where the topic continues, if it has been joined before. */
   constructor(socket: Socket, name: string, position: string | undefined) {
@@ -94,6 +106,10 @@ export class Topic implements PushTopic {
 
   get isJoined(): boolean {
     return this.#state.kind === "joined";
+  }
+
+  get isAccepted(): boolean {
+    return this.isJoined || this.#state.kind === "loading";
   }
 
   get canPush(): boolean {
@@ -188,7 +204,7 @@ export class Topic implements PushTopic {
 
   #joinParams(): Params {
     const params = this.makeParams() ?? {};
-    const since = this.#history.beginJoin(params, this.#acceptedJoinRef !== undefined);
+    const since = this.#history.beginJoin(params, this.#hasBeenJoined);
 
     return {
       ...params,
@@ -242,6 +258,15 @@ export class Topic implements PushTopic {
       return;
     }
 
+    if (joinRef && event === roomEvents.joining) {
+      this.#roomJoinRef = joinRef;
+      return;
+    }
+    if (this.#state.kind === "loading") {
+      this.#receiveWhileLoading(this.#state, message);
+      return;
+    }
+
     // A room sends its state to each channel. A broadcast of the same name has no join ref, and must not change the state.
     if (joinRef && this.room.receive(event, payload)) return;
 
@@ -280,7 +305,7 @@ export class Topic implements PushTopic {
   connectionLost(): void {
     if (this.#state.kind === "ended") return;
     this.#enter({ kind: "disconnected" });
-    if (this.#acceptedJoinRef !== undefined) this.#setStatus("errored");
+    if (this.#hasBeenJoined) this.#setStatus("errored");
   }
 
   /** Ends the topic for all subscribers. */
@@ -298,6 +323,7 @@ export class Topic implements PushTopic {
     for (const subscriber of subscribers) this.#history.remove(subscriber);
 
     const { pushes } = this.#socket;
+    this.room.dropOptimisticChanges();
     pushes.reject(pushes.all(this), this.hasEnded ? roomEnded.response : response);
     // Refused subscribers join again when the user changes, which would begin the next room.
     this.#socket.topicEnded(this, isRefusal && !this.hasEnded ? subscribers : []);
@@ -308,12 +334,43 @@ export class Topic implements PushTopic {
       reject(error);
     }
     this.#calls.clear();
+    this.room.announce(subscribers);
     for (const subscriber of subscribers) subscriber.changed();
   }
 
   #accepted(reply: unknown): void {
-    this.#enter({ kind: "joined" });
     this.#acceptedJoinRef = this.joinRef;
+    // A channel that this join has replaced sends no more replies. Without them, the state would be in doubt until the timeout.
+    if (this.room.hasOptimisticChanges) this.#socket.pushes.repliesLost(this);
+
+    const awaitsState = this.#roomJoinRef === this.joinRef && this.#calls.size > 0;
+    if (awaitsState) this.#enter({ kind: "loading", reply, early: [] });
+    else this.#joined(reply);
+  }
+
+  #receiveWhileLoading({ reply, early }: Loading, message: ServerMessage): void {
+    const [joinRef, , , event, payload] = message;
+    if (!joinRef || event !== roomEvents.state || !isStatePayload(payload)) {
+      early.push(message);
+      return;
+    }
+
+    // Code after `await join()` adds its listeners first. They get the events before the state, as the server has sent them.
+    if (early.length > 0) {
+      this.#socket.inbox.postpone(() => {
+        for (const earlier of early) this.receive(earlier);
+        this.room.announce();
+      });
+    }
+
+    this.room.takeState(payload);
+    this.#joined(reply);
+    if (early.length === 0) this.room.announce();
+  }
+
+  #joined(reply: unknown): void {
+    this.#enter({ kind: "joined" });
+    this.#hasBeenJoined = true;
     this.#isJoinRequested = false;
     this.#backoff.succeeded();
     this.status = "joined";

@@ -56,6 +56,10 @@ await page.push("reset");
 expectTypeOf(page.state).toEqualTypeOf<{ amount: number } | undefined>();
 page.on("room_gap", () => {});
 
+await page.push("bid", { amount: 1 }, { optimistic: ({ amount }) => ({ amount: amount + 1 }) });
+// @ts-expect-error an optimistic change returns a state
+await page.push("bid", { amount: 1 }, { optimistic: () => ({ amount: "1" }) });
+
 const viewed = socket({ connect: () => ({ name: "Ada" }) })
   .channel(
     "viewed:*",

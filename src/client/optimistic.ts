@@ -1,0 +1,101 @@
+import { isList } from "../core/rooms/changes.js";
+import type { Json } from "../core/shared/json.js";
+import type { Push } from "./pushes.js";
+
+/** The option `optimistic` of a push. In JavaScript, it may return nothing. */
+export type Updater = (state: Json) => Json | undefined;
+
+interface Change {
+  readonly push: Push;
+  readonly update: Updater;
+  /** `counted`: the server's next state has the push. `included`: its latest state has it. */
+  stage: "pending" | "counted" | "included";
+  /** Whether a state has arrived that may or may not have the push. */
+  isInDoubt: boolean;
+}
+
+/**
+ * The changes that a page shows ahead of the server. They are applied to each state that lacks their pushes.
+ *
+ * The server names a push before the first state that has it. After a reconnect it cannot, and only the reply to the repeated push ends
+ * the doubt. Until then, the changes stay on the last state that is known to lack them.
+ */
+export class OptimisticChanges {
+  /** By the id of the push, in the order of the calls. */
+  readonly #changes = new Map<string, Change>();
+  /** The newest state of the server that has none of the changes. */
+  #base: Json | undefined;
+
+  get isEmpty(): boolean {
+    return this.#changes.size === 0;
+  }
+
+  get isInDoubt(): boolean {
+    return [...this.#changes.values()].some(({ isInDoubt, stage }) => isInDoubt && stage !== "included");
+  }
+
+  /** Returns `shown` with the new change. */
+  add(push: Push, update: Updater, shown: Json | undefined): Json | undefined {
+    const change: Change = { push, update, stage: "pending", isInDoubt: false };
+    this.#changes.set(push.id, change);
+    return shown === undefined ? undefined : this.#apply(shown, change);
+  }
+
+  advance(id: string, stage: "counted" | "included"): void {
+    const change = this.#changes.get(id);
+    if (change !== undefined && change.stage !== "included") change.stage = stage;
+  }
+
+  has(id: string): boolean {
+    return this.#changes.has(id);
+  }
+
+  delete(id: string): void {
+    this.#changes.delete(id);
+  }
+
+  /** `arePushesNamed`: the server has named all pushes that have counted since the state before. */
+  stateArrived(arePushesNamed: boolean): void {
+    for (const change of this.#changes.values()) {
+      const { transmissions, isStale } = change.push;
+
+      if (change.stage === "counted") change.stage = "included";
+      if (transmissions > 0 && (isStale || !arePushesNamed)) change.isInDoubt = true;
+    }
+  }
+
+  /** Returns the state to show, and forgets the changes that `latest` replaces. */
+  rebase(latest: Json): Json {
+    if (this.#base === undefined || !this.isInDoubt) {
+      this.#base = latest;
+      for (const [id, { stage }] of this.#changes) if (stage === "included") this.delete(id);
+    }
+
+    let state = this.#base;
+    for (const change of this.#changes.values()) state = this.#apply(state, change);
+
+    // An updater that has thrown may have taken the doubt with it.
+    return this.#base === latest || this.isInDoubt ? state : this.rebase(latest);
+  }
+
+  #apply(state: Json, { push, update }: Change): Json {
+    try {
+      const next = update(state);
+      return next === undefined ? state : frozenCopy(next);
+    } catch (cause) {
+      // Not thrown: the cause can be another user's change, such as the removal of the item.
+      console.error(`simurgh: push ${push.event}: optimistic has thrown`, cause);
+      this.delete(push.id);
+      return state;
+    }
+  }
+}
+
+/** An updater may put objects of the page into the state, such as that of a form. They must not be frozen themselves. */
+function frozenCopy(value: Json): Json {
+  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  if (isList(value)) return Object.freeze(value.map(frozenCopy));
+
+  const entries = Object.entries(value).filter(([, part]) => part !== undefined);
+  return Object.freeze(Object.fromEntries(entries.map(([key, part]) => [key, frozenCopy(part)])));
+}
