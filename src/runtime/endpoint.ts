@@ -24,6 +24,7 @@ import { KeyConflict } from "./fleet/key-conflict.js";
 import { NodeStatuses, type OwnStatus } from "./fleet/node-statuses.js";
 import { nodesWithoutStore } from "./fleet/nodes-without-store.js";
 import { Rebalancer } from "./fleet/rebalancer.js";
+import { RestingClock } from "./fleet/resting-clock.js";
 import type { PublicApi } from "./handshake/connect-request.js";
 import { createHistory } from "./history/create-history.js";
 import type { NodeHistory } from "./history/node-history.js";
@@ -139,8 +140,11 @@ export class EndpointCore {
   readonly outbox: OutboxRelay | undefined;
   /** Undefined: no channel has state. */
   readonly rooms: NodeRooms | undefined;
+  readonly store: Store | undefined;
+  readonly clock: RestingClock;
+  /** A test may set it. Each call of `stop` runs it last, and rejects if it throws. */
+  onStopped: (() => void) | undefined = undefined;
   readonly #polls: PollRouter;
-  readonly #clock: Clock;
   readonly #drainOptions: Required<DrainOptions>;
   /** Statuses of the nodes in the fleet; undefined for a single node. */
   readonly statuses: NodeStatuses | undefined;
@@ -159,10 +163,12 @@ export class EndpointCore {
   readonly #openStores: () => Promise<void>;
 
   constructor(options: EndpointCoreOptions) {
-    const { clock, random, name, drain, host } = options;
+    const { random, name, drain, host } = options;
+    const clock = new RestingClock(options.clock);
     const logger = new ThrottledLogger(options.logger, clock);
     this.name = requireNodeName(name);
-    this.#clock = clock;
+    this.clock = clock;
+    this.store = options.store;
     this.metrics = new NodeMetrics(clock);
     this.logger = logger;
     this.#drainOptions = readOptions(optionTables.drain, drain, { logger });
@@ -204,6 +210,7 @@ export class EndpointCore {
       pacer,
       options: roomOptions,
       hasOwnStateLimit,
+      restMs: clock.restMs,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
@@ -382,7 +389,7 @@ export class EndpointCore {
 
     for (const mount of this.mounts) {
       if (mount.websocket === undefined) continue;
-      this.#cancels.push(startLivenessChecks(mount.connections, mount.websocket, this.#clock));
+      this.#cancels.push(startLivenessChecks(mount.connections, mount.websocket, this.clock));
     }
     for (const [definition, node] of this.presences) this.#cancels.push(definition.attach(node));
 
@@ -407,9 +414,9 @@ export class EndpointCore {
   }
 
   async #waitWhile(isWaiting: () => boolean, limitMs: number): Promise<void> {
-    const untilMs = this.#clock.monotonic() + limitMs;
-    while (isWaiting() && this.#clock.monotonic() < untilMs) {
-      await new Promise<void>((resolve) => this.#clock.after(CHECK_MS, resolve));
+    const untilMs = this.clock.monotonic() + limitMs;
+    while (isWaiting() && this.clock.monotonic() < untilMs) {
+      await new Promise<void>((resolve) => this.clock.after(CHECK_MS, resolve));
     }
   }
 
@@ -430,7 +437,7 @@ export class EndpointCore {
     this.#draining = new Drain({
       options: this.#drainOptions,
       statuses: this.statuses,
-      clock: this.#clock,
+      clock: this.clock,
       logger: this.logger,
       connections: () => this.#connections(),
       hasTasks: () => this.rooms?.hasTasks === true,
@@ -463,7 +470,7 @@ export class EndpointCore {
 
   stop(): Promise<void> {
     this.#stopping ??= this.stopOnce();
-    return this.#stopping;
+    return this.onStopped === undefined ? this.#stopping : this.#stopping.then(this.onStopped);
   }
 
   protected async stopOnce(): Promise<void> {

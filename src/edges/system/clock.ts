@@ -26,10 +26,12 @@ function every(periodMs: number, callback: () => void): Cancel {
   return () => clearInterval(timer);
 }
 
+/** Vitest and Jest use `@sinonjs/fake-timers`, which puts its clock on each function that it replaces. */
+function fakeTimers(): unknown {
+  return Reflect.get(setInterval, "clock");
+}
+
+const clock = { now: () => Date.now(), monotonic: () => performance.now(), after, every, fakeTimers };
+
 /** The system clock. Its timers keep the process alive until they are cancelled. */
-export const systemClock: Clock = {
-  now: () => Date.now(),
-  monotonic: () => performance.now(),
-  after,
-  every,
-};
+export const systemClock: Clock = clock;

@@ -54,6 +54,9 @@ export function loopTimes(): () => LoopTimes {
   };
 }
 
+// Turns take real time, so the fake timers that a test may install later must not drive their window.
+const { setInterval, clearInterval } = globalThis;
+
 const turnResolutionMs = 10;
 const turnWindowMs = 30_000;
 

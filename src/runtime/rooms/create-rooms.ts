@@ -11,7 +11,7 @@ import { StoreClock } from "./store-clock.js";
 
 type NodeParts = Pick<
   RoomContext,
-  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit"
+  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs"
 >;
 
 /** The rooms of a node, if one of its channels has state. */
@@ -34,5 +34,6 @@ export function createRooms(
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
+    crashes: undefined,
   });
 }

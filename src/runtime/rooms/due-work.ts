@@ -4,6 +4,7 @@ import type { Need } from "./cluster/peers.js";
 import { renewalAtMs } from "./commit/jobs.js";
 import type { Writer } from "./commit/next-commit.js";
 import { isNewerThanCode } from "./commit/state.js";
+import type { RoomContext } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 
 /** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
@@ -20,6 +21,11 @@ const TURNS_MAX = 5;
 
 /** So many nodes, in the order of the owners, look for what a lost process has left in a room. The first one may be that process. */
 export const SEARCHING_NODES = 3;
+
+/** A node prepares for the work that is due until this time. */
+export function horizonMsOf({ clock, restMs }: RoomContext): number {
+  return clock.now() + LOOK_AHEAD_MS + restMs();
+}
 
 /** When a node has work in a room, although no operation waits. `Infinity`: never. */
 export interface DueWork {

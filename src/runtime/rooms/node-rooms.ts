@@ -13,7 +13,7 @@ import { Uptime } from "./cluster/uptime.js";
 import { Inbox, type InboxListener } from "./cluster/wire.js";
 import { CommitGatherer } from "./commit/commit-gatherer.js";
 import { copyOf, isNewerThanCode, migratedStateOf } from "./commit/state.js";
-import { LOOK_AHEAD_MS, SEARCHING_NODES, TICK_MS, turnAtMs } from "./due-work.js";
+import { horizonMsOf, SEARCHING_NODES, TICK_MS, turnAtMs } from "./due-work.js";
 import { failures } from "./failures.js";
 import type { RoomMemory } from "./limits/memory.js";
 import { AttendedRooms } from "./members/attended-rooms.js";
@@ -120,7 +120,7 @@ export class NodeRooms implements Watched, InboxListener {
       throw new SimurghError("endpoint_state", "start failed: the endpoint is stopped");
 
     const storeHealth = new StoreHealth(this.#store.name, context);
-    const uptime = new Uptime(context.clock, storeHealth);
+    const uptime = new Uptime(context, storeHealth);
     const peers = new Peers(
       pubsub,
       context,
@@ -418,7 +418,7 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   onDue(topic: string, dueAtMs: number): boolean {
-    const horizonMs = this.context.clock.now() + LOOK_AHEAD_MS;
+    const horizonMs = horizonMsOf(this.context);
     return this.#check(topic, dueAtMs, (host, need) => turnAtMs(host, need, dueAtMs) <= horizonMs);
   }
 

@@ -36,6 +36,10 @@ export interface RoomContext {
   readonly taskBudget: TaskBudget;
   /** Whether the application has set `stateBytesMax`. Otherwise the limit follows the format of the store. */
   readonly hasOwnStateLimit: boolean;
+  /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
+  readonly restMs: () => number;
+  /** What callbacks have thrown. Only a test sets it. */
+  crashes: unknown[] | undefined;
 }
 
 /** Makes ids that no other process makes. */

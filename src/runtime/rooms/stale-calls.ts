@@ -24,12 +24,12 @@ export class StaleCalls {
 
   /** Notices a freeze since the call before, so it MUST be called every few seconds. */
   now(): number {
-    const { clock, logger } = this.#context;
+    const { clock, logger, restMs } = this.#context;
     const nowMs = clock.elapsed();
     const frozenMs = Math.round(nowMs - (this.#lookedAtMs ?? nowMs));
     this.#lookedAtMs = nowMs;
 
-    if (frozenMs > WAIT_MS_MAX) {
+    if (frozenMs > WAIT_MS_MAX + restMs()) {
       this.#wokeAtMs = nowMs;
       logger.warn("node was frozen, so rooms refuse the calls that have waited in it", { frozenMs });
     }

@@ -4,7 +4,7 @@ import type { PubSub } from "../delivery/pubsub.js";
 import { isStoreRefusal } from "../errors.js";
 import type { Peers } from "./cluster/peers.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
-import { LOOK_AHEAD_MS } from "./due-work.js";
+import { horizonMsOf } from "./due-work.js";
 import type { RoomContext } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { EndedRooms } from "./store/ended-rooms.js";
@@ -99,7 +99,7 @@ export class StoreWatch {
     this.#restUntilMs = clock.monotonic() + idlePeriodMs;
     try {
       if (needsTime) await this.#refreshClock();
-      const due = await this.#findDueRooms(idlePeriodMs + LOOK_AHEAD_MS);
+      const due = await this.#findDueRooms(idlePeriodMs);
       await this.#findLostTasks(due);
       await this.#forgetDeadPeers();
       await this.#compareQuietRooms();
@@ -141,7 +141,7 @@ export class StoreWatch {
     const nowMs = clock.monotonic();
     const isTimeToRest = nowMs >= this.#restFromMs && nowMs < this.#restUntilMs;
     const isConnected = this.#pubsub.healthy && this.#health.upSinceMs !== undefined;
-    return isTimeToRest && isConnected && this.#firstDueAtMs > clock.now() + LOOK_AHEAD_MS;
+    return isTimeToRest && isConnected && this.#firstDueAtMs > horizonMsOf(this.#context);
   }
 
   #noteDueTime(dueAtMs: number | undefined): void {
@@ -149,9 +149,9 @@ export class StoreWatch {
   }
 
   /** Resolves with all that the store has listed. */
-  async #findDueRooms(withinMs: number): Promise<DueRoom[]> {
+  async #findDueRooms(idlePeriodMs: number): Promise<DueRoom[]> {
     const listed: DueRoom[] = [];
-    const untilMs = Math.ceil(this.#context.clock.now() + withinMs);
+    const untilMs = Math.ceil(horizonMsOf(this.#context) + idlePeriodMs);
     // A round that continues a list does not see its first room.
     this.#firstDueAtMs = this.#dueFromMs === 0 ? Number.POSITIVE_INFINITY : 0;
 

@@ -6,7 +6,7 @@ import type { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import { Alarm } from "./alarm.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
-import { dueWorkOf, findUnknownJob, LOOK_AHEAD_MS, turnAtMs } from "./due-work.js";
+import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./due-work.js";
 import { Attendance } from "./members/attendance.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomHost } from "./room-host.js";
@@ -36,6 +36,8 @@ export class Upkeep {
   #usedAtMs: number;
   /** The operation `use` that is under way. It serves all clients of this node. */
   #using: Promise<Reply> | undefined = undefined;
+  /** During a rest, ticks are too rare to postpone the idle end for the clients. So the end is held back until a client goes. */
+  #holdsEnd = false;
 
   constructor(topic: string, route: RoomRoute, host: RoomHost) {
     const { clock, memory } = host.context;
@@ -69,13 +71,13 @@ export class Upkeep {
 
   get isUnused(): boolean {
     const { room } = this;
-    const { clock, memory } = this.#host.context;
+    const { clock, memory, restMs } = this.#host.context;
     if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
     if (this.attendance?.isActive) return false;
 
     // A write without an answer may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
-    return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS);
+    return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS) + restMs();
   }
 
   markUsed(): void {
@@ -87,6 +89,7 @@ export class Upkeep {
     const unfollow = this.room.clients.follow();
 
     return () => {
+      if (this.#holdsEnd) void this.postponeEnd();
       unfollow();
       this.markUsed();
     };
@@ -163,7 +166,8 @@ export class Upkeep {
   /** Postpones the idle end of a room with clients. If that has come too late, or the store has lost the room, it begins the next. */
   #keepForClients(): void {
     const { record, clients, hasUnsentOutput } = this.room;
-    if (clients.size === 0) return;
+    this.#holdsEnd = clients.size > 0 && record?.status === "open" && this.#host.context.restMs() > 0;
+    if (clients.size === 0 || this.#holdsEnd) return;
 
     if (record?.status === "open") void this.postponeEnd();
     // Unsent output may close the channels.
@@ -203,13 +207,15 @@ export class Upkeep {
   /** Only for work that is due soon. A later tick sets the alarm for the rest. */
   #setAlarm(): void {
     const { room } = this;
-    if (room.record === undefined || dueAtOf(room.record) === undefined) {
+    const isHeld = this.#holdsEnd && room.clients.size > 0;
+    const record = isHeld && room.record ? { ...room.record, expiresAtMs: null } : room.record;
+    if (record === undefined || dueAtOf(record) === undefined) {
       this.#alarm.set(undefined);
       return;
     }
 
-    const { ownAtMs, sharedAtMs } = dueWorkOf(room.record, room.writer);
-    const horizonMs = this.#host.context.clock.now() + LOOK_AHEAD_MS;
+    const { ownAtMs, sharedAtMs } = dueWorkOf(record, room.writer);
+    const horizonMs = horizonMsOf(this.#host.context);
 
     const ownTurnAtMs = sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.need(), sharedAtMs);
     const atMs = Math.min(ownAtMs, ownTurnAtMs);

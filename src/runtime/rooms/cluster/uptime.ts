@@ -10,14 +10,16 @@ interface StoreHealth {
 /** For how long members have been able to connect, as far as this node knows. A wrong result is too short, and only delays a leave. */
 export class Uptime {
   readonly #clock: RoomContext["clock"];
+  readonly #restMs: () => number;
   readonly #storeHealth: StoreHealth;
   /** Both by `clock.elapsed()`. */
   #sinceMs: number;
   #servedAtMs: number;
   #hadOutage = false;
 
-  constructor(clock: RoomContext["clock"], storeHealth: StoreHealth) {
+  constructor({ clock, restMs }: RoomContext, storeHealth: StoreHealth) {
     this.#clock = clock;
+    this.#restMs = restMs;
     this.#storeHealth = storeHealth;
     this.#sinceMs = clock.elapsed();
     this.#servedAtMs = this.#sinceMs;
@@ -25,7 +27,7 @@ export class Uptime {
 
   get ms(): number {
     const nowMs = this.#clock.elapsed();
-    if (nowMs - this.#servedAtMs > OUTAGE_MS) return 0;
+    if (nowMs - this.#servedAtMs > OUTAGE_MS + this.#restMs()) return 0;
 
     return Math.min(Math.max(nowMs - this.#sinceMs, 0), this.#storeHealth.sinceOutageMs);
   }
@@ -34,7 +36,7 @@ export class Uptime {
   markServing(): void {
     const nowMs = this.#clock.elapsed();
 
-    if (nowMs - this.#servedAtMs > OUTAGE_MS) {
+    if (nowMs - this.#servedAtMs > OUTAGE_MS + this.#restMs()) {
       this.#sinceMs = nowMs;
       this.#hadOutage = true;
     }

@@ -34,5 +34,6 @@ export function reportCrash(context: RoomContext, { kind, cause, record }: Crash
   const hint = beganElsewhere && isTypeError(cause) ? OLD_STATE : {};
 
   counters.crashes_total++;
+  context.crashes?.push(cause);
   logger.error(`${kind} crashed`, { ...fields, ...hint, error: stackOf(cause) });
 }
