@@ -1,5 +1,5 @@
 import { pathOf } from "../core/socket/path.js";
-import { EndpointCore } from "../runtime/endpoint.js";
+import type { EndpointCore } from "../runtime/endpoint.js";
 import { connect as decide } from "../runtime/handshake/connect.js";
 import type { Handshake } from "../runtime/handshake/connect-request.js";
 import { TOKEN_PREFIX } from "../runtime/handshake/connect-token.js";
@@ -7,6 +7,7 @@ import type { Mount } from "../runtime/mount.js";
 import type { PushTypes } from "../runtime/session/channel-definition.js";
 import { createClient, RefusedError, type TestClient } from "./client.js";
 import { Connection, turn } from "./connection.js";
+import { TestedEndpoint } from "./tested-endpoint.js";
 
 /** Options of `connect`. */
 export interface ConnectOptions {
@@ -51,8 +52,11 @@ export async function connect<Channels = AnyChannels>(
   endpoint: { readonly types?: Channels; stop(): Promise<void> },
   options: ConnectOptions = {},
 ): Promise<TestClient<Channels>> {
-  const core = await startedCore(endpoint);
-  const { mount, handshake } = handshakeOf(core.mounts, options);
+  const tested = TestedEndpoint.of(endpoint, "connect");
+  await start(tested.core);
+  tested.time.wake();
+
+  const { mount, handshake } = handshakeOf(tested.core.mounts, options);
 
   const decision = await decide(mount, handshake);
   if (decision.kind === "refused") {
@@ -60,19 +64,15 @@ export async function connect<Channels = AnyChannels>(
     throw new RefusedError(`connect to ${mount.path}`, decision.answer.status, decision.answer);
   }
 
-  const client = createClient(new Connection(mount, decision));
+  const client = createClient(new Connection(tested, mount, decision));
   // The types of the channels only restrict the callers.
   return client as unknown as TestClient<Channels>;
 }
 
-async function startedCore(endpoint: object): Promise<EndpointCore> {
-  if (!(endpoint instanceof EndpointCore))
-    throw new TypeError("connect needs an endpoint that createEndpoint returned");
-
+async function start(endpoint: EndpointCore): Promise<void> {
   if (endpoint.state === "idle") await endpoint.start();
   while (endpoint.state === "starting") await turn();
   if (!endpoint.serving) throw new Error("the endpoint is stopped");
-  return endpoint;
 }
 
 /** The request that a browser would send, and the socket that it belongs to. */

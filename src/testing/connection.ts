@@ -2,6 +2,7 @@ import { bytesOf, decode, encode, type ServerMessage } from "../client/wire.js";
 import type { Frame, FrameBatch } from "../contracts/frame.js";
 import type { Sink } from "../contracts/transport.js";
 import { roomEvents } from "../core/protocol/room.js";
+import type { EndpointCore } from "../runtime/endpoint.js";
 import { openSession } from "../runtime/handshake/connect.js";
 import type { AcceptedConnect } from "../runtime/handshake/connect-decision.js";
 import type { Mount } from "../runtime/mount.js";
@@ -21,6 +22,33 @@ const QUIET_TURNS = 10;
 /** Maximum duration of a callback. Less than the timeout of test runners, whose error does not name the cause. */
 const CALLBACK_MS_MAX = 4_000;
 
+/** Waits until the endpoint has nothing left to do, or `isDone`. */
+export async function whenQuiet(
+  { clock, counters, presences }: EndpointCore,
+  isJoining = () => false,
+  isDone = () => false,
+): Promise<void> {
+  const isWorking = () =>
+    isJoining() ||
+    counters.callbacks_waiting > 0 ||
+    [...presences.values()].some(({ fetcher }) => fetcher.pending > 0);
+
+  const untilMs = clock.monotonic() + CALLBACK_MS_MAX;
+  for (let quiet = 0; quiet < QUIET_TURNS && !isDone(); quiet++) {
+    await turn();
+    if (!isWorking()) continue;
+    quiet = 0;
+    if (clock.monotonic() > untilMs) throw new Error(`a callback took more than ${CALLBACK_MS_MAX} ms`);
+  }
+}
+
+/** What a connection needs of its endpoint. */
+interface Host {
+  readonly core: EndpointCore;
+  readonly time: { wake(): void };
+  throwNextError(mount: Mount): void;
+}
+
 /** How a connection was closed. */
 export interface CloseFrame {
   readonly code: number;
@@ -31,25 +59,34 @@ export interface CloseFrame {
 export class Connection implements Sink {
   readonly queuedBytes = 0;
   readonly incompleteBytes = 0;
-  bytesReceived = 0;
   closed: CloseFrame | undefined = undefined;
   /** The latest state of each room, by topic. */
   readonly states = new Map<string, unknown>();
+  readonly #endpoint: Host;
   readonly #mount: Mount;
   readonly #session: Session;
   /** Pushes that wait for a reply, each with its reply. */
   readonly #replies = new Map<string | null, unknown>();
   #messages: ServerMessage[] = [];
   #lastRef = 0;
+  #pongs = 0;
 
-  constructor(mount: Mount, accepted: AcceptedConnect) {
+  constructor(endpoint: Host, mount: Mount, accepted: AcceptedConnect) {
     mount.crashes ??= [];
+    this.#endpoint = endpoint;
     this.#mount = mount;
     this.#session = openSession(mount, accepted, this);
   }
 
+  /** Each check finds a pong. During a rest, the checks are too rare to send their ping before the timeout. */
+  get bytesReceived(): number {
+    if (this.#mount.websocket?.pings) this.#pongs += 1;
+    return this.#pongs;
+  }
+
   /** Sends a message. Resolves with the payload of the reply; undefined: there is none. */
   async request(topic: string, event: string, payload: unknown): Promise<unknown> {
+    this.#endpoint.time.wake();
     if (this.closed !== undefined) throw new Error(`${event}: the connection is closed`);
 
     this.#lastRef += 1;
@@ -71,21 +108,9 @@ export class Connection implements Sink {
 
   /** Waits until the endpoint has nothing left to do, or `isDone`. Throws the error of a callback that has failed. */
   async idle(isDone = () => false): Promise<void> {
-    const { clock, counters, presences, crashes } = this.#mount;
-    const isWorking = () =>
-      this.#session.joining !== undefined ||
-      counters.callbacks_waiting > 0 ||
-      [...presences.values()].some(({ fetcher }) => fetcher.pending > 0);
-
-    const untilMs = clock.monotonic() + CALLBACK_MS_MAX;
-    for (let quiet = 0; quiet < QUIET_TURNS && !isDone(); quiet++) {
-      await turn();
-      if (!isWorking()) continue;
-      quiet = 0;
-      if (clock.monotonic() > untilMs) throw new Error(`a callback took more than ${CALLBACK_MS_MAX} ms`);
-    }
-
-    if (crashes?.length) throw crashes.shift();
+    this.#endpoint.time.wake();
+    await whenQuiet(this.#endpoint.core, () => this.#session.joining !== undefined, isDone);
+    this.#endpoint.throwNextError(this.#mount);
   }
 
   /** Removes the messages that `matches`, and returns them. */
@@ -96,6 +121,7 @@ export class Connection implements Sink {
   }
 
   disconnect(): void {
+    this.#endpoint.time.wake();
     this.closed ??= { code: 1000, reason: "" };
     this.#session.onClose();
   }
@@ -123,10 +149,7 @@ export class Connection implements Sink {
     this.close(1006, "");
   }
 
-  ping(): void {
-    this.bytesReceived += 1;
-  }
-
+  ping(): void {}
   countQueue(): void {}
   pause(): void {}
   resume(): void {}

@@ -9,3 +9,4 @@ export {
   historyStoreCases,
 } from "./history-store.js";
 export { type OpenRoomStores, type RoomStoreCase, roomStoreCases } from "./room-store.js";
+export { takeErrors } from "./tested-endpoint.js";
