@@ -65,6 +65,13 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
+  test("finds that members enter and leave in turn and in time when a node is killed", async () => {
+    const line = "--seeds 1 --engine mesh --workload members --store redis --nodes 2 --faults kill";
+    const { output } = await check(line);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
   test("fails with rooms in a split if the store does not check the version", async () => {
     const line =
       "--seeds 1 --engine mesh --workload rooms --store files --nodes 2 --faults split --no-version-check";

@@ -1,8 +1,11 @@
-/** A fault that may destroy kept messages, so that the documentation allows `recovered: false`. */
-export interface Excuse {
-  readonly reason: string;
+export interface Period {
   readonly fromMs: number;
   readonly untilMs: number;
+}
+
+/** A fault that may destroy kept messages, so that the documentation allows `recovered: false`. */
+export interface Excuse extends Period {
+  readonly reason: string;
 }
 
 /** A time in which a process did not run, although no fault had suspended it. */
@@ -13,10 +16,8 @@ export interface Stall {
 }
 
 /** A time in which the store was slow and a room was busy, but nothing failed. */
-export interface SlowPeriod {
+export interface SlowPeriod extends Period {
   readonly topic: string;
-  readonly fromMs: number;
-  readonly untilMs: number;
 }
 
 const criticalMs = 300;
@@ -25,6 +26,10 @@ const criticalMs = 300;
 export class Journal {
   readonly startedAtMs = Date.now();
   readonly notes: { readonly atMs: number; readonly text: string }[] = [];
+  /** From the beginning of each fault until all nodes were ready again. */
+  readonly faults: Period[] = [];
+  /** For each outage of all nodes or of the store: a time at its end at which no client could join a room yet. */
+  readonly outageEndsMs: number[] = [];
   readonly excuses: Excuse[] = [];
   readonly stalls: Stall[] = [];
   readonly slowPeriods: SlowPeriod[] = [];

@@ -4,7 +4,7 @@ import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
 import { canary, rollback, upgrade } from "./faults/migration.js";
-import { kill, killAll, pause, slowReturn, slowStart } from "./faults/nodes.js";
+import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
 import { restartOf } from "./faults/services.js";
 import { slowStore, slowTakeover } from "./faults/slow-store.js";
@@ -16,6 +16,7 @@ import { redis } from "./setups/redis.js";
 import { stores } from "./setups/stores.js";
 import { chat } from "./workloads/chat.js";
 import { lives } from "./workloads/lives.js";
+import { members } from "./workloads/members.js";
 import { migration } from "./workloads/migration.js";
 import { outbox } from "./workloads/outbox.js";
 import { rooms } from "./workloads/rooms.js";
@@ -23,11 +24,22 @@ import { rooms } from "./workloads/rooms.js";
 export const engines: readonly Setup[] = [mesh, nats, redis];
 
 /** A workload that is listed more often is chosen more often. */
-export const workloads: readonly Workload[] = [chat, chat, chat, outbox, rooms, rooms, lives, migration];
+export const workloads: readonly Workload[] = [
+  chat,
+  chat,
+  chat,
+  outbox,
+  rooms,
+  rooms,
+  lives,
+  migration,
+  members,
+];
 
 export const faults: readonly Fault[] = [
   kill,
   killAll,
+  outage,
   pause,
   slowReturn,
   slowStart,
@@ -118,6 +130,7 @@ function chooseWorkload(seed: number, { workload, release, clientRelease, deploy
     .filter((name) => name !== currentRelease);
   const haveAllRooms = earlier.every((name) => releasesWithStores.includes(name));
   const possible = workloads
+    .filter(({ isOnlyByName }) => !isOnlyByName)
     .filter(({ needsStore }) => haveAllRooms || !needsStore)
     .filter(({ needsCurrentRelease }) => earlier.length === 0 || !needsCurrentRelease);
 

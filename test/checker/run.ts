@@ -50,12 +50,16 @@ export class Run {
     await cluster.growTo(plan.nodes);
 
     for (const fault of plan.faults) {
+      await traffic.beforeFault?.();
+
       const { startedCount } = cluster;
+      const fromMs = Date.now();
       journal.note(`fault ${fault.name}`);
       // The fault meets messages in transit.
       await lasting(random.between(50, 150));
       await fault.inject(scene);
       await cluster.untilReady();
+      journal.faults.push({ fromMs, untilMs: Date.now() });
       await traffic.afterFault?.();
 
       // The guarantees hold as soon as a new node is ready. Nothing shows when the cluster has recovered from other faults.

@@ -63,6 +63,8 @@ export interface Workload {
   readonly needsStore?: boolean;
   /** Whether earlier releases lack the promises that it judges. The seed then does not choose it for them. */
   readonly needsCurrentRelease?: boolean;
+  /** Whether only `--workload` chooses it. One more choice for the seeds would change the plan of each. */
+  readonly isOnlyByName?: boolean;
   /** Its faults, instead of those that the seed would choose. */
   readonly faults?: readonly Fault[];
   /** Its code on the nodes. */
@@ -73,6 +75,8 @@ export interface Workload {
 
 /** A workload that has started. */
 export interface Traffic {
+  /** Called before each fault, when all nodes are ready. */
+  beforeFault?(): Promise<void>;
   /** Called after each fault, when all nodes are ready. */
   afterFault?(): Promise<void>;
   /** Called after the last fault. Lets the users catch up, and judges what they saw. */

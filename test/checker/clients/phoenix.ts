@@ -9,8 +9,8 @@ const transports = {
 };
 
 /** A user of phoenix.js, with its default settings, who stores the position as docs/history.md shows. */
-export function phoenixUser(url: string, transport: Transport): User {
-  const socket = new Socket(url, { transport: transports[transport] });
+export function phoenixUser(url: string, transport: Transport, params: Record<string, string> = {}): User {
+  const socket = new Socket(url, { transport: transports[transport], params });
   socket.connect();
 
   return {

@@ -7,10 +7,13 @@ export function simurghUser(
   { connect, ChannelError }: ClientModule,
   url: string,
   transport: Transport,
+  params: Record<string, string> = {},
 ): User {
   const client = connect(
     url,
-    transport === "longpoll" ? { params: blockedWebSockets, longPollFallbackMs: 2_500 } : {},
+    transport === "longpoll"
+      ? { params: { ...params, ...blockedWebSockets }, longPollFallbackMs: 2_500 }
+      : { params },
   );
 
   function resultOf(error: unknown): PushResult {

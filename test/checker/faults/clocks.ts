@@ -15,7 +15,7 @@ export const wrongClock: Fault = {
   name: "wrong-clock",
   needs: "store",
   usesNetwork: true,
-  workloads: ["rooms", "lives"],
+  workloads: ["rooms", "lives", "members"],
 
   async inject(scene) {
     const { plan, cluster, journal } = scene;
@@ -43,7 +43,7 @@ export const jumpClock: Fault = {
   needs: "store",
   needsServer: true,
   usesNetwork: true,
-  workloads: ["rooms", "lives"],
+  workloads: ["rooms", "lives", "members"],
 
   async inject(scene) {
     const { owner } = pickRoom(scene);

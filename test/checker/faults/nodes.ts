@@ -2,6 +2,7 @@
 
 import { lasting } from "../../support/lasting.js";
 import { until } from "../../support/wait.js";
+import { LEAVE_AFTER_MS } from "../node/club-events.js";
 import type { NodeProcess } from "../node-process.js";
 import type { Fault, Scene } from "../scene.js";
 
@@ -29,20 +30,30 @@ export const kill: Fault = {
 };
 
 /** Without a store the history is lost. Clients must then be told. */
+async function restartAll(scene: Scene, downMs: number): Promise<void> {
+  const { cluster, services, journal } = scene;
+  const killedAtMs = Date.now();
+  const { nodes } = cluster;
+
+  await Promise.all(nodes.map((node) => cluster.kill(node)));
+  await lasting(downMs);
+  journal.outageEndsMs.push(Date.now());
+  await cluster.startTogether(nodes.map((node) => successorOf(node, scene)));
+
+  const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
+  if (!isStored) journal.excuse("all nodes were killed", killedAtMs);
+}
+
 export const killAll: Fault = {
   name: "kill-all",
+  inject: (scene) => restartAll(scene, 0),
+};
 
-  async inject(scene) {
-    const { cluster, services, journal } = scene;
-    const killedAtMs = Date.now();
-    const { nodes } = cluster;
-
-    await Promise.all(nodes.map((node) => cluster.kill(node)));
-    await cluster.startTogether(nodes.map((node) => successorOf(node, scene)));
-
-    const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
-    if (!isStored) journal.excuse("all nodes were killed", killedAtMs);
-  },
+/** All nodes are down for longer than a room waits for a member. */
+export const outage: Fault = {
+  name: "outage",
+  workloads: ["members"],
+  inject: (scene) => restartAll(scene, LEAVE_AFTER_MS + scene.random.between(1_000, 8_000)),
 };
 
 /** Some pauses end before the other nodes notice them, and some after. */

@@ -37,7 +37,12 @@ process.on("message", ({ clockOffsetMs }: ClockJump) => setClockOffset(clockOffs
 
 const parts = await Promise.all(Object.entries(settings.parts).map(loadPart));
 
-let app = socket();
+const withUsers = {
+  connect: ({ params }: { params: Record<string, unknown> }) => ({ user: String(params.user) }),
+  user: ({ assigns }: { assigns: { user: string } }) => assigns.user,
+};
+
+let app = socket(parts.some(({ hasUsers }) => hasUsers) ? withUsers : {});
 for (const [pattern, channel] of parts.flatMap(({ channels = {} }) => Object.entries(channels))) {
   app = app.channel(pattern, channel);
 }

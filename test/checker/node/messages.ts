@@ -9,6 +9,8 @@ export type NodeParts = Readonly<Record<string, object>>;
 /** What a module of `node/parts` adds to the endpoint. Its default export makes this from its settings and a `PartHost`. */
 export interface NodePart {
   readonly channels?: Readonly<Record<string, AnyChannel>>;
+  /** Whether the socket takes its user from the param `user`. */
+  readonly hasUsers?: boolean;
   readonly options?: Partial<EndpointOptions>;
 }
 
