@@ -130,6 +130,15 @@ describe("the error of a room's callback", () => {
     await expect(endpoint.stop()).rejects.toThrow("action failed");
   });
 
+  it("fails the stop if a view throws for a later state", async () => {
+    const { endpoint, failing, join } = setUp();
+    await (await join()).room.push("chain", { delaysMs: [100, 100] });
+    failing.add("view");
+    await pass(100);
+
+    await expect(endpoint.stop()).rejects.toThrow("view failed");
+  });
+
   it("can be expected for each retry, and for givenUp", async () => {
     const { endpoint, failing, timesMs, join } = setUp();
     const { room } = await join();

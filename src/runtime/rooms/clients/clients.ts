@@ -234,8 +234,14 @@ export class Clients {
     } catch (cause) {
       this.remove(client);
       if (shown.sent === undefined) this.#refuse(client, cause);
-      else client.crash(cause);
+      else this.#crash(client, cause);
     }
+  }
+
+  /** The channel logs and counts the error. */
+  #crash(client: Client, cause: unknown): void {
+    this.#context.crashes?.push(cause);
+    client.crash(cause);
   }
 
   #refuse(client: Client, cause: unknown): void {
