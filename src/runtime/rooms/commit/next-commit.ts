@@ -18,18 +18,10 @@ import { isPromise, onRejection, type Reply, requireSync } from "../../result.js
 import type { UntypedRoom } from "../../session/room-definition.js";
 import { check } from "../../session/schema.js";
 import { failures } from "../failures.js";
-import type { ActionCall, Operation, TaskEnd, TaskUpdate } from "../operations.js";
+import type { ActionCall, Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
-import {
-  INHERITANCE_MS,
-  idOf,
-  LOST_ATTEMPTS_MAX,
-  lostPauseMs,
-  renewalAtMs,
-  retriedMs,
-  retryDelayMs,
-  waitingJob,
-} from "./jobs.js";
+import { JobChanges, type JobWriter } from "./job-changes.js";
+import { idOf } from "./jobs.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
 import { jsonBytes } from "./state-size.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
@@ -37,9 +29,6 @@ import { type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-
 
 /** Maximum operations and timers of one commit. It has fewer if they take a whole slice of time. */
 const STEPS_MAX = 200;
-
-/** Maximum tasks that one commit starts. The others follow with the next commits. */
-const NEW_TASKS_MAX = 100;
 
 /** A timer that fires later than this counts as late. */
 const LATE_MS = 1_000;
@@ -51,25 +40,12 @@ const IDLE_MARGIN = 1.25;
 const COPIED_STATE_SHARE = 0.25;
 
 /** What a commit must know about the node that writes it. */
-export interface Writer extends StateLimits, MemberWriter {
-  readonly topic: string;
+export interface Writer extends StateLimits, JobWriter, MemberWriter {
   /** Whether a node of 0.3.0 may write the room next. */
   readonly mayHaveOldNodes: boolean;
   /** See `FirstState.get`. */
   firstState(): Json | Reply;
   readonly hasClients: boolean;
-  /** Other nodes may then have been unable to renew a lease, or to say that they have clients in the room. */
-  readonly hasStoreFailedLately: boolean;
-  /** How many more tasks the node can start. */
-  readonly freeTasks: number;
-  readonly leaseMs: number;
-  /** Earlier than the job says, if the process that runs it is lost. */
-  dueAtMsOf(job: Job): number;
-  inherits(job: Job): boolean;
-  /** The node that should continue a task which this one gives up. Undefined: any. */
-  chooseHeir(): string | undefined;
-  hasOlderCode(process: string): boolean;
-  holdsLease(id: string): boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
   /** How long the history recognises a repeated broadcast. */
@@ -104,14 +80,13 @@ export class NextCommit {
   readonly #base: RoomRecord | undefined;
   readonly #next: CommitHead;
   readonly #room: WorkingCopy;
+  readonly #jobs: JobChanges;
   readonly #members: MemberChanges;
   readonly #replies: StoredReply[] = [];
   readonly #repeated: string[] = [];
   /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
-  #newTasks = 0;
-  #hasLeases = false;
   readonly #beganAtMs: number;
 
   constructor(writer: Writer, context: RoomContext, base: RoomRecord | undefined) {
@@ -132,6 +107,7 @@ export class NextCommit {
     };
     const outbox = base?.outbox.filter(({ historyId }) => !writer.isInHistory(historyId)) ?? [];
     this.#room = new WorkingCopy(this.#next, context, base, outbox);
+    this.#jobs = new JobChanges(this.#room, writer, context, this.#next.nowMs);
     this.#members = new MemberChanges(this.#room, writer, context, this.#next.nowMs);
   }
 
@@ -189,8 +165,9 @@ export class NextCommit {
 
   /** Both arguments tell how things are now, perhaps after a pause. Returns undefined if there is nothing to write. */
   finish(storeEpoch: string, freeTasks: number): Proposal | undefined {
-    this.#releaseOutdatedTasks();
-    this.#leaseTasks(freeTasks);
+    this.#jobs.releaseOutdatedTasks(this.#base?.stateVersion);
+    this.#jobs.leaseTasks(freeTasks);
+    this.#steps += this.#jobs.steps;
     this.#endIfIdle();
 
     const base = this.#base;
@@ -218,8 +195,8 @@ export class NextCommit {
       commit,
       changes,
       lateTimers: this.#lateTimers,
-      newTasks: this.#newTasks,
-      hasLeases: this.#hasLeases,
+      newTasks: this.#jobs.newTasks,
+      hasLeases: this.#jobs.hasLeases,
     };
   }
 
@@ -233,7 +210,7 @@ export class NextCommit {
     const reply = this.#room.change({ kind: "timer", name: job.name, input: [job.key], lagMs: 0 }, callback);
 
     // An `error(…)` of the timer itself is no refusal.
-    if (reply instanceof Refusal) this.#retryLater({ ...job, attempts: job.attempts + 1 });
+    if (reply instanceof Refusal) this.#jobs.retryLater({ ...job, attempts: job.attempts + 1 });
   }
 
   #replyTo(operation: Operation): Reply {
@@ -254,10 +231,10 @@ export class NextCommit {
         return DONE;
 
       case "task-update":
-        return this.#updateByTask(operation);
+        return this.#jobs.updateByTask(operation);
 
       case "task-end":
-        this.#endTask(operation);
+        this.#jobs.endTask(operation);
         return DONE;
     }
   }
@@ -320,149 +297,6 @@ export class NextCommit {
 
       return action.run(room, value, JSON.parse(assigns));
     });
-  }
-
-  #jobWithLease(lease: string): Job | undefined {
-    for (const job of this.#room.jobs.values()) if (job.lease?.id === lease) return job;
-    return undefined;
-  }
-
-  #updateByTask({ lease, signal, change, needsCopy }: TaskUpdate): Reply {
-    const job = this.#jobWithLease(lease);
-    if (job === undefined || signal.aborted) return failures.taskAborted;
-
-    const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
-    if (reply.status === "ok") return reply;
-
-    // A task need not await its updates. Those that follow must not continue as if this one had counted.
-    const { reason } = Object(reply.response);
-    this.#context.logger.warn("update of a task failed", {
-      topic: this.#writer.topic,
-      name: job.name,
-      reason,
-    });
-    this.#endTask({ lease, outcome: "failed" });
-    return reply;
-  }
-
-  #endTask({ lease, outcome }: Pick<TaskEnd, "lease" | "outcome">): void {
-    const job = this.#jobWithLease(lease);
-    if (job === undefined) return;
-
-    this.#room.jobs.delete(idOf(job));
-
-    if (outcome === "failed") this.#retryLater(job);
-    if (outcome === "released") this.#releaseTask(job, this.#writer.chooseHeir());
-  }
-
-  #releaseTask(job: Job, heir: string | undefined): void {
-    const dueAtMs = this.#next.nowMs + (heir === undefined ? 0 : INHERITANCE_MS);
-    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir });
-  }
-
-  /** Older code aborts its tasks when the state is migrated, and can no longer say so in the room. */
-  #releaseOutdatedTasks(): void {
-    const migrates =
-      this.#room.state !== undefined && this.#base?.stateVersion !== this.#writer.definition.stateVersion;
-    if (!migrates) return;
-
-    for (const job of this.#room.jobs.values()) {
-      if (job.lease !== undefined && this.#writer.hasOlderCode(job.lease.holder))
-        this.#releaseTask(job, undefined);
-    }
-  }
-
-  #retryLater(job: Job): void {
-    const { name, key, attempts } = job;
-    const failedAttempts = (job.failedAttempts ?? 0) + 1;
-
-    if (retriedMs(failedAttempts) >= (this.#writer.definition.retryMs.get(name) ?? 0)) {
-      this.#context.logger.error("timer or task dropped", { topic: this.#writer.topic, name, key, attempts });
-      this.#giveUp(job);
-      return;
-    }
-
-    const dueAtMs = this.#next.nowMs + retryDelayMs(failedAttempts);
-    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), failedAttempts });
-  }
-
-  /** The same commit drops the job and tells the room, so the room is told once. */
-  #giveUp(job: Job): void {
-    const { name, key } = job;
-    const { givenUp } = this.#writer.definition;
-
-    this.#room.jobs.delete(idOf(job));
-    if (givenUp !== undefined)
-      this.#room.change({ kind: "givenUp", name, input: [key] }, (room) => givenUp(room, { name, key }));
-  }
-
-  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
-  #leaseTasks(freeTasks: number): void {
-    const { nowMs } = this.#next;
-    const { leaseMs } = this.#writer;
-
-    for (const job of [...this.#room.jobs.values()]) {
-      // The `givenUp` of an earlier task may have cancelled this one.
-      const isStillSet = this.#room.jobs.get(idOf(job)) === job;
-      if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
-
-      if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
-        if (renewalAtMs(job, leaseMs) <= nowMs) this.#lease(job);
-        continue;
-      }
-
-      const hasCapacity = this.#newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
-      const isDue = this.#writer.inherits(job) || this.#writer.dueAtMsOf(job) <= nowMs;
-      if (!hasCapacity || !isDue) continue;
-
-      // A lease also runs out while the store is away, which says nothing about the task.
-      const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;
-      if (hasLostNode) this.#recoverTask(job);
-      else this.#takeTask(job);
-    }
-  }
-
-  /** The node of an attempt has died or frozen. That may be the fault of the task, which must not bring down one node after another. */
-  #recoverTask(job: Job): void {
-    const { logger, random } = this.#context;
-    const { name, key } = job;
-    const lostAttempts = (job.lostAttempts ?? 0) + 1;
-    const fields = { topic: this.#writer.topic, name, key, lostAttempts };
-
-    if (lostAttempts >= LOST_ATTEMPTS_MAX) {
-      logger.error("task dropped, because its node has failed in each of its last attempts", {
-        ...fields,
-        fix: "check whether the task ends the process, exhausts its memory or blocks it",
-      });
-      this.#steps++;
-      this.#giveUp(job);
-      return;
-    }
-
-    logger.warn("task has lost its node, and starts again", fields);
-
-    const pauseMs = lostPauseMs(lostAttempts, random.fraction());
-    const waiting = { ...waitingJob(job, this.#next.nowMs + pauseMs), lostAttempts };
-    if (pauseMs === 0) this.#takeTask(waiting);
-    else this.#setTask(waiting);
-  }
-
-  #takeTask(job: Job): void {
-    const { ids } = this.#context;
-    const lease = { id: ids.next(), holder: ids.process };
-
-    this.#newTasks++;
-    this.#lease({ ...job, attempts: job.attempts + 1, lease, heir: undefined });
-  }
-
-  #lease(job: Job): void {
-    this.#hasLeases = true;
-    this.#setTask({ ...job, dueAtMs: this.#next.nowMs + this.#writer.leaseMs });
-  }
-
-  #setTask(job: Job): void {
-    this.#steps++;
-    this.#room.jobs.set(idOf(job), job);
   }
 
   #endIfIdle(): void {

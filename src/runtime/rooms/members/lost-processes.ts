@@ -1,5 +1,5 @@
 import { MEMBERS_CODE } from "../cluster/peers.js";
-import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
+import { PROCESS_LEASE_MS, ROOM_LEASE_MS, retryDelayMs } from "../commit/jobs.js";
 import { SEARCHING_NODES } from "../due-work.js";
 import type { RoomHost } from "../room-host.js";
 import type { RoomRoutes } from "../room-routes.js";
@@ -8,8 +8,6 @@ import { readAttendedRooms } from "./attended-rooms.js";
 
 /** Rooms that are read at once. */
 const BATCH = 100;
-
-const RETRY_MS = 2_000;
 
 /** Each node leaves the last sweep to the node before it for this time. */
 const TURN_MS = 10_000;
@@ -21,6 +19,7 @@ interface Progress {
   /** The end of the lease. */
   readonly lostAtMs: number;
   nextSweepAtMs: number;
+  failedSweeps: number;
 }
 
 /**
@@ -55,7 +54,7 @@ export class LostProcesses {
 
     for (const [process, lostAtMs] of leases.lost) {
       const firstAtMs = this.#pattern === undefined ? lostAtMs + ROOM_LEASE_MS : lostAtMs;
-      const progress = this.#progress.get(process) ?? { lostAtMs, nextSweepAtMs: firstAtMs };
+      const progress = this.#progress.get(process) ?? { lostAtMs, nextSweepAtMs: firstAtMs, failedSweeps: 0 };
 
       this.#progress.set(process, progress);
       if (progress.nextSweepAtMs <= context.clock.now()) void this.#proceed(process, progress);
@@ -74,7 +73,7 @@ export class LostProcesses {
       return false;
     });
 
-    if (!isDone) progress.nextSweepAtMs = context.clock.now() + RETRY_MS;
+    if (!isDone) progress.nextSweepAtMs = context.clock.now() + retryDelayMs(++progress.failedSweeps);
     else progress.nextSweepAtMs = isLast ? context.clock.now() + ROOM_LEASE_MS : lastAtMs;
   }
 
