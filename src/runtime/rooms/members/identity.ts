@@ -8,7 +8,7 @@ export const IDENTITY_BYTES_MAX = 4_000;
 
 const connections = new WeakMap<AttachedSession, string>();
 
-/** The id of the member that a channel belongs to. Other clients may see it, so it reveals neither the user nor the client's name. */
+/** The id of the member that a channel belongs to. It is a hash, because other clients may see it, and a client's name is secret. */
 export function memberIdOf({ client, session }: AttachedChannel, ids: Ids): string {
   if (client.userId !== undefined) return clientKeyOf({ ...client, name: undefined });
   if (client.name !== undefined) return clientKeyOf(client);
