@@ -63,13 +63,14 @@ export class NodeStatuses implements Subscriber {
   }
 
   start(): void {
-    const { pubsub, clock, periodMs } = this.#context;
+    const { pubsub, clock, clusterClock, periodMs } = this.#context;
     const unwatch = pubsub.watch((event) => {
       if (event.type === "node_down") this.#forget(event.node);
       if (event.type === "node_up") this.#publishSoon();
     });
 
     this.#cancels = [clock.every(periodMs, () => this.#nextPeriod()), unwatch];
+    clusterClock.tick(periodMs);
     this.publish();
   }
 
@@ -197,6 +198,8 @@ export class NodeStatuses implements Subscriber {
   }
 
   #nextPeriod(): void {
+    this.#context.clusterClock.tick(this.#context.periodMs);
+
     const { clock, periodMs } = this.#context;
     const forgetMs = clock.monotonic() - forgetPeriods * this.#interval * periodMs;
     for (const [name, { measuredAtMs }] of this.#others) {
