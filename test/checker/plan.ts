@@ -121,7 +121,14 @@ function chooseFaults(
   if (fixed !== undefined) return fixed.filter(isPossible);
 
   const random = new Prng(seed, "faults");
-  return Array.from({ length: faultsPerRun }, () => pickFrom(faults.filter(isPossible), random));
+  const possible = faults.filter(isPossible);
+  const chosen = Array.from({ length: faultsPerRun }, () => pickFrom(possible, random));
+
+  // Few runs can have the faults of a single workload, so chance alone would hardly choose them.
+  const own = possible.filter(
+    (fault) => fault.workloads?.length === 1 || workload.setups.some(({ role }) => role === fault.needs),
+  );
+  return own.length > 0 && random.chance(0.5) ? chosen.with(-1, pickFrom(own, random)) : chosen;
 }
 
 function chooseWorkload(seed: number, { workload, release, clientRelease, deployFrom }: Choices): Workload {
@@ -130,7 +137,6 @@ function chooseWorkload(seed: number, { workload, release, clientRelease, deploy
     .filter((name) => name !== currentRelease);
   const haveAllRooms = earlier.every((name) => releasesWithStores.includes(name));
   const possible = workloads
-    .filter(({ isOnlyByName }) => !isOnlyByName)
     .filter(({ needsStore }) => haveAllRooms || !needsStore)
     .filter(({ needsCurrentRelease }) => earlier.length === 0 || !needsCurrentRelease);
 

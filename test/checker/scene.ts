@@ -63,8 +63,6 @@ export interface Workload {
   readonly needsStore?: boolean;
   /** Whether earlier releases lack the promises that it judges. The seed then does not choose it for them. */
   readonly needsCurrentRelease?: boolean;
-  /** Whether only `--workload` chooses it. One more choice for the seeds would change the plan of each. */
-  readonly isOnlyByName?: boolean;
   /** Its faults, instead of those that the seed would choose. */
   readonly faults?: readonly Fault[];
   /** Its code on the nodes. */

@@ -15,7 +15,7 @@ export const members: Workload = {
   name: "members",
   setups: [],
   needsStore: true,
-  isOnlyByName: true,
+  needsCurrentRelease: true,
   parts: { club: {} },
 
   async start(scene) {
