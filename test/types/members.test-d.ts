@@ -71,3 +71,11 @@ await endpoint.room(topic).call("typo");
 await endpoint.room(topic).call("count", { by: "one" });
 // @ts-expect-error this room lacks the action
 await endpoint.room("lobby").call("deal");
+
+// A state can have the fields of a reply.
+channel()
+  .state(() => ({ status: "open", response: 0 }))
+  .timer(
+    "close",
+    (room) => void expectTypeOf(room.state).toEqualTypeOf<{ status: string; response: number }>(),
+  );

@@ -304,7 +304,8 @@ export interface Channel<
    * ```
    */
   state<State>(
-    initial: (topic: string) => State | Reply<"error"> | PromiseLike<State | Reply<"error">>,
+    // With `Reply<"error">`, the field `status` of a state would keep its literal type.
+    initial: (topic: string) => State | Reply | PromiseLike<State | Reply>,
     options?: StateOptions<NoInfer<State>>,
   ): Channel<Sends, Assigns, Params, Joined, Pushes, History, RoomTypes<State, State, Nothing>>;
 
