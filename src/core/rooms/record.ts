@@ -14,7 +14,7 @@ export const REPEAT_WINDOW_MS = 120_000;
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
 export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
 
-/** The due time of a job that waits for something else than time. */
+/** The due time of a connected member's leave. */
 export const NEVER_MS = 100_000_000_000_000;
 
 /** All that a room is after one commit. It is immutable. Without `derivation`, this is what the store holds in format 1. */

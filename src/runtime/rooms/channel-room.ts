@@ -139,7 +139,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     this.#entry.close();
   }
 
-  /** The reply comes too late for a client that shows the change already: on top of the state before it, the change would count twice. */
+  /** The new state precedes the reply. Without this event, the client would apply its optimistic change to a state that has it already. */
   #reportWhenCounted(channel: AttachedChannel, { id }: ActionRequest, reply: Promise<Reply>): void {
     const { room } = this.#entry;
     const pushId = channel.call?.pushId;

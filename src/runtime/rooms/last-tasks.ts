@@ -12,7 +12,7 @@ import { StoredRoom } from "./store/stored-room.js";
 
 const PREFIX = "phx_last:";
 
-/** The room of last tasks ends this long after they have. */
+/** The room of last tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;
 
 /** The topic of the ended room. Undefined if `key` is no room of last tasks. */

@@ -120,8 +120,8 @@ export class RoomEntry {
     const reply = beginsRoom ? await upkeep.use() : OK;
     if (reply.status !== "ok") return reply;
 
-    const entry = await this.#enter(channel, upkeep);
-    if (entry !== undefined) return entry;
+    const enterRefusal = await this.#enter(channel, upkeep);
+    if (enterRefusal !== undefined) return enterRefusal;
 
     await room.clients.prepareToAdd();
     if (this.#fate.kind !== "alive") return undefined;

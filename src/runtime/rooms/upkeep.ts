@@ -174,13 +174,18 @@ export class Upkeep {
     else if (!hasUnsentOutput) void this.#beginForClients();
   }
 
-  /** If the next room may refuse the clients, they join again, and learn the reason from the reply. */
+  /** Begins the next room. If the application forbids that, the clients join again, and learn the reason from the reply. */
   async #beginForClients(): Promise<void> {
     const { clients, definition } = this.room;
-    const reply = definition.onlyExisting ? undefined : await this.use();
+    if (definition.onlyExisting) {
+      clients.dismiss("lost");
+      return;
+    }
 
-    const hasBegunOrMayBegin = reply?.status === "ok" || reply instanceof Refusal;
-    if (!hasBegunOrMayBegin) clients.dismiss("lost");
+    // After any other failure, the next tick tries again.
+    const reply = await this.use();
+    const isRefusedByApplication = reply.status !== "ok" && !(reply instanceof Refusal);
+    if (isRefusedByApplication) clients.dismiss("lost");
   }
 
   /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */

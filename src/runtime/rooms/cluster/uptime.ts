@@ -7,7 +7,7 @@ interface StoreHealth {
   readonly sinceOutageMs: number;
 }
 
-/** For how long members have been able to connect, as far as this node knows. A wrong result is too short, and only delays a leave. */
+/** For how long members have been able to connect, as far as this node knows. In doubt it is too short, which only delays a leave. */
 export class Uptime {
   readonly #clock: RoomContext["clock"];
   readonly #restMs: () => number;

@@ -116,7 +116,7 @@ export class NextCommit {
     const { status, outputBytes, removed } = this.#room;
     const isLarge = outputBytes > this.#room.outputBytesMax;
     const isSlow = this.#steps > 0 && this.#context.clock.monotonic() - this.#beganAtMs >= SLICE_MS;
-    // Clients get all broadcasts of the commit that closes their channels.
+    // Clients get all broadcasts of the commit that closes their channels, so later actions must not share it.
     const closesChannels = status === "ending" || removed.length > 0;
     return closesChannels || isLarge || isSlow || this.#steps >= STEPS_MAX;
   }
@@ -185,7 +185,7 @@ export class NextCommit {
       broadcasts,
       replies: this.#replies,
       repeated: this.#repeated.length > 0 ? this.#repeated : undefined,
-      // At the end of the room, they get the last state like the others.
+      // If the room ends too, removed members get the last state like the others.
       removed: removed.length > 0 && status === "open" ? removed : undefined,
       endsRoom: status === "ending",
     };

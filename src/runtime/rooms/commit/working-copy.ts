@@ -77,7 +77,7 @@ export class WorkingCopy {
   readonly members = new Map<string, MemberJob>();
   /** The members that have left in this commit. */
   readonly left: MemberJob[] = [];
-  /** The ids of those that did not leave by being away. */
+  /** The ids of the members that a callback has removed with `room.remove`. */
   readonly removed: string[] = [];
   /** The tasks that the ending callback has started. */
   lastTasks: readonly Job[] = [];
@@ -110,7 +110,7 @@ export class WorkingCopy {
     this.status = base?.status === "open" ? "open" : "absent";
     this.outbox = outbox;
 
-    // The writer has handed over the last tasks of an earlier room.
+    // The job with an earlier room's last tasks is dropped, because the writer has just handed them over.
     for (const job of base?.jobs ?? []) {
       if (isMemberJob(job)) this.members.set(job.key, job);
       else if (job.last === undefined) this.jobs.set(idOf(job), job);
@@ -192,7 +192,10 @@ export class WorkingCopy {
     if (refusal !== undefined) return refusal;
 
     this.#apply(change.state, effects);
-    for (const { key } of effects.left) if (kind !== "leave" || key !== member?.id) this.removed.push(key);
+
+    // A member whose waiting time has run out may rejoin by itself, so it does not count as removed.
+    const timedOutId = kind === "leave" ? member?.id : undefined;
+    for (const { key } of effects.left) if (key !== timedOutId) this.removed.push(key);
 
     this.outputBytes += outputBytes;
     return reply;

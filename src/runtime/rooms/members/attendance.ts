@@ -102,8 +102,9 @@ export class Attendance {
   #correct(member: string): void {
     if (this.#requests.has(member) || this.#unsettled.has(member)) return;
 
-    const isRecorded = this.#recorded.get(member);
-    if (isRecorded !== undefined && isRecorded !== this.#channels.has(member)) this.#report(member);
+    const isConnectedHere = this.#channels.has(member);
+    const isRecordWrong = this.#recorded.has(member) && this.#recorded.get(member) !== isConnectedHere;
+    if (isRecordWrong) this.#report(member);
     if (!this.isActive) this.#host.attendedRooms.delete(this.#room.topic);
   }
 
