@@ -16,6 +16,8 @@ export type { LogFields, Logger } from "./contracts/logger.js";
 export type { PubSubAdapter, PubSubEvent, PubSubHost } from "./contracts/pubsub-adapter.js";
 export type {
   DueRoom,
+  RoomNames,
+  RoomNamesRequest,
   RoomStore,
   RoomStoreHost,
   RoomWrite,

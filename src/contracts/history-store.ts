@@ -60,6 +60,11 @@ export interface HistoryStore {
    * broadcast again if its client repeats it at a newer node.
    */
   has?(topic: string, id: string): boolean;
+  /**
+   * Removes all messages of a topic, which need not be open. When it resolves, no node replays them any more. A client that resumes from
+   * before an erased message is told `recovered: false`. Only operators need it.
+   */
+  erase?(topic: string): Promise<void>;
   /** Hands over to other nodes, within a bound, and frees everything. */
   stop(): Promise<void>;
 }

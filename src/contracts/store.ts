@@ -23,6 +23,8 @@ export interface Store {
    * `simurgh restored` calls it. Rejects like `rooms`.
    */
   markRestored?(): Promise<void>;
+  /** Does what `HistoryStore.erase` does, without a node. `simurgh rooms erase` calls it. Rejects like `rooms`. */
+  eraseHistory?(topic: string): Promise<void>;
 }
 
 /** What a node passes to the history of its store. */
@@ -108,6 +110,15 @@ export interface RoomStore {
    */
   due(fromMs: number, untilMs: number, limit: number): Promise<readonly DueRoom[]>;
 
+  /**
+   * A page of the names that have a record, in any order. The pages together MUST name each room that exists all the while, and MAY
+   * name one twice. A page MAY be short or empty, so that its cost does not grow with the number of rooms. Only operators need it.
+   */
+  list?(request: RoomNamesRequest): Promise<RoomNames>;
+
+  /** Removes the entries of a room's log before a version, at once. Only operators need it. */
+  eraseLog?(room: string, beforeVersion: number): Promise<void>;
+
   /** Releases everything. MUST NOT wait for a server that does not answer. */
   close(): Promise<void>;
 }
@@ -136,6 +147,25 @@ export interface RoomWrite {
   readonly entry: string;
   /** When the room needs a node, for example for a timer, in whole milliseconds since 1970. Undefined: never. */
   readonly dueAtMs: number | undefined;
+}
+
+/** Which names `RoomStore.list` is asked for. */
+export interface RoomNamesRequest {
+  /** Only names that begin with this text. */
+  readonly prefix: string;
+  /** That of the page before, which another process may have read. Undefined: the first page. */
+  readonly cursor: string | undefined;
+  /** The most names of the page, from 1 to 1,000. */
+  readonly limit: number;
+}
+
+/** One page of `RoomStore.list`. */
+export interface RoomNames {
+  readonly names: readonly string[];
+  /** Continues the list. Undefined: this is the last page. */
+  readonly cursor: string | undefined;
+  /** Records that may belong to this page, but of whose names the store has only a hash. */
+  readonly unnamed?: number | undefined;
 }
 
 /** A room that needs a node. */
