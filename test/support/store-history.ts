@@ -112,6 +112,11 @@ export async function pushThrough(store: simurgh.Store, fault: () => Promise<voi
   for (let round = 0; round < 5; round++) await pushAll(clients, 3);
   await Promise.all([pushAll(clients, 10), fault()]);
   await pushAll(clients, 10);
+
+  // A push that has timed out may still arrive. Once a later one is confirmed, the clients have all that they will get.
+  const refusalsBefore = clients.flatMap(({ refusals }) => refusals);
+  await pushAll(clients, 1);
+  expect(clients.flatMap(({ refusals }) => refusals)).toEqual(refusalsBefore);
   await untilCaughtUp(clients);
 
   expect(clients.flatMap((client) => faultsOf(client, clients))).toEqual([]);

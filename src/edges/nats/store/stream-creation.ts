@@ -1,10 +1,14 @@
 /** Finds a stream of the store, or creates it within what the servers and the account allow. */
 
 import { setTimeout as pause } from "node:timers/promises";
+import { settlesWithin } from "../../../runtime/settles-within.js";
+import { systemClock } from "../../system/clock.js";
 import { hasCode, jetStreamCodes, unlessCode } from "../connection/nats-errors.js";
 import { type Client, callApi, type StreamConfig, type StreamInfo } from "./jetstream-api.js";
 
 const OPEN_ATTEMPTS = 3;
+
+const ASK_AGAIN_MS = 300;
 
 /** A cluster refuses the name of a new stream a moment before its servers can describe the stream. */
 const NEW_STREAM = { attempts: 25, pauseMs: 100 };
@@ -24,8 +28,13 @@ interface AccountInfo {
   readonly tiers?: Readonly<Record<string, { readonly limits: AccountLimits }>>;
 }
 
-export function findStream(client: Client, name: string): Promise<StreamInfo | undefined> {
-  return unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${name}`));
+/** While a stream has no leader, its servers drop this question. So it is repeated until one of the requests has a result. */
+export async function findStream(client: Client, name: string): Promise<StreamInfo | undefined> {
+  const ask = () => unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${name}`));
+
+  let answer = ask();
+  while (!(await settlesWithin(systemClock, ASK_AGAIN_MS, answer))) answer = Promise.race([answer, ask()]);
+  return answer;
 }
 
 /** If several nodes create a stream at the same moment, as at the first start, a cluster may leave one of them without an answer. */
