@@ -112,12 +112,18 @@ export interface Job {
   readonly failedAttempts?: number;
   /** The latest attempts of a task, in a row, during which its node has died or frozen. Undefined: none. */
   readonly lostAttempts?: number;
+  /** Why the latest failed attempt has failed. Only operators read it. */
+  readonly lastError?: string | undefined;
+  /** Set if the job was given up. See `given-up.ts`. */
+  readonly givenUpAtMs?: number;
   /** The running attempt of a task. Only this attempt may commit. */
   readonly lease?: Lease;
   /** The node that may take a task before it is due, because a stopping node has left it the task. */
   readonly heir?: string | undefined;
   /** Set if the job is the leave of a member. See `members.ts`. */
   readonly member?: StoredMember;
+  /** Set for a member that was connected when it was exported. Its waiting time begins when a node runs the job. */
+  readonly isImported?: boolean;
   /** Set if the job is to hand over the last tasks of a room. Its key is the tag of the commit that has ended that room. */
   readonly last?: LastTasks;
 }
@@ -160,18 +166,18 @@ export interface Commit {
   readonly removed?: readonly string[] | undefined;
   /** By `room.end()`. */
   readonly endsRoom: boolean;
+  /** By an operator. The room ends without a last state. */
+  readonly erasesRoom?: boolean | undefined;
+}
+
+/** A commit without broadcasts and replies. */
+export function silentCommit({ version, tag }: Pick<RoomHead, "version" | "tag">, parent?: string): Commit {
+  const output = { broadcasts: [], replies: [], endsRoom: false };
+  return { format: ROOM_FORMAT, version, tag, parent: parent ?? null, ...output };
 }
 
 /** The entry for a write that is no commit of a room. No lineage leads to it. */
-export const EMPTY_ENTRY = JSON.stringify({
-  format: ROOM_FORMAT,
-  version: 0,
-  tag: "",
-  parent: null,
-  broadcasts: [],
-  replies: [],
-  endsRoom: false,
-} satisfies Commit);
+export const EMPTY_ENTRY = JSON.stringify(silentCommit({ version: 0, tag: "" }));
 
 export interface RoomBroadcast {
   readonly event: string;
@@ -189,8 +195,8 @@ export type StoredReply = readonly [id: string, status: string, response?: Json,
 const OUTBOX_RETRY_MS = 1_000;
 
 /** When a room needs a node, even if no client uses it. Undefined: never. */
-export function dueAtOf(record: RoomRecord): number | undefined {
-  const times = record.jobs.map((job) => job.dueAtMs);
+export function dueAtOf(record: Omit<RoomHead, "format">): number | undefined {
+  const times = record.jobs.filter((job) => job.givenUpAtMs === undefined).map((job) => job.dueAtMs);
   if (record.outbox.length > 0) times.push(record.committedAtMs + OUTBOX_RETRY_MS);
 
   // A room with members, or with work to do, does not expire.

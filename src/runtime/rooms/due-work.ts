@@ -1,3 +1,4 @@
+import { isGivenUp } from "../../core/rooms/given-up.js";
 import { dueAtOf, type Job, type RoomRecord } from "../../core/rooms/record.js";
 import type { RoomDefinition } from "../session/room-definition.js";
 import type { Need } from "./cluster/peers.js";
@@ -52,7 +53,7 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
       sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
-  const hasOtherWork = record.outbox.length > 0 || record.jobs.length === 0;
+  const hasOtherWork = record.outbox.length > 0 || record.jobs.every(isGivenUp);
   const otherAtMs = hasOtherWork ? dueAtOf({ ...record, jobs: [] }) : undefined;
   return { ownAtMs, sharedAtMs: Math.min(sharedAtMs, otherAtMs ?? sharedAtMs) };
 }

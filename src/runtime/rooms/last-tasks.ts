@@ -4,55 +4,30 @@
  */
 
 import type { Logger } from "../../contracts/logger.js";
-import { headOf, ROOM_FORMAT, type RoomRecord } from "../../core/rooms/record.js";
+import { endedTopicOf } from "../../core/rooms/last-task-names.js";
+import { type RoomRecord, silentCommit } from "../../core/rooms/record.js";
 import { SimurghError } from "../errors.js";
 import type { RoomDefinition, UntypedTask } from "../session/room-definition.js";
 import type { RoomHost } from "./room-host.js";
+import { lastTaskRoomsOf } from "./store/last-task-rooms.js";
 import { StoredRoom } from "./store/stored-room.js";
-
-const PREFIX = "phx_last:";
 
 /** The room of last tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;
-
-/** The topic of the ended room. Undefined if `key` is no room of last tasks. */
-export function endedTopicOf(key: string): string | undefined {
-  return key.startsWith(PREFIX) ? key.slice(key.indexOf(":", PREFIX.length) + 1) : undefined;
-}
 
 /** Stores the rooms of the last tasks that a record holds, and starts them. It can run again. */
 export async function handOverLastTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
   const { context, store } = host;
 
-  for (const { key: endTag, last } of record.jobs) {
-    if (last === undefined) continue;
-
-    const stateOfRecord = record.tag === endTag ? record.state : undefined;
-    const { tasks: jobs, stateVersion, state = stateOfRecord } = last;
-    if (state === undefined) {
+  for (const { name, record: first } of lastTaskRoomsOf(topic, record, context.ids)) {
+    if (first === undefined) {
       context.logger.error("last tasks dropped, because a node of 0.3.0 has replaced their state", { topic });
       continue;
     }
 
-    const key = `${PREFIX}${endTag}:${topic}`;
-    const first = { format: ROOM_FORMAT, version: 1, tag: context.ids.next() } as const;
-    const room: RoomRecord = {
-      ...headOf(record),
-      ...first,
-      status: "open",
-      epoch: first.tag,
-      revision: 1,
-      state,
-      stateVersion,
-      jobs,
-      outbox: [],
-      lastMembers: undefined,
-    };
-
     // A conflict means that another writer has stored the same.
-    const commit = { ...first, parent: null, broadcasts: [], replies: [], endsRoom: false };
-    await new StoredRoom(store, key, context).write(undefined, room, commit);
-    host.runDueWork(key);
+    await new StoredRoom(store, name, context).write(undefined, first, silentCommit(first));
+    host.runDueWork(name);
   }
 }
 

@@ -348,6 +348,7 @@ export class OpenRoom {
     peers.sawCommit(pubsub.nodeName);
     counters.commits_total++;
     counters.late_timers_total += proposal.lateTimers;
+    counters.given_up_total += proposal.givenUp;
     memory.logged(entryBytes);
     this.#hasDueWork ||= hasLastTasks(record);
 
@@ -427,6 +428,7 @@ export class OpenRoom {
     if (hasGap) this.#replies.forget();
 
     for (const commit of commits) {
+      if (commit.erasesRoom) this.#replies.forget();
       this.#replies.add(commit);
       for (const [id] of commit.replies) this.#queue.delete(id);
     }

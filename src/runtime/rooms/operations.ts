@@ -85,6 +85,8 @@ export interface TaskEnd extends Identified {
   readonly lease: string;
   /** `released`: the attempt has not failed, and a node should take the task again at once. */
   readonly outcome: "done" | "failed" | "released";
+  /** Why it has failed. */
+  readonly error?: string | undefined;
 }
 
 /** The memory of an operation that waits. */

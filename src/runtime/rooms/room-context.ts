@@ -14,6 +14,8 @@ export class RoomCounters {
   conflicts_total = 0;
   /** Timers that fired more than a second late. */
   late_timers_total = 0;
+  /** Timers and tasks that were given up. */
+  given_up_total = 0;
   store_errors_total = 0;
   /** Rooms whose clients were told that they have missed something. */
   losses_total = 0;

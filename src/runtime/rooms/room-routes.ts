@@ -1,11 +1,12 @@
 import type { Logger } from "../../contracts/logger.js";
+import { endedTopicOf } from "../../core/rooms/last-task-names.js";
 import { compileRoutes, type TopicRoutes } from "../../core/socket/routes.js";
 import { SimurghError } from "../errors.js";
 import { invalid } from "../options/option-checks.js";
 import type { SessionHost } from "../session/host.js";
 import { isJoinable } from "../session/joinable-topics.js";
 import type { RoomDefinition, RoomRoute } from "../session/room-definition.js";
-import { endedTopicOf, lastTasksDefinition } from "./last-tasks.js";
+import { lastTasksDefinition } from "./last-tasks.js";
 
 /** Which topics are rooms. A topic is one room for all sockets, so they must agree on its code. */
 export class RoomRoutes {

@@ -96,6 +96,7 @@ export class Announcer implements Audience {
       const { removed } = commit;
       if (removed !== undefined) steps.push(() => this.#clients.dismissMembers(removed));
 
+      if (commit.erasesRoom) steps.push(() => this.#showEnd(undefined));
       // After the newest commit, `#showState` does this.
       if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#showEnd(missedEnd?.last));
     }

@@ -27,6 +27,16 @@ const OLD_STATE = {
   fix: "raise the version of the state and add migrate, or begin without stored rooms: simurgh dev --fresh",
 };
 
+/** Errors are stored with every commit. */
+const ERROR_LENGTH_MAX = 200;
+
+/** What a job keeps of an error: the beginning of its message. */
+export function summaryOf(cause: unknown): string {
+  const [message = ""] = stackOf(cause).split(/\n +at /, 1);
+  // A copy, because a slice would keep the whole stack in memory.
+  return Buffer.from(message.slice(0, ERROR_LENGTH_MAX)).toString();
+}
+
 /** A callback of a room has thrown. */
 export function reportCrash(context: RoomContext, { kind, cause, record }: Crash, fields: LogFields): void {
   const { counters, ids, logger } = context;

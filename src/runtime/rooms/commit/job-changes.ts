@@ -1,3 +1,5 @@
+import { givenUpJob, nameOf } from "../../../core/rooms/given-up.js";
+import { endedTopicOf } from "../../../core/rooms/last-task-names.js";
 import type { Job } from "../../../core/rooms/record.js";
 import type { Reply } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
@@ -18,6 +20,8 @@ import type { WorkingCopy } from "./working-copy.js";
 
 /** Maximum tasks that one commit starts. The others follow with the next commits. */
 const NEW_TASKS_MAX = 100;
+
+const LOST_NODE = "its node has died or frozen";
 
 export interface JobWriter {
   readonly topic: string;
@@ -42,6 +46,7 @@ export class JobChanges {
   steps = 0;
   /** See `Proposal`. */
   newTasks = 0;
+  givenUp = 0;
   hasLeases = false;
 
   readonly #room: WorkingCopy;
@@ -54,6 +59,12 @@ export class JobChanges {
     this.#writer = writer;
     this.#context = context;
     this.#nowMs = nowMs;
+  }
+
+  /** As the application and its operators know it. */
+  get #topic(): string {
+    const { topic } = this.#writer;
+    return endedTopicOf(topic) ?? topic;
   }
 
   #jobWithLease(lease: string): Job | undefined {
@@ -75,17 +86,17 @@ export class JobChanges {
       name: job.name,
       reason,
     });
-    this.endTask({ lease, outcome: "failed" });
+    this.endTask({ lease, outcome: "failed", error: this.#room.explain(reply) });
     return reply;
   }
 
-  endTask({ lease, outcome }: Pick<TaskEnd, "lease" | "outcome">): void {
+  endTask({ lease, outcome, error }: Pick<TaskEnd, "lease" | "outcome" | "error">): void {
     const job = this.#jobWithLease(lease);
     if (job === undefined) return;
 
     this.#room.jobs.delete(idOf(job));
 
-    if (outcome === "failed") this.retryLater(job);
+    if (outcome === "failed") this.retryLater({ ...job, lastError: error });
     if (outcome === "released") this.#releaseTask(job, this.#writer.chooseHeir());
   }
 
@@ -110,7 +121,13 @@ export class JobChanges {
     const failedAttempts = (job.failedAttempts ?? 0) + 1;
 
     if (retriedMs(failedAttempts) >= (this.#writer.definition.retryMs.get(name) ?? 0)) {
-      this.#context.logger.error("timer or task dropped", { topic: this.#writer.topic, name, key, attempts });
+      this.#context.logger.error("timer or task dropped", {
+        topic: this.#topic,
+        name,
+        key,
+        attempts,
+        fix: "mend the cause, and run simurgh rooms retry within 7 days",
+      });
       this.#giveUp(job);
       return;
     }
@@ -119,14 +136,46 @@ export class JobChanges {
     this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), failedAttempts });
   }
 
-  /** The same commit drops the job and tells the room, so the room is told once. */
+  /** The same commit gives the job up and tells the room, so the room is told once. */
   #giveUp(job: Job): void {
     const { name, key } = job;
     const { givenUp } = this.#writer.definition;
 
     this.#room.jobs.delete(idOf(job));
+    this.#room.givenUp.set(idOf(job), givenUpJob(job, this.#nowMs));
+    this.givenUp++;
+
     if (givenUp !== undefined)
       this.#room.change({ kind: "givenUp", name, input: [key] }, (room) => givenUp(room, { name, key }));
+  }
+
+  /** Keeps what fits into the record: first the newest given-up jobs, and then the errors. */
+  limitFailures(): void {
+    const { jobs, givenUp } = this.#room;
+    if (givenUp.size === 0 && ![...jobs.values()].some(({ lastError }) => lastError !== undefined)) return;
+
+    let { spareBytes } = this.#room;
+    const fits = (value: object): boolean => {
+      spareBytes -= Buffer.byteLength(JSON.stringify(value)) + ",".length;
+      return spareBytes >= 0;
+    };
+
+    for (const [id, job] of [...givenUp].reverse()) {
+      if (fits({ ...job, lastError: undefined })) continue;
+
+      givenUp.delete(id);
+      const fields = { topic: this.#topic, name: nameOf(job), key: job.key };
+      this.#context.logger.error("room has no space to keep a given-up timer or task", fields);
+    }
+
+    const limitErrors = <Kept extends Job>(kept: Map<string, Kept>): void => {
+      for (const [id, job] of kept) {
+        const { lastError } = job;
+        if (lastError !== undefined && !fits({ lastError })) kept.set(id, { ...job, lastError: undefined });
+      }
+    };
+    limitErrors(givenUp);
+    limitErrors(jobs);
   }
 
   /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
@@ -160,7 +209,7 @@ export class JobChanges {
     const { logger, random } = this.#context;
     const { name, key } = job;
     const lostAttempts = (job.lostAttempts ?? 0) + 1;
-    const fields = { topic: this.#writer.topic, name, key, lostAttempts };
+    const fields = { topic: this.#topic, name, key, lostAttempts };
 
     if (lostAttempts >= LOST_ATTEMPTS_MAX) {
       logger.error("task dropped, because its node has failed in each of its last attempts", {
@@ -168,14 +217,14 @@ export class JobChanges {
         fix: "check whether the task ends the process, exhausts its memory or blocks it",
       });
       this.steps++;
-      this.#giveUp(job);
+      this.#giveUp({ ...job, lastError: LOST_NODE });
       return;
     }
 
     logger.warn("task has lost its node, and starts again", fields);
 
     const pauseMs = lostPauseMs(lostAttempts, random.fraction());
-    const waiting = { ...waitingJob(job, this.#nowMs + pauseMs), lostAttempts };
+    const waiting = { ...waitingJob(job, this.#nowMs + pauseMs), lostAttempts, lastError: LOST_NODE };
     if (pauseMs === 0) this.#takeTask(waiting);
     else this.#setTask(waiting);
   }

@@ -48,8 +48,11 @@ export function lostPauseMs(lostAttempts: number, fraction: number): number {
 }
 
 /** A job that waits for its next attempt. It has no lease, and no lost attempts. */
-export function waitingJob({ name, key, attempts, failedAttempts = 0 }: Job, dueAtMs: number): Job {
-  return { name, key, attempts, failedAttempts, dueAtMs };
+export function waitingJob(
+  { name, key, attempts, failedAttempts = 0, lastError }: Job,
+  dueAtMs: number,
+): Job {
+  return { name, key, attempts, failedAttempts, lastError, dueAtMs };
 }
 
 /** Identifies a job within its room. */

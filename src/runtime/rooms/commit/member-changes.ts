@@ -77,6 +77,11 @@ export class MemberChanges {
   leave(job: MemberJob): void {
     const { members } = this.#room;
 
+    if (job.isImported) {
+      members.set(job.key, { ...job, isImported: false, dueAtMs: this.#nowMs + this.#afterMs });
+      return;
+    }
+
     const owedMs = job.attempts === 0 ? this.#afterMs : Math.min(this.#afterMs, FURTHER_WAIT_MS_MAX);
     const leftMs = Math.floor(owedMs - this.#writer.uptimeMs());
     if (leftMs > 0) {

@@ -1,5 +1,7 @@
 import type { Change } from "../../../core/rooms/changes.js";
 import { diff } from "../../../core/rooms/diff.js";
+import { keptUntilMs, nameOf } from "../../../core/rooms/given-up.js";
+import { endedTopicOf } from "../../../core/rooms/last-task-names.js";
 import { epochAfter, inStoreEpoch, isAlive } from "../../../core/rooms/lives.js";
 import { isMemberJob, membersOf, visibleOf } from "../../../core/rooms/members.js";
 import {
@@ -25,7 +27,7 @@ import { idOf } from "./jobs.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
 import { jsonBytes } from "./state-size.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
-import { type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
+import { COPIED_STATE_SHARE, type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
 
 /** Maximum operations and timers of one commit. It has fewer if they take a whole slice of time. */
 const STEPS_MAX = 200;
@@ -35,9 +37,6 @@ const LATE_MS = 1_000;
 
 /** A room stays this much longer than `idleMs`, so that a node with clients in it needs to say so only now and then. */
 const IDLE_MARGIN = 1.25;
-
-/** A state fits into a record twice if it takes up to this share of it. */
-const COPIED_STATE_SHARE = 0.25;
 
 /** What a commit must know about the node that writes it. */
 export interface Writer extends StateLimits, JobWriter, MemberWriter {
@@ -59,6 +58,8 @@ export interface Proposal {
   /** From the state of the record before. */
   readonly changes: readonly Change[];
   readonly lateTimers: number;
+  /** Timers and tasks that it gives up. */
+  readonly givenUp: number;
   /** Tasks that this node starts if the commit counts. */
   readonly newTasks: number;
   /** Whether it gives this process a lease, or renews one. */
@@ -169,6 +170,7 @@ export class NextCommit {
     this.#jobs.leaseTasks(freeTasks);
     this.#steps += this.#jobs.steps;
     this.#endIfIdle();
+    this.#jobs.limitFailures();
 
     const base = this.#base;
     const { version, tag } = this.#next;
@@ -195,6 +197,7 @@ export class NextCommit {
       commit,
       changes,
       lateTimers: this.#lateTimers,
+      givenUp: this.#jobs.givenUp,
       newTasks: this.#jobs.newTasks,
       hasLeases: this.#jobs.hasLeases,
     };
@@ -210,7 +213,8 @@ export class NextCommit {
     const reply = this.#room.change({ kind: "timer", name: job.name, input: [job.key], lagMs: 0 }, callback);
 
     // An `error(…)` of the timer itself is no refusal.
-    if (reply instanceof Refusal) this.#jobs.retryLater({ ...job, attempts: job.attempts + 1 });
+    if (reply instanceof Refusal)
+      this.#jobs.retryLater({ ...job, attempts: job.attempts + 1, lastError: this.#room.explain(reply) });
   }
 
   #replyTo(operation: Operation): Reply {
@@ -349,7 +353,7 @@ export class NextCommit {
 
   #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
     const { version, tag, nowMs, definition } = this.#next;
-    const { status, jobs, members, left, outbox } = this.#room;
+    const { status, jobs, givenUp, members, left, outbox } = this.#room;
     const continued = this.#continued;
     const isMigrated = continued === undefined || this.#room.state !== undefined;
     const endsWithMembers = status === "ending" && definition.members !== undefined;
@@ -364,7 +368,8 @@ export class NextCommit {
       state,
       revision: continued === undefined || hasChanged ? version : continued.revision,
       stateVersion: isMigrated ? definition.stateVersion : continued.stateVersion,
-      jobs: status === "open" ? [...jobs.values(), ...members.values()] : this.#lastJobs(),
+      jobs:
+        status === "open" ? [...jobs.values(), ...givenUp.values(), ...members.values()] : this.#lastJobs(),
       outbox,
       committedAtMs: nowMs,
       expiresAtMs: this.#expiresAtMs(),
@@ -374,15 +379,22 @@ export class NextCommit {
 
   #lastJobs(): Job[] {
     const { tag, nowMs, definition } = this.#next;
-    const { lastTasks: tasks, state = null, status } = this.#room;
+    const { lastTasks, givenUp, status } = this.#room;
     const { mayHaveOldNodes, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
+
+    const givenUpTasks = [...givenUp.values()].filter((job) => definition.tasks.has(nameOf(job)));
+    const tasks = [...lastTasks, ...givenUpTasks];
     if (tasks.length === 0) return [];
+
+    // An idle room can end without a callback, which would have migrated its state.
+    const changed = { state: this.#room.state ?? null, stateVersion: definition.stateVersion };
+    const { state, stateVersion } = this.#room.state === undefined ? (this.#base ?? changed) : changed;
 
     // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
     const fitsTwice = jsonBytes.of(state) <= recordBytesMax * COPIED_STATE_SHARE;
     const needsState = status === "absent" || (mayHaveOldNodes && fitsTwice);
 
-    const last = { tasks, state: needsState ? state : undefined, stateVersion: definition.stateVersion };
+    const last = { tasks, state: needsState ? state : undefined, stateVersion };
     return [{ name: "phx_last", key: tag, dueAtMs: nowMs, attempts: 0, last }];
   }
 
@@ -394,8 +406,12 @@ export class NextCommit {
   }
 
   #expiresAtMs(): number | null {
-    const { nowMs, definition } = this.#next;
-    if (this.#room.status !== "open") return nowMs + LOG_MS;
+    const { topic, nowMs, definition } = this.#next;
+    const { status, givenUp } = this.#room;
+    if (status !== "open") return nowMs + LOG_MS;
+
+    // Other rooms pass their given-up tasks on to such a room when they end.
+    if (givenUp.size > 0 && endedTopicOf(topic) !== undefined) return keptUntilMs(givenUp.values());
 
     return definition.idleMs === undefined ? null : nowMs + Math.ceil(definition.idleMs * IDLE_MARGIN);
   }

@@ -1,3 +1,4 @@
+import { type GivenUpJob, isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import { historyIdOf } from "../../../core/rooms/history-id.js";
 import { InheritedNames } from "../../../core/rooms/inherited-names.js";
 import { bytesOfMembers, isMemberJob, type MemberJob } from "../../../core/rooms/members.js";
@@ -11,7 +12,7 @@ import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.
 import type { Member } from "../../session/room-types.js";
 import { failures } from "../failures.js";
 import type { RoomContext } from "../room-context.js";
-import { type CallbackKind, reportCrash } from "./crashes.js";
+import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
 import { edit, migratedStateOf } from "./state.js";
@@ -23,6 +24,12 @@ export const DONE = new Reply("ok", undefined);
 /** A record needs this much for its other fields, and each timer or task for its own beside its name and key. */
 const RECORD_BYTES = 1_000;
 const JOB_BYTES = 200;
+
+/** For the errors and the given-up jobs of a room together. */
+const FAILURES_BYTES_MAX = 256_000;
+
+/** A state fits into a record twice if it takes up to this share of it. */
+export const COPIED_STATE_SHARE = 0.25;
 
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
@@ -73,6 +80,8 @@ interface ChangeOptions {
 export class WorkingCopy {
   /** The timers and tasks. */
   readonly jobs = new Map<string, Job>();
+  /** By the id that each had as a timer or task, the oldest first. */
+  readonly givenUp = new Map<string, GivenUpJob>();
   /** By id, in the order of their entry. */
   readonly members = new Map<string, MemberJob>();
   /** The members that have left in this commit. */
@@ -97,6 +106,7 @@ export class WorkingCopy {
   readonly #base: RoomRecord | undefined;
   /** The broadcasts of earlier commits pile up while the history is unavailable. */
   readonly #isOutboxFull: boolean;
+  #lastThrown: unknown = undefined;
 
   constructor(
     next: CommitHead,
@@ -112,7 +122,10 @@ export class WorkingCopy {
 
     // The job with an earlier room's last tasks is dropped, because the writer has just handed them over.
     for (const job of base?.jobs ?? []) {
+      if (isExpired(job, next.nowMs)) continue;
+
       if (isMemberJob(job)) this.members.set(job.key, job);
+      else if (isGivenUp(job)) this.givenUp.set(idOf({ name: nameOf(job), key: job.key }), job);
       else if (job.last === undefined) this.jobs.set(idOf(job), job);
     }
 
@@ -140,7 +153,26 @@ export class WorkingCopy {
 
   crash({ kind, name }: ChangeOptions, cause: unknown): Reply {
     reportCrash(this.#context, { kind, cause, record: this.#base }, { topic: this.#next.topic, name });
+    this.#lastThrown = cause;
     return failures.crashed;
+  }
+
+  /** Why the latest change has failed with this reply. */
+  explain(reply: Reply): string {
+    return summaryOf(
+      reply === failures.crashed ? this.#lastThrown : (Object(reply.response).reason ?? reply.status),
+    );
+  }
+
+  /** What the record can take of errors and given-up jobs. They never keep the room from growing. */
+  get spareBytes(): number {
+    const { recordBytesMax = Number.POSITIVE_INFINITY } = this.#next.limits;
+    const stateBytes = jsonBytes.of(this.state ?? this.#base?.state ?? null);
+    // The record of an ended room can have its state twice.
+    const copies = this.status === "ending" && stateBytes <= recordBytesMax * COPIED_STATE_SHARE ? 2 : 1;
+    const usedBytes = copies * stateBytes + this.#bytesBesideState({ jobs: new Map(), broadcasts: [] });
+
+    return Math.min(FAILURES_BYTES_MAX, recordBytesMax - usedBytes);
   }
 
   #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
@@ -259,7 +291,7 @@ export class WorkingCopy {
     return partCount.after(before, after) > Math.max(PARTS_MAX, partCount.of(before));
   }
 
-  #bytesBesideState({ jobs, broadcasts }: Effects): number {
+  #bytesBesideState({ jobs, broadcasts }: Pick<Effects, "jobs" | "broadcasts">): number {
     let bytes =
       RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox)) + bytesOfMembers(this.members.values());
 
@@ -306,6 +338,7 @@ export class WorkingCopy {
     this.state = state;
 
     for (const [id, job] of effects.jobs) {
+      this.givenUp.delete(id);
       if (job === undefined) this.jobs.delete(id);
       else this.jobs.set(id, job);
     }

@@ -29,8 +29,12 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
     });
 
   const now = store.now?.bind(store);
+  const list = store.list?.bind(store);
+  const eraseLog = store.eraseLog?.bind(store);
 
   return {
+    ...(list && { list: (request) => limited(() => list(request)) }),
+    ...(eraseLog && { eraseLog: (room, beforeVersion) => limited(() => eraseLog(room, beforeVersion)) }),
     ...(now && { now: () => limited(now) }),
     identity: store.identity,
     dataLossRisk: store.dataLossRisk,

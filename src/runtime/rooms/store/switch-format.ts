@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStore } from "../../../contracts/store.js";
-import { headOf, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record.js";
+import { headOf, type RoomRecord, silentCommit } from "../../../core/rooms/record.js";
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "../../../core/rooms/snapshots.js";
 import { SimurghError } from "../../errors.js";
 import type { RoomContext } from "../room-context.js";
@@ -81,9 +81,8 @@ async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
 
   const [version, tag] = [base.version + 1, ids.next()];
   const record: RoomRecord = { ...headOf(base), state: base.state, version, tag };
-  const commit = { version, tag, parent: base.tag, broadcasts: [], replies: [], endsRoom: false };
 
-  const isWritten = (await room.write(base, record, { format: ROOM_FORMAT, ...commit })) !== undefined;
+  const isWritten = (await room.write(base, record, silentCommit(record, base.tag))) !== undefined;
   // After a conflict, the commit of a node has done the same. In a busy room, this one would never win.
   await room.removeSnapshots(record);
   return isWritten && base.derivation !== undefined;

@@ -2,7 +2,7 @@ import type { Job, RoomRecord } from "../../../core/rooms/record.js";
 import { SimurghError } from "../../errors.js";
 import type { Reply } from "../../result.js";
 import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../session/room-definition.js";
-import { reportCrash } from "../commit/crashes.js";
+import { reportCrash, summaryOf } from "../commit/crashes.js";
 import { isFailedClone, isNewerThanCode } from "../commit/state.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
@@ -237,7 +237,7 @@ class Attempt {
     reportCrash(this.#context, { kind: "task", cause }, { topic: this.#host.topic, name, attempt: attempts });
 
     this.abort("the attempt has failed");
-    this.#submitEnd("failed");
+    this.#submitEnd("failed", summaryOf(cause));
   }
 
   #end(outcome: TaskEnd["outcome"]): void {
@@ -247,7 +247,7 @@ class Attempt {
     this.#submitEnd(outcome);
   }
 
-  #submitEnd(outcome: TaskEnd["outcome"]): void {
+  #submitEnd(outcome: TaskEnd["outcome"], error?: string): void {
     const id = this.#context.ids.next();
     this.#host.end({
       kind: "task-end",
@@ -255,6 +255,7 @@ class Attempt {
       deadlineMs: Number.POSITIVE_INFINITY,
       lease: this.#lease,
       outcome,
+      error,
     });
   }
 }
