@@ -41,6 +41,8 @@ import type { FleetOptions } from "./runtime/options/option-groups.js";
 import { optionTables } from "./runtime/options/option-tables.js";
 import { checkNames } from "./runtime/options/read-options.js";
 import { andThen } from "./runtime/result.js";
+import { adminHostOf, storedRooms } from "./runtime/rooms/admin/stored-rooms.js";
+import type { StoredRooms } from "./runtime/rooms/admin/stored-rooms-types.js";
 import { roomHandle } from "./runtime/rooms/room-handle.js";
 import type { ChannelsOf } from "./runtime/session/channel-contract.js";
 import type { RoomHandle } from "./runtime/session/room-types.js";
@@ -234,6 +236,10 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
 
     if (history === undefined) throw invalid("no channel has history: add .history(…) to one");
     return history.read(topic, since);
+  }
+
+  get storedRooms(): StoredRooms {
+    return storedRooms(() => adminHostOf(this.rooms));
   }
 
   room(topic: string): RoomHandle {

@@ -16,6 +16,7 @@ import type { MountOptions } from "./runtime/mount-options.js";
 import type { FleetOptions, FrontBalancer } from "./runtime/options/option-groups.js";
 import type { PresenceStats } from "./runtime/presence/node-presence.js";
 import type { AnyPresence } from "./runtime/presence/presence-types.js";
+import type { StoredRooms } from "./runtime/rooms/admin/stored-rooms-types.js";
 import type { RoomStats } from "./runtime/rooms/node-rooms.js";
 import type { EventOf, PayloadOf, RoomAt } from "./runtime/session/channel-contract.js";
 import type { EventPayload } from "./runtime/session/channel-types.js";
@@ -170,6 +171,16 @@ export interface Endpoint {
    * ```
    */
   room(topic: string): RoomHandle;
+
+  /**
+   * What `simurgh rooms` does: lists, exports, imports, repairs and erases the rooms in the store. It needs a started endpoint.
+   *
+   * @example
+   * ```ts
+   * await endpoint.storedRooms.erase("inbox:42");
+   * ```
+   */
+  readonly storedRooms: StoredRooms;
 
   /**
    * Closes all connections with this socket id, on every node.

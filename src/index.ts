@@ -113,6 +113,20 @@ export {
   type Stop,
   stop,
 } from "./runtime/result.js";
+export type {
+  ImportInput,
+  ImportOptions,
+  ImportResult,
+  JobDetails,
+  MemberDetails,
+  RetryJobsOptions,
+  RoomDetails,
+  RoomPage,
+  RoomPageOptions,
+  RoomSummary,
+  SetStateOptions,
+  StoredRooms,
+} from "./runtime/rooms/admin/stored-rooms-types.js";
 export type { RoomStats } from "./runtime/rooms/node-rooms.js";
 export {
   type AnyChannel,

@@ -86,7 +86,10 @@ export type WriteFault = (write: RoomWrite, passOn: () => Promise<boolean>) => P
 /** A node whose ways to the other nodes and to the store can fail. Each way takes a millisecond. */
 export class RoomNode {
   readonly name: string;
-  readonly endpoint: Pick<Endpoint, "drain" | "room" | "stats" | "stop" | "subscribe">;
+  readonly endpoint: Pick<
+    Endpoint,
+    "drain" | "room" | "stats" | "stop" | "storedRooms" | "history" | "subscribe"
+  >;
   readonly log: string[] = [];
   readonly topics = new Set<string>();
   host: PubSubHost | undefined;
@@ -223,6 +226,9 @@ export class RoomNode {
       return entries;
     };
 
+    const list = store.list?.bind(store);
+    const eraseLog = store.eraseLog?.bind(store);
+
     return {
       identity: store.identity,
       isNew: store.isNew,
@@ -236,6 +242,8 @@ export class RoomNode {
       write: (given) => request(() => write(given)),
       remove: (room, tag) => request(() => store.remove(room, tag)),
       due: (fromMs, untilMs, limit) => request(() => store.due(fromMs, untilMs, limit)),
+      ...(list && { list: (page) => request(() => list(page)) }),
+      ...(eraseLog && { eraseLog: (room, before) => request(() => eraseLog(room, before)) }),
       close: () => store.close(),
     };
   }

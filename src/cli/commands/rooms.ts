@@ -1,59 +1,205 @@
 import { Argument, type Command } from "commander";
-import { hostWithoutNode } from "../../edges/servers/host-without-node.js";
-import { systemRandom } from "../../edges/system/random.js";
 import { SimurghError } from "../../runtime/errors.js";
-import { Pacer } from "../../runtime/pacer.js";
-import { Ids } from "../../runtime/rooms/room-context.js";
+import type { AdminHost } from "../../runtime/rooms/admin/admin-host.js";
+import { PAGE_MAX } from "../../runtime/rooms/admin/room-names.js";
+import { roomNotFound } from "../../runtime/rooms/admin/set-state.js";
+import { storedRooms } from "../../runtime/rooms/admin/stored-rooms.js";
+import type {
+  ImportOptions,
+  RetryJobsOptions,
+  RoomPage,
+  RoomSummary,
+  SetStateOptions,
+  StoredRooms,
+} from "../../runtime/rooms/admin/stored-rooms-types.js";
 import { readFormat } from "../../runtime/rooms/store/store-format.js";
 import { switchFormat } from "../../runtime/rooms/store/switch-format.js";
-import { createStore } from "../store.js";
+import { wholeNumber } from "../options.js";
+import { withAnyStore, withUsedStore } from "../rooms/open-rooms.js";
+import { detailTables, listTable, stateText } from "../rooms/room-tables.js";
+import { countsOf, exportToOutput, importFrom, openInput, readState } from "../rooms/transfer.js";
 import { type StoreOptions, withStoreOptions } from "./restored.js";
 
 const help = `
-It reads the address of the store from the same variable as "simurgh node". The nodes can keep running.
+These commands read the address of the store from the same variable as "simurgh node". The nodes can keep running.
 
-Example:
-  DATABASE_URL=postgresql://… simurgh rooms format 2 --store postgres`;
+Examples:
+  simurgh rooms list 'game:*' --store files
+  simurgh rooms export --store files > rooms.jsonl
+  DATABASE_URL=postgresql://… simurgh rooms import rooms.jsonl --store postgres`;
+
+const PATTERN = "a topic, or its beginning followed by *";
+const anyWhole = wholeNumber(0, Number.MAX_SAFE_INTEGER);
+
+interface Options extends StoreOptions {
+  readonly json?: boolean;
+}
+
+interface ListOptions extends Options {
+  readonly limit: number;
+  readonly cursor?: string;
+  readonly givenUp?: boolean;
+}
 
 export function addRooms(program: Command): void {
-  const format = program
+  const family = program
     .command("rooms")
-    .summary("work on the rooms in a store")
-    .command("format")
-    .summary("show or switch the format of large rooms")
-    .description(
-      "Shows or switches the format of large rooms. Format 2 stores only their changes. Simurgh 0.3.0 needs format 1.",
-    )
-    .addArgument(new Argument("[format]", "the format to switch to").choices(["1", "2"]))
-    .addHelpText("after", help);
+    .description("work on the rooms in a store")
+    .addHelpText("afterAll", help);
+  const add = (name: string, about: string) => withStoreOptions(family.command(name).description(about));
+  const addWithJson = (name: string, about: string) => add(name, about).option("--json", "print JSON");
 
-  withStoreOptions(format).action(async (wanted: string | undefined, options: StoreOptions) => {
-    process.stdout.write(`${await showOrSwitch(wanted, options)}\n`);
+  addWithJson("list", "list rooms, a page at a time")
+    .argument("[pattern]", PATTERN, "*")
+    .option("--limit <count>", "the most rooms of the page", wholeNumber(1, PAGE_MAX), 100)
+    .option("--cursor <cursor>", "continue after the page that printed this cursor")
+    .option("--given-up", "only rooms with timers or tasks that were given up")
+    .action(list);
+
+  addWithJson("show", "show the state, members, timers and tasks of a room")
+    .argument("<topic>")
+    .option("--state", "print only the state, as set takes it")
+    .action(show);
+
+  add("export", "print rooms as JSON Lines")
+    .argument("[pattern]", PATTERN, "*")
+    .action((pattern: string, options: Options) =>
+      withRooms(options, (rooms) => exportToOutput(rooms, pattern)),
+    );
+
+  addWithJson("import", "store the rooms of an export")
+    .argument("<file>", "the export, or - for the standard input")
+    .option("--pattern <pattern>", `only these rooms: ${PATTERN}`)
+    .option("--replace", "overwrite the rooms that the store has already")
+    .action(importFile);
+
+  addWithJson("set", "replace the state of a room")
+    .argument("<topic>")
+    .argument("<file>", "the new state as JSON, or - for the standard input")
+    .option(
+      "--state-version <version>",
+      "the version of the new state (default: that of the stored one)",
+      anyWhole,
+    )
+    .option("--if-revision <revision>", "fail if the room has another revision by now", anyWhole)
+    .action(set);
+
+  addWithJson("erase", "remove a room, its log and its history for good").argument("<topic>").action(erase);
+
+  addWithJson("retry", "start timers and tasks again that were given up")
+    .argument("<pattern>", PATTERN)
+    .option("--name <name>", "only those of this name")
+    .option("--key <key>", "only those with this key")
+    .action(retry);
+
+  add(
+    "format",
+    "Shows or switches the format of large rooms. Format 2 stores only their changes. Simurgh 0.3.0 needs format 1.",
+  )
+    .summary("show or switch the format of large rooms")
+    .addArgument(new Argument("[format]", "the format to switch to").choices(["1", "2"]))
+    .action((wanted: string | undefined, options: Options) =>
+      withUsedStore(options, async (host) => {
+        process.stdout.write(`the store ${options.store} has format ${await showOrSwitch(host, wanted)}\n`);
+      }),
+    );
+}
+
+function withRooms(options: Options, work: (rooms: StoredRooms) => Promise<void>): Promise<void> {
+  return withUsedStore(options, (host) => work(storedRooms(() => host)));
+}
+
+function print({ json }: Options, result: object, text: string): void {
+  process.stdout.write(json === true ? `${JSON.stringify(result)}\n` : text);
+}
+
+function list(pattern: string, options: ListOptions): Promise<void> {
+  return withRooms(options, async (rooms) => {
+    const page = await fullPage(rooms, pattern, options);
+    print(options, page, listTable(page.rooms));
+    if (options.json) return;
+
+    for (const reason of page.unreadable) process.stderr.write(`cannot be read: ${reason}\n`);
+    if (page.cursor !== null) process.stderr.write(`next page: --cursor ${page.cursor}\n`);
   });
 }
 
-async function showOrSwitch(
-  wanted: string | undefined,
-  { store: choice, prefix, schema }: StoreOptions,
-): Promise<string> {
-  const { clock } = hostWithoutNode;
-  const context = { clock, ids: new Ids(systemRandom), pacer: new Pacer(clock) };
-  const store = await createStore(choice, { prefix, schema, createTables: false }).rooms(hostWithoutNode);
+/** Unlike a request, a command has the time to search the whole store. */
+async function fullPage(stored: StoredRooms, pattern: string, options: ListOptions): Promise<RoomPage> {
+  const rooms: RoomSummary[] = [];
+  const unreadable: string[] = [];
+  let { cursor } = options;
 
-  try {
-    // The nodes of this release leave a setting in a store that they have used. So a wrong address or prefix is no success.
-    const setting = await readFormat(store);
-    if (setting === undefined) {
-      throw new SimurghError(
-        "store_unusable",
-        "no node of this release has used the rooms of this store: deploy first, and use the address and the prefix of the nodes",
-      );
-    }
-    if (wanted === undefined) return `the store ${choice} has format ${setting.value.roomFormat}`;
+  do {
+    const page = await stored.list(pattern, { cursor, limit: options.limit - rooms.length });
+    rooms.push(...page.rooms.filter(({ givenUp }) => givenUp > 0 || options.givenUp !== true));
+    unreadable.push(...page.unreadable);
+    cursor = page.cursor ?? undefined;
+  } while (cursor !== undefined && rooms.length < options.limit);
 
-    const rewritten = await switchFormat(store, wanted === "1" ? 1 : 2, context);
-    return `the store ${choice} has format ${wanted} now${wanted === "1" ? `; rooms rewritten: ${rewritten}` : ""}`;
-  } finally {
-    await store.close();
-  }
+  return { rooms, cursor: cursor ?? null, unreadable };
+}
+
+function show(topic: string, options: Options & { readonly state?: boolean }): Promise<void> {
+  return withRooms(options, async (rooms) => {
+    const room = await rooms.show(topic);
+    if (room === undefined) throw roomNotFound(topic);
+    if (options.state !== true) return print(options, room, detailTables(room));
+
+    process.stdout.write(stateText(room));
+    process.stderr.write(`revision: ${room.revision}\n`);
+  });
+}
+
+async function importFile(file: string, options: Options & ImportOptions): Promise<void> {
+  const input = await openInput(file);
+
+  await withAnyStore(options, async (host) => {
+    const result = await importFrom(
+      storedRooms(() => host),
+      input,
+      options,
+    );
+    print(options, result, `${countsOf(result)}\n`);
+    if (result.failed > 0) process.exitCode = 1;
+  });
+}
+
+async function set(topic: string, file: string, options: Options & SetStateOptions): Promise<void> {
+  const state = await readState(file);
+
+  await withRooms(options, async (rooms) => {
+    const result = await rooms.set(topic, state, options);
+    print(options, result, `${topic} has the new state, in revision ${result.revision}\n`);
+  });
+}
+
+function erase(topic: string, options: Options): Promise<void> {
+  return withRooms(options, async (rooms) => {
+    const result = await rooms.erase(topic);
+    const outcome = result.hadRoom
+      ? "is erased"
+      : "had no open room; whatever was left of this exact topic is erased";
+    print(options, result, `${topic} ${outcome}\n`);
+  });
+}
+
+function retry(pattern: string, options: Options & RetryJobsOptions): Promise<void> {
+  return withRooms(options, async (rooms) => {
+    const result = await rooms.retry(pattern, options);
+    print(options, result, `timers and tasks started again: ${result.retried}\n`);
+  });
+}
+
+async function showOrSwitch(host: AdminHost, wanted: string | undefined): Promise<string> {
+  const setting = await readFormat(host.store);
+  if (setting === undefined)
+    throw new SimurghError(
+      "store_unusable",
+      "no node of this release has used the rooms of this store: deploy first",
+    );
+  if (wanted === undefined) return String(setting.value.roomFormat);
+
+  const rewritten = await switchFormat(host.store, wanted === "1" ? 1 : 2, host);
+  return wanted === "1" ? `1 now; rooms rewritten: ${rewritten}` : "2 now";
 }

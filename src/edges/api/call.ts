@@ -4,6 +4,7 @@ import { isRecord } from "../../core/shared/json.js";
 import type { EndpointCore } from "../../runtime/endpoint.js";
 import { type Handshake, header } from "../../runtime/handshake/connect-request.js";
 import type { HttpAnswer } from "../../runtime/http-answer.js";
+import type { MaybePromise } from "../../runtime/result.js";
 import type { ApiAction, Caller } from "./caller.js";
 import { ApiFailure, badBody, notFound } from "./failure.js";
 import type { Repeats } from "./repeats.js";
@@ -19,6 +20,13 @@ export interface Call extends Pick<Handshake, "headers"> {
   /** The segments of the path after the name of the action, decoded. */
   readonly segments: readonly string[];
   readonly query: URLSearchParams;
+}
+
+export interface Route {
+  readonly method: "GET" | "POST";
+  readonly handle: (call: Call) => MaybePromise<HttpAnswer>;
+  /** For a key that allows the route. Default: 1 MB. */
+  readonly bodyBytesMax?: number;
 }
 
 /** The request was accepted; its effect spreads through the cluster. */

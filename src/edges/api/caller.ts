@@ -14,7 +14,22 @@ export const actions = [
   "state",
 ] as const;
 
-export type ApiAction = (typeof actions)[number];
+/** What only a key that names it can do. */
+const operatorActions = [
+  "rooms/list",
+  "rooms/show",
+  "rooms/export",
+  "rooms/import",
+  "rooms/set",
+  "rooms/erase",
+  "rooms/retry",
+] as const;
+
+export type OperatorAction = (typeof operatorActions)[number];
+
+export const allActions = [...actions, ...operatorActions];
+
+export type ApiAction = (typeof allActions)[number];
 
 interface Rights {
   /** The key or token as it was sent. */
@@ -46,8 +61,8 @@ export type Caller = ServerCaller | UserCaller;
 
 /** Throws `endpoint_config_invalid` for unknown actions. `name` is for the message. */
 export function requireActions(name: string, given: readonly ApiAction[]): readonly ApiAction[] {
-  const unknown = requireList(name, given).find((action) => !actions.includes(action));
-  if (unknown !== undefined) throw invalid(`${name}: ${unknown} is none of ${actions.join(", ")}`);
+  const unknown = requireList(name, given).find((action) => !allActions.includes(action));
+  if (unknown !== undefined) throw invalid(`${name}: ${unknown} is none of ${allActions.join(", ")}`);
 
   return given;
 }

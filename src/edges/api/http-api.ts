@@ -4,25 +4,20 @@ import { SimurghError, stackOf } from "../../runtime/errors.js";
 import { type Handshake, header, queryOf } from "../../runtime/handshake/connect-request.js";
 import type { HttpAnswer } from "../../runtime/http-answer.js";
 import { readBody } from "../../runtime/longpoll/post-body.js";
-import type { MaybePromise } from "../../runtime/result.js";
 import { broadcast } from "./broadcast.js";
-import type { Call } from "./call.js";
-import { type ApiAction, actions, type Caller } from "./caller.js";
+import type { Route } from "./call.js";
+import { type ApiAction, allActions, type Caller } from "./caller.js";
 import { ApiFailure, forbidden, notFound, tooLarge, unauthorized } from "./failure.js";
 import { type ApiKey, keyFinder } from "./keys.js";
 import { listNodes, readHistory, readPresence } from "./reads.js";
 import { Repeats } from "./repeats.js";
 import { callAction, readState } from "./rooms.js";
 import { disconnect, revoke } from "./sign-out.js";
+import { operatorRoutes } from "./stored-rooms.js";
 import type { UserFinder } from "./users.js";
 
 export interface ApiRequest extends Pick<Handshake, "method" | "target" | "headers"> {
   readonly body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-}
-
-interface Route {
-  readonly method: "GET" | "POST";
-  readonly handle: (call: Call) => MaybePromise<HttpAnswer>;
 }
 
 const routes: Readonly<Record<ApiAction, Route>> = {
@@ -34,6 +29,7 @@ const routes: Readonly<Record<ApiAction, Route>> = {
   nodes: { method: "GET", handle: listNodes },
   call: { method: "POST", handle: callAction },
   state: { method: "GET", handle: readState },
+  ...operatorRoutes,
 };
 
 const BODY_BYTES_MAX = 1_000_000;
@@ -68,12 +64,13 @@ export function httpApi(
     const caller = await findCaller(request);
     if (caller === undefined) throw unauthorized();
 
-    const body = await readBody(request.body, BODY_BYTES_MAX);
-    if (caller.kind === "user") caller.limiter.chargeRequest(body?.length ?? BODY_BYTES_MAX);
-    if (body === undefined) throw tooLarge(`a body has at most ${BODY_BYTES_MAX} bytes`);
-
     const path = pathOf(request.target).slice(base.length);
-    const [name = "", ...segments] = path.split("/").filter(Boolean).map(decodeUrlPart);
+    const bytesMax = bodyBytesMaxOf(path, caller);
+    const body = await readBody(request.body, bytesMax);
+    if (caller.kind === "user") caller.limiter.chargeRequest(body?.length ?? bytesMax);
+    if (body === undefined) throw tooLarge(`a body has at most ${bytesMax} bytes`);
+
+    const [name = "", ...segments] = splitPath(path).map(decodeUrlPart);
     const { handle } = findRoute(name, request.method, caller);
     if (!core.serving) throw new ApiFailure(503, "not_ready", "the node is starting or has stopped");
 
@@ -104,9 +101,22 @@ export function httpApi(
     });
 }
 
+/** The name of the action, and the segments after it. */
+function splitPath(path: string): string[] {
+  const segments = path.split("/").filter(Boolean);
+  const name = segments.splice(0, segments[0] === "rooms" ? 2 : 1).join("/");
+  return [name, ...segments];
+}
+
+function bodyBytesMaxOf(path: string, caller: Caller): number {
+  const [name] = splitPath(path);
+  const action = caller.kind === "server" ? caller.actions.find((allowed) => allowed === name) : undefined;
+  return (action && routes[action].bodyBytesMax) ?? BODY_BYTES_MAX;
+}
+
 /** Throws an `ApiFailure` if there is no such route, or the caller may not use it. */
 function findRoute(name: string, method: string, caller: Caller): Route {
-  const action = actions.find((known) => known === name);
+  const action = allActions.find((known) => known === name);
   if (action === undefined) throw notFound();
 
   const route = routes[action];

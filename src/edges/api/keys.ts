@@ -7,9 +7,9 @@ import { type ApiAction, actions, requireActions, type ServerCaller } from "./ca
 export interface ApiKey {
   /** At least 20 bytes. */
   readonly key: string;
-  /** Default: everything. */
+  /** Default: all but those that begin with `rooms/`. */
   readonly actions?: readonly ApiAction[];
-  /** Patterns such as `room:*`, for the actions `broadcast`, `presence`, `history`, `call` and `state`. Default: all topics. */
+  /** Patterns such as `room:*`, for all actions that have a topic. Default: all topics. */
   readonly topics?: readonly string[];
   /** Patterns such as `order_*`, for the events of `broadcast` and the actions of rooms in `call`. Default: all. */
   readonly events?: readonly string[];

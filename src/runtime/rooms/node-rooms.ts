@@ -7,6 +7,8 @@ import { SimurghError } from "../errors.js";
 import type { NodeHistory } from "../history/node-history.js";
 import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
+import type { AdminHost } from "./admin/admin-host.js";
+import { nodesOf } from "./admin/notes.js";
 import { ClientLimits } from "./client-limits.js";
 import { type Need, Peers } from "./cluster/peers.js";
 import { Uptime } from "./cluster/uptime.js";
@@ -327,6 +329,15 @@ export class NodeRooms implements Watched, InboxListener {
     const { record, definition } = opened.room;
     if (isNewerThanCode(record, definition)) throw unreadable(topic, failures.outdatedNode);
     return record?.status === "open" ? copyOf(migratedStateOf(definition, record)) : undefined;
+  }
+
+  /** What the commands of operators need of this node. */
+  adminHost(): AdminHost {
+    const host = this.#host;
+    if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+
+    const { clock, ids, pacer } = this.context;
+    return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };
   }
 
   /** Delivers the broadcasts of a topic's room on this node, also without clients, until the returned function is called. */

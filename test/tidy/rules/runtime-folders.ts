@@ -69,6 +69,7 @@ const knownInRooms: Readonly<Record<string, readonly string[]>> = {
   tasks: [...sharedInRooms, "commit"],
   cluster: [...sharedInRooms, "commit"],
   members: [...sharedInRooms, "commit", "cluster", "store", "due-work.ts", "room-host.ts", "room-routes.ts"],
+  admin: [...sharedInRooms, "commit", "cluster", "store", "room-host.ts"],
   clients: [...sharedInRooms, "commit", "room-host.ts"],
 };
 

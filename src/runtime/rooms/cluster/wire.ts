@@ -112,6 +112,11 @@ export class CommitLink implements Subscriber {
   }
 }
 
+/** Tells all nodes that have a room open, also this one, of a commit that only the store has. */
+export function announceCommit(pubsub: PubSub, room: string): void {
+  pubsub.broadcast(commitsTopic(room), "changed", {});
+}
+
 function asChanges({ record, commit }: WholeNotice): Notice {
   return { head: headOf(record), changes: [["set", [], record.state]], commit };
 }

@@ -2,10 +2,10 @@ import type { DueRoom, RoomStore } from "../../../contracts/store.js";
 import { lifeOf } from "../../../core/rooms/lives.js";
 import { deepFreeze } from "../../../core/rooms/plain-json.js";
 import { headOf, type RoomRecord } from "../../../core/rooms/record.js";
-import type { RoomContext } from "../room-context.js";
+import type { Ids, RoomContext } from "../room-context.js";
 import { readOwn, writeOwn } from "./own-records.js";
 
-const PREFIX = "phx_ended:";
+export const ENDED_PREFIX = "phx_ended:";
 
 /** How long a client that was away is told that its room has ended. */
 const KEPT_MS = 3_600_000;
@@ -16,7 +16,7 @@ const PAGES = 4;
 
 /** What remains of a room after `room.end()`. */
 export interface EndedRoom {
-  /** Undefined: the store had no memory to spare for it. */
+  /** Undefined: it was erased, or the store had no memory to spare for it. */
   readonly last?: RoomRecord;
 }
 
@@ -61,7 +61,7 @@ export class EndedRooms {
 
   async removeExpired(due: readonly DueRoom[]): Promise<void> {
     const nowMs = this.#context.clock.now();
-    const expired = due.filter(({ room, dueAtMs }) => room.startsWith(PREFIX) && dueAtMs <= nowMs);
+    const expired = due.filter(({ room, dueAtMs }) => room.startsWith(ENDED_PREFIX) && dueAtMs <= nowMs);
 
     for (let page = 0; page < PAGES && expired.length > 0; page++) {
       const keys = expired.splice(0, PAGE).map(({ room }) => room);
@@ -71,6 +71,36 @@ export class EndedRooms {
   }
 }
 
+/** Like `keep`, without the last state. No node can store that afterwards. */
+export async function markEnded(
+  store: RoomStore,
+  topic: string,
+  epoch: string,
+  atMs: number,
+  ids: Ids,
+): Promise<void> {
+  await writeOwn<EndedRoom>(
+    store,
+    keyOf(topic, epoch),
+    undefined,
+    { value: {}, dueAtMs: atMs + KEPT_MS },
+    ids,
+  );
+}
+
+export async function eraseLastState(store: RoomStore, key: string, ids: Ids): Promise<void> {
+  const found = await readOwn<EndedRoom>(store, key);
+  const last = found?.value.last;
+
+  // A conflict means that it has expired, or was erased.
+  if (last !== undefined)
+    await writeOwn(store, key, found, { value: {}, dueAtMs: last.committedAtMs + KEPT_MS }, ids);
+}
+
+export function topicOfEnded(key: string): string {
+  return key.slice(key.indexOf(":", ENDED_PREFIX.length) + 1);
+}
+
 function keyOf(topic: string, epoch: string): string {
-  return `${PREFIX}${lifeOf(epoch)}:${topic}`;
+  return `${ENDED_PREFIX}${lifeOf(epoch)}:${topic}`;
 }

@@ -4,6 +4,14 @@ import type { RoomStore } from "../../../contracts/store.js";
 import { EMPTY_ENTRY } from "../../../core/rooms/record.js";
 import type { Ids } from "../room-context.js";
 
+/** An application can have rooms under other names that begin with `phx_`. */
+const OWN_NAME = /^phx_(format|cluster|process|attended|ended|last|snapshot|note)(:|$)/;
+
+/** Whether the nodes use a name in the store for themselves. */
+export function isOwnName(name: string): boolean {
+  return OWN_NAME.test(name);
+}
+
 export interface OwnRecord<Value> {
   readonly value: Value;
   readonly tag: string;

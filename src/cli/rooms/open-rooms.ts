@@ -1,0 +1,96 @@
+/** Opens the store of the nodes for one command. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { RoomStore, Store } from "../../contracts/store.js";
+import { reasonOf } from "../../edges/servers/connect-error.js";
+import { hostWithoutNode } from "../../edges/servers/host-without-node.js";
+import { systemRandom } from "../../edges/system/random.js";
+import { SimurghError } from "../../runtime/errors.js";
+import { Pacer } from "../../runtime/pacer.js";
+import { type AdminHost, type Nodes, nowMsOf } from "../../runtime/rooms/admin/admin-host.js";
+import { leaveNote } from "../../runtime/rooms/admin/notes.js";
+import { Ids } from "../../runtime/rooms/room-context.js";
+import { readFormat, writeFormat } from "../../runtime/rooms/store/store-format.js";
+import type { StoreOptions } from "../commands/restored.js";
+import { variables } from "../fleet/messages.js";
+import { createStore, storeFolder } from "../store.js";
+
+/** How long a command waits until a node has erased the history. */
+const NOTE_WAIT = { looks: 30, pauseMs: 100 };
+
+type Work = (host: AdminHost) => Promise<void>;
+
+/** Rejects if no node has used the store: an export from a wrong address must not pass for a backup. */
+export async function withUsedStore(options: StoreOptions, work: Work): Promise<void> {
+  if (options.store === "files" && !existsSync(join(storeFolder(), "store"))) {
+    const fix = `run the command in the folder of the nodes, or set ${variables.storeFolder}`;
+    throw new SimurghError("store_unusable", `there is no store in ${storeFolder()}: ${fix}`);
+  }
+
+  await withStore(createStore(options.store, { ...options, createTables: false }), async (host) => {
+    if (await isUsed(host.store)) return work(host);
+
+    const fix = "use the address and the prefix of the nodes";
+    throw new SimurghError("store_unusable", `no node has kept rooms in this store: ${fix}`);
+  });
+}
+
+/** Creates the store if it is new, as its first node would. */
+export function withAnyStore(options: StoreOptions, work: Work): Promise<void> {
+  return withStore(createStore(options.store, options), async (host) => {
+    if (host.store.isNew) await writeFormat(host.store, undefined, { roomFormat: 2 }, host.ids);
+    await work(host);
+  });
+}
+
+async function withStore(whole: Store, work: Work): Promise<void> {
+  const { clock } = hostWithoutNode;
+  const store = await whole.rooms(hostWithoutNode);
+
+  const ask = async (request: keyof Nodes, room: string) =>
+    leaveNote(host, request, room, await nowMsOf(host));
+  const nodes: Nodes = {
+    tellOfCommit: async (room) => void (await ask("tellOfCommit", room)),
+
+    async eraseHistory(topic) {
+      if (whole.eraseHistory !== undefined) return whole.eraseHistory(topic);
+      await waitForNode(host, await ask("eraseHistory", topic));
+    },
+  };
+  const host: AdminHost = { store, clock, nodes, ids: new Ids(systemRandom), pacer: new Pacer(clock) };
+
+  try {
+    await work(host);
+  } catch (cause) {
+    if (cause instanceof SimurghError) throw cause;
+    throw new SimurghError("room_unavailable", `${reasonOf(cause)}. You can run the command again`, {
+      cause,
+    });
+  } finally {
+    await store.close();
+  }
+}
+
+async function waitForNode({ store, clock }: AdminHost, note: string): Promise<void> {
+  for (let look = 0; look < NOTE_WAIT.looks; look++) {
+    await new Promise<void>((resolve) => clock.after(NOTE_WAIT.pauseMs, resolve));
+
+    const [tag] = await store.tags([note]);
+    if (tag === undefined) return;
+  }
+  process.stderr.write("no node has answered: if the topic has a history, the next running node erases it\n");
+}
+
+/** Nodes of 0.3.0 store no format. */
+async function isUsed(store: RoomStore): Promise<boolean> {
+  if ((await readFormat(store)) !== undefined) return true;
+
+  let cursor: string | undefined;
+  do {
+    const page = await store.list?.({ prefix: "", cursor, limit: 100 });
+    if (page === undefined || page.names.length > 0 || page.unnamed) return true;
+    cursor = page.cursor;
+  } while (cursor !== undefined);
+  return false;
+}

@@ -1,0 +1,64 @@
+import type {
+  JobDetails,
+  MemberDetails,
+  RoomDetails,
+  RoomSummary,
+} from "../../runtime/rooms/admin/stored-rooms-types.js";
+import { table } from "../commands/fleet.js";
+
+export function listTable(rooms: readonly RoomSummary[]): string {
+  const rows = rooms.map(({ topic, hasEnded, bytes, stateVersion, revision, changedAtMs, givenUp }) => [
+    hasEnded ? `${topic} (ended)` : topic,
+    bytes,
+    stateVersion,
+    revision,
+    timeOf(changedAtMs),
+    givenUp,
+  ]);
+  return safeTable(["TOPIC", "BYTES", "VERSION", "REVISION", "CHANGED", "GIVEN UP"], rows);
+}
+
+export function detailTables(room: RoomDetails): string {
+  const parts = [listTable([room])];
+  if (room.members.length > 0) parts.push(memberTable(room.members));
+  if (room.jobs.length > 0) parts.push(jobTable(room.jobs));
+
+  return [...parts, stateText(room)].join("\n");
+}
+
+export function stateText({ state }: RoomDetails): string {
+  return `${JSON.stringify(state, null, 2)}\n`;
+}
+
+function memberTable(members: readonly MemberDetails[]): string {
+  const rows = members.map(({ id, user = "-", leavesAtMs, assigns }) => [
+    id,
+    user,
+    leavesAtMs === null ? "connected" : `leaves at ${timeOf(leavesAtMs)}`,
+    JSON.stringify(assigns),
+  ]);
+  return safeTable(["MEMBER", "USER", "STATUS", "ASSIGNS"], rows);
+}
+
+function jobTable(jobs: readonly JobDetails[]): string {
+  const rows = jobs.map(({ name, key, status, atMs, attempts, lastError }) => [
+    name,
+    key || "-",
+    status,
+    atMs === null ? "-" : timeOf(atMs),
+    attempts,
+    lastError ?? "-",
+  ]);
+  return safeTable(["TIMER OR TASK", "KEY", "STATUS", "AT", "ATTEMPTS", "LAST ERROR"], rows);
+}
+
+/** A timer can be due later than a date can tell. */
+function timeOf(atMs: number): string {
+  return new Date(atMs).toJSON()?.replace(/\.\d+Z$/, "Z") ?? "never";
+}
+
+/** Clients choose topics and keys, which must not control the terminal. */
+function safeTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return table([head, ...rows.map((row) => row.map((cell) => String(cell).replace(/\p{Cc}/gu, escaped)))]);
+}

@@ -1,0 +1,83 @@
+/** The commands that read or write files. */
+
+import { open } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+import { systemClock } from "../../edges/system/clock.js";
+import { invalidInput, reasonOf } from "../../runtime/rooms/admin/input-checks.js";
+import { linesOf, textOf } from "../../runtime/rooms/admin/saved-text.js";
+import type {
+  ImportInput,
+  ImportOptions,
+  ImportResult,
+  StoredRooms,
+} from "../../runtime/rooms/admin/stored-rooms-types.js";
+
+const PROGRESS_MS = 2_000;
+
+export async function exportToOutput(rooms: StoredRooms, pattern: string): Promise<void> {
+  const showProgress = progressPrinter();
+  let exported = 0;
+
+  async function* lines(): AsyncIterable<string> {
+    for await (const line of rooms.export(pattern)) {
+      yield line;
+      showProgress(`exported: ${++exported}`);
+    }
+  }
+
+  await pipeline(lines(), process.stdout, { end: false });
+  process.stderr.write(`exported: ${exported}\n`);
+}
+
+export async function importFrom(
+  rooms: StoredRooms,
+  input: ImportInput,
+  options: ImportOptions,
+): Promise<ImportResult> {
+  const showProgress = progressPrinter();
+  const result = await rooms.import(input, {
+    ...options,
+    onProgress: (soFar) => showProgress(countsOf(soFar)),
+  });
+
+  for (const { line, reason } of result.failures) process.stderr.write(`line ${line}: ${reason}\n`);
+  if (result.skipped > 0)
+    process.stderr.write("skipped rooms exist already, or have just ended: --replace overwrites them\n");
+  return result;
+}
+
+export function countsOf({ imported, skipped, failed }: ImportResult): string {
+  return `imported: ${imported}, skipped: ${skipped}, failed: ${failed}`;
+}
+
+/** `-` is the standard input. */
+export async function openInput(file: string): Promise<ImportInput> {
+  if (file === "-") return process.stdin;
+
+  const handle = await open(file).catch((cause: unknown) => {
+    throw invalidInput(`cannot read ${file}: ${reasonOf(cause)}`);
+  });
+  return handle.createReadStream();
+}
+
+export async function readState(file: string): Promise<unknown> {
+  const lines: string[] = [];
+  for await (const line of linesOf(await openInput(file))) lines.push(textOf(line));
+
+  try {
+    return JSON.parse(lines.join("\n"));
+  } catch (cause) {
+    throw invalidInput(`the state is not JSON: ${reasonOf(cause)}`);
+  }
+}
+
+function progressPrinter(): (line: string) => void {
+  let printedAtMs = systemClock.monotonic();
+
+  return (line) => {
+    if (systemClock.monotonic() - printedAtMs < PROGRESS_MS) return;
+
+    printedAtMs = systemClock.monotonic();
+    process.stderr.write(`${line} …\n`);
+  };
+}

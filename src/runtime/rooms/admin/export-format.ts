@@ -1,0 +1,134 @@
+/** A room as one line of an export. Every later release must import it. */
+
+import { givenUpJob } from "../../../core/rooms/given-up.js";
+import { endedTopicOf, endTagOf, lastTasksName } from "../../../core/rooms/last-task-names.js";
+import { connectedMember, membersOf } from "../../../core/rooms/members.js";
+import { type Job, NEVER_MS, type RoomRecord } from "../../../core/rooms/record.js";
+import type { Json } from "../../../core/shared/json.js";
+import { jobDetailsOf, memberDetailsOf, timersAndTasksOf } from "./describe.js";
+import {
+  invalidInput,
+  requireArray,
+  requireObject,
+  requireState,
+  requireText,
+  requireTopic,
+  requireWhole,
+} from "./input-checks.js";
+import type { FoundRoom } from "./room-pages.js";
+import type { JobDetails, MemberDetails } from "./stored-rooms-types.js";
+
+const EXPORT_FORMAT = 1;
+
+interface ExportedRoom {
+  readonly format: typeof EXPORT_FORMAT;
+  readonly topic: string;
+  /** Set if only the tasks of an ended room are left. It tells the ended rooms of one topic apart. */
+  readonly ended: string | undefined;
+  readonly stateVersion: number;
+  /** Not a point in time, or the rooms of an old backup would end right after their import. Null: never. */
+  readonly idleAfterMs: number | null;
+  readonly members: readonly MemberDetails[];
+  readonly jobs: readonly JobDetails[];
+  readonly state: Json;
+}
+
+export interface ImportedRoom {
+  readonly topic: string;
+  /** In the store. */
+  readonly name: string;
+  readonly content: Pick<RoomRecord, "state" | "stateVersion" | "jobs" | "expiresAtMs">;
+}
+
+export function lineOf({ name, record }: FoundRoom, nowMs: number): string {
+  const { stateVersion, expiresAtMs, committedAtMs, state } = record;
+
+  const room: ExportedRoom = {
+    format: EXPORT_FORMAT,
+    topic: endedTopicOf(name) ?? name,
+    ended: endTagOf(name),
+    stateVersion,
+    idleAfterMs: expiresAtMs === null ? null : Math.max(expiresAtMs - committedAtMs, 0),
+    members: membersOf(record).map(memberDetailsOf),
+    jobs: timersAndTasksOf(record, nowMs).map(jobDetailsOf),
+    state,
+  };
+  return `${JSON.stringify(room)}\n`;
+}
+
+/** A line needs only `topic` and `state`. Throws `room_input_invalid`. */
+export function parseLine(line: string, nowMs: number): ImportedRoom {
+  const fields = requireObject("a line", parseJson(line));
+  const {
+    format = EXPORT_FORMAT,
+    ended,
+    stateVersion = 1,
+    idleAfterMs = null,
+    members = [],
+    jobs = [],
+  } = fields;
+  if (format !== EXPORT_FORMAT) throw invalidInput("the line has a later format: upgrade Simurgh");
+
+  const topic = requireTopic(fields.topic);
+  const content = {
+    state: requireState(fields.state),
+    stateVersion: requireWhole("stateVersion", stateVersion),
+    expiresAtMs: idleAfterMs === null ? null : nowMs + requireWhole("idleAfterMs", idleAfterMs, 0, NEVER_MS),
+    jobs: [
+      ...requireArray("jobs", jobs).map((job) => parseJob(job, nowMs)),
+      ...requireArray("members", members).map((member) => parseMember(member, nowMs)),
+    ],
+  };
+  return { topic, name: ended === undefined ? topic : lastTasksName(topic, requireEndTag(ended)), content };
+}
+
+/** The message of the parser would quote the state. */
+function parseJson(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    throw invalidInput("the line is damaged or cut off: it is not JSON");
+  }
+}
+
+function requireEndTag(value: unknown): string {
+  if (typeof value === "string" && /^[a-z0-9-]{1,64}$/.test(value)) return value;
+  throw invalidInput("ended must be as it was exported");
+}
+
+/** A task that was running starts again. */
+function parseJob(value: unknown, nowMs: number): Job {
+  const {
+    name,
+    key = "",
+    status = "waiting",
+    atMs,
+    attempts = 0,
+    lastError = null,
+  } = requireObject("a job", value);
+  if (status !== "waiting" && status !== "running" && status !== "given up")
+    throw invalidInput('the status of a job must be "waiting", "running" or "given up"');
+
+  const job: Job = {
+    name: requireText("the name of a job", name),
+    key: requireText("the key of a job", key),
+    dueAtMs: status === "running" ? nowMs : requireWhole("atMs", atMs),
+    attempts: requireWhole("attempts", attempts),
+    lastError: lastError === null ? undefined : requireText("lastError", lastError),
+  };
+  return status === "given up" ? givenUpJob(job, job.dueAtMs) : job;
+}
+
+function parseMember(value: unknown, nowMs: number): Job {
+  const { id, user, assigns, leavesAtMs } = requireObject("a member", value);
+
+  const identity = {
+    ...(user !== undefined && { user: requireText("user", user) }),
+    assigns: requireObject("assigns", assigns),
+  };
+  const bytes = Buffer.byteLength(JSON.stringify(identity));
+  const job = connectedMember(requireText("the id of a member", id), { ...identity, bytes, processes: [] });
+
+  if (leavesAtMs === null) return { ...job, dueAtMs: nowMs, isImported: true };
+  return { ...job, dueAtMs: requireWhole("leavesAtMs", leavesAtMs) };
+}

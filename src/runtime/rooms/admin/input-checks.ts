@@ -1,0 +1,62 @@
+/** Checks of what operators give. Each throws `room_input_invalid`. */
+
+import { isRecord, type Json } from "../../../core/shared/json.js";
+import { patternFault } from "../../../core/socket/routes.js";
+import { SimurghError } from "../../errors.js";
+import { toState } from "../commit/state.js";
+import { isOwnName } from "../store/own-records.js";
+
+export function invalidInput(reason: string): SimurghError {
+  return new SimurghError("room_input_invalid", reason);
+}
+
+/** The message of an error, without its code. */
+export function reasonOf(cause: unknown): string {
+  const { code, message = String(cause) } = Object(cause);
+  return message.replace(`${code}: `, "");
+}
+
+export function requireText(name: string, value: unknown): string {
+  if (typeof value !== "string") throw invalidInput(`${name} must be a string`);
+  return value;
+}
+
+export function requireWhole(name: string, value: unknown, min = 0, max = Number.MAX_SAFE_INTEGER): number {
+  if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return value;
+
+  const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
+  throw invalidInput(`${name} must be a whole number ${range}`);
+}
+
+export function requireObject(name: string, value: unknown): Readonly<Record<string, unknown>> {
+  if (!isRecord(value)) throw invalidInput(`${name} must be an object`);
+  return value;
+}
+
+export function requireArray(name: string, value: unknown): readonly unknown[] {
+  if (!Array.isArray(value)) throw invalidInput(`${name} must be a list`);
+  return value;
+}
+
+export function requireTopic(value: unknown): string {
+  const topic = requireText("topic", value);
+  if (isOwnName(topic)) throw invalidInput(`${topic} belongs to the nodes, and is no topic of a room`);
+  return topic;
+}
+
+export function requirePattern(value: unknown): string {
+  const pattern = requireText("pattern", value);
+  const fault = patternFault(pattern);
+  if (fault !== undefined) throw invalidInput(fault);
+  return pattern;
+}
+
+export function requireState(value: unknown): Json {
+  if (value === undefined) throw invalidInput("state is missing");
+
+  try {
+    return toState(value);
+  } catch (cause) {
+    throw invalidInput(reasonOf(cause));
+  }
+}
