@@ -1,6 +1,8 @@
 import { randomUUID } from "node:crypto";
 import type {
   DueRoom,
+  RoomNames,
+  RoomNamesRequest,
   RoomStore,
   RoomStoreHost,
   RoomWrite,
@@ -9,6 +11,7 @@ import type {
 } from "../../contracts/store.js";
 import { Fifo } from "../../core/shared/fifo.js";
 import { DueTimes } from "./due-times.js";
+import { NameSlots } from "./name-slots.js";
 
 /**
  * A store in the memory of this process: for tests, and for a single node whose rooms may end with it. Endpoints of one process can
@@ -30,7 +33,8 @@ const RECORD_BYTES = 300;
 interface LogEntry {
   readonly room: string;
   readonly version: number;
-  readonly text: string;
+  /** Undefined: erased. */
+  text: string | undefined;
   readonly expiresAtMs: number;
 }
 
@@ -39,8 +43,9 @@ class MemoryData {
   readonly identity = `memory ${randomUUID()}`;
   readonly records = new Map<
     string,
-    { readonly tag: string; readonly text: string; readonly bytes: number }
+    { readonly tag: string; readonly text: string; readonly bytes: number; readonly slot: number }
   >();
+  readonly names = new NameSlots();
   /** Of all records. The nodes count the logs themselves. */
   bytes = 0;
   readonly dueTimes = new DueTimes();
@@ -79,11 +84,11 @@ class MemoryRooms implements RoomStore {
     this.#removeOldEntries();
 
     const entries = [...(this.#data.logs.get(room) ?? [])];
-    return entries.filter(({ version }) => version > afterVersion).map(({ text }) => text);
+    return entries.filter(({ version }) => version > afterVersion).flatMap(({ text }) => text ?? []);
   }
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
-    const { records, dueTimes } = this.#data;
+    const { records, names, dueTimes } = this.#data;
     const replaced = records.get(room);
     if (replaced?.tag !== expectedTag) return false;
 
@@ -91,7 +96,7 @@ class MemoryRooms implements RoomStore {
     const bytes = RECORD_BYTES + 2 * (room.length + record.length);
     this.#data.bytes += bytes - (replaced?.bytes ?? 0);
 
-    records.set(room, { tag, text: record, bytes });
+    records.set(room, { tag, text: record, bytes, slot: replaced?.slot ?? names.add(room) });
     dueTimes.set(room, dueAtMs);
 
     const { clock, logMs } = this.#host;
@@ -100,12 +105,13 @@ class MemoryRooms implements RoomStore {
   }
 
   async remove(room: string, tag: string): Promise<void> {
-    const { records, dueTimes } = this.#data;
+    const { records, names, dueTimes } = this.#data;
     const removed = records.get(room);
     if (removed?.tag !== tag) return;
 
     this.#data.bytes -= removed.bytes;
     records.delete(room);
+    names.remove(removed.slot);
     dueTimes.set(room, undefined);
   }
 
@@ -114,6 +120,16 @@ class MemoryRooms implements RoomStore {
     this.#removeOldEntries();
 
     return this.#data.dueTimes.between(fromMs, untilMs).slice(0, limit);
+  }
+
+  async list(request: RoomNamesRequest): Promise<RoomNames> {
+    return this.#data.names.page(request);
+  }
+
+  async eraseLog(room: string, beforeVersion: number): Promise<void> {
+    for (const entry of this.#data.logs.get(room) ?? []) {
+      if (entry.version < beforeVersion) entry.text = undefined;
+    }
   }
 
   async close(): Promise<void> {}
