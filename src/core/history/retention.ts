@@ -1,4 +1,5 @@
 import { Fifo } from "../shared/fifo.js";
+import { isErasure } from "./gaps.js";
 import { type HistoryLimits, idsPerMessage } from "./limits.js";
 import { type Entry, MessageLog, type Usage } from "./message-log.js";
 import type { Position } from "./position.js";
@@ -68,6 +69,9 @@ export class Retention {
   }
 
   append(log: MessageLog, entry: Entry, nowMs: number): void {
+    // The ids stay, so that a repeated push does not bring its message back.
+    if (isErasure(entry)) log.dropPayloads(log.last.offset);
+
     log.append(entry);
     const appended = { log, offset: log.last.offset, atMs: nowMs };
     this.#entries.push(appended);

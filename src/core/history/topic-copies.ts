@@ -4,11 +4,12 @@ import { Cluster, missingTicks, type NodeState, tickMs } from "./cluster.js";
 import { DifferingPeers } from "./differing-peers.js";
 import { EarlierReleases } from "./earlier-releases.js";
 import type { Announcement, NodeFrame, TopicFrame } from "./frames.js";
+import { readAcrossGaps } from "./gaps.js";
 import type { HistoryHost, KeptMessage } from "./host.js";
 import type { HistoryLimits } from "./limits.js";
 import type { Done } from "./pending-pushes.js";
 import { parsePosition } from "./position.js";
-import { type Resumed, readLog } from "./replay.js";
+import type { Resumed } from "./replay.js";
 import { Retention } from "./retention.js";
 import type { TopicCopy } from "./topic-copy.js";
 import { TopicTable } from "./topic-table.js";
@@ -158,7 +159,7 @@ export class TopicCopies {
 
   /** What a client missed since its position; without a position nothing. */
   replay(name: string, since?: string): Resumed {
-    return readLog(this.#topics.get(name)?.log, since);
+    return readAcrossGaps(this.#topics.get(name)?.log, since);
   }
 
   /** Whether the log of this node has a message with this id. */

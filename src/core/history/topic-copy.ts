@@ -1,6 +1,7 @@
 import { textHash } from "../shared/text-hash.js";
 import { Following } from "./following.js";
 import type { Log, TopicFrame } from "./frames.js";
+import { isGap } from "./gaps.js";
 import { Keeper } from "./keeper.js";
 import { Leadership } from "./leadership.js";
 import type { Entry, MessageLog } from "./message-log.js";
@@ -212,7 +213,8 @@ export class TopicCopy implements Replica {
     const { host, retention } = this.#node;
     retention.append(log, entry, host.now());
     const { id, data } = entry;
-    if (data !== undefined) host.deliver(this.name, { id, data }, formatPosition(log.last));
+    if (isGap(entry)) this.reportGap();
+    else if (data !== undefined) host.deliver(this.name, { id, data }, formatPosition(log.last));
     this.#pushes?.answer(id, true);
   }
 

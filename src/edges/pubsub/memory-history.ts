@@ -1,7 +1,9 @@
 import type { Cancel, Clock } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
 import type { PubSubHost } from "../../contracts/pubsub-adapter.js";
+import type { Random } from "../../contracts/random.js";
 import { tickMs } from "../../core/history/cluster.js";
+import { createErasure } from "../../core/history/gaps.js";
 import type { HistoryHost, KeptMessage } from "../../core/history/host.js";
 import { defaultLimits, type HistoryLimits } from "../../core/history/limits.js";
 import { TopicCopies } from "../../core/history/topic-copies.js";
@@ -40,6 +42,7 @@ function keyOf(topic: string, { id }: KeptMessage): string {
 /** The history of `local`, the mesh, NATS and Redis Cluster: in memory, with copies on the nodes that this one is linked with. */
 export class MemoryHistory extends TopicCopies implements HistoryStore {
   readonly #clock: Clock;
+  readonly #random: Random;
   readonly #messageBytesMax: number;
   readonly #cancelTick: Cancel;
   /** Messages of this node that are not delivered yet. */
@@ -69,6 +72,7 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
     super(host, { ...defaultLimits, ...limits }, links !== undefined);
 
     this.#clock = clock;
+    this.#random = random;
     this.#messageBytesMax = (links?.frameBytesMax ?? Number.POSITIVE_INFINITY) - frameOverheadBytes;
     this.#cancelTick = clock.every(historyTickMs, () => {
       links?.tick?.();
@@ -94,6 +98,10 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
 
   resume(topic: string, since?: string): Promise<void> {
     return new Promise((resolve) => this.catchUp(topic, since, resolve));
+  }
+
+  erase(topic: string): Promise<void> {
+    return this.append(topic, createErasure(this.#random));
   }
 
   async stop(): Promise<void> {

@@ -1,10 +1,10 @@
 import type { HistoryListener } from "../../contracts/history-store.js";
+import { isGap } from "../../core/history/gaps.js";
 import type { MessageLog } from "../../core/history/message-log.js";
 import { formatPosition, type Position } from "../../core/history/position.js";
 import { parseSince } from "../../core/history/replay.js";
 import type { Retention } from "../../core/history/retention.js";
 import { reasonOf } from "../servers/connect-error.js";
-import { isGap } from "./stream-gaps.js";
 import { positionMs, type StreamEntry, type StreamLink, type StreamPage } from "./stream-link.js";
 import { StreamPushes } from "./stream-pushes.js";
 

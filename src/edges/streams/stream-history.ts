@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
+import { readAcrossGaps } from "../../core/history/gaps.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import type { HistoryLimits } from "../../core/history/limits.js";
 import type { Resumed } from "../../core/history/replay.js";
@@ -7,7 +8,6 @@ import { Retention } from "../../core/history/retention.js";
 import { SimurghError } from "../../runtime/errors.js";
 import type { BrokerLimits } from "../servers/broker-options.js";
 import { type StreamContext, StreamCopy } from "./stream-copy.js";
-import { readAcrossGaps } from "./stream-gaps.js";
 import type { StreamLink } from "./stream-link.js";
 
 const tickMs = 250;

@@ -2,6 +2,7 @@ import type { Cancel } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import { parseSince, type Resumed } from "../../core/history/replay.js";
+import { eraseTopic } from "./erase-topic.js";
 import { OldNodeSearch, type SearchContext } from "./old-node-search.js";
 
 /** How long the handover goes on after the last status of an old node: as long as its clients usually stay away. */
@@ -113,6 +114,15 @@ export class HistoryHandover implements HistoryStore {
 
   has(topic: string, id: string): boolean {
     return this.#store.has?.(topic, id) === true;
+  }
+
+  async erase(topic: string): Promise<void> {
+    await this.#search.done;
+
+    // The engine comes first, because its messages are passed to the store.
+    const old = this.#oldHistory;
+    if (old !== undefined) await eraseTopic(old, topic);
+    await eraseTopic(this.#store, topic);
   }
 
   async stop(): Promise<void> {

@@ -7,6 +7,7 @@ import { SimurghError } from "../errors.js";
 import type { ClientIdentity } from "../session/client-identity.js";
 import { traced, traces } from "../tracing.js";
 import { earlierIdInUse, hasEarlierSender } from "./earlier-releases.js";
+import { eraseTopic } from "./erase-topic.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
 import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
 import { takeSince } from "./resume-params.js";
@@ -307,6 +308,11 @@ export class NodeHistory {
       position: after,
     }));
     return { recovered, messages, position: messages.at(-1)?.position ?? position };
+  }
+
+  /** Removes the messages of a topic on all nodes, if it has history. See `HistoryStore.erase`. */
+  async erase(topic: string): Promise<void> {
+    if (this.has(topic)) await eraseTopic(this.#started, topic);
   }
 
   #queueDelivery(topic: string, id: string, deliver: () => void): void {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
+import { gapIdPrefix } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
-import { gapIdPrefix } from "../../streams/stream-gaps.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { type Batch, type BatchHead, entriesOf, fitting, type NewMessage, startOf } from "./batch.js";
 import { CheckedTime } from "./checked-time.js";

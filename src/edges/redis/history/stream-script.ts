@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
+import { gapIdPrefix } from "../../../core/history/gaps.js";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import type { Position } from "../../../core/history/position.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { reasonOf } from "../../servers/connect-error.js";
-import { gapIdPrefix } from "../../streams/stream-gaps.js";
 import { decodeEntry, positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { copyMark, publisherBytes, type RedisLink } from "../connection/redis-link.js";
 

@@ -1,17 +1,26 @@
-import type { KeptMessage } from "../../core/history/host.js";
-import type { MessageLog } from "../../core/history/message-log.js";
-import { formatPosition, type Position } from "../../core/history/position.js";
-import { parseSince, type Resumed, readLog } from "../../core/history/replay.js";
+import type { KeptMessage } from "./host.js";
+import type { Entry, MessageLog } from "./message-log.js";
+import { formatPosition, type Position } from "./position.js";
+import { parseSince, type Resumed, readLog } from "./replay.js";
 
 /** Begins the id of a gap. */
 export const gapIdPrefix = "gap:";
 
-/** Whether an entry of a stream is no message, but marks a place where the server may have lost some. A broadcast is never empty. */
-export function isGap({
-  id,
-  data,
-}: Pick<KeptMessage, "id"> & { readonly data: Uint8Array | undefined }): boolean {
+/** Begins the id of an erasure: a gap that removes all messages before it. To a stream of 0.3.0, it is a gap like any other. */
+export const erasureIdPrefix = `${gapIdPrefix}erased:`;
+
+/** Whether an entry is no message, but marks a place where some were erased, or may have been lost. A broadcast is never empty. */
+export function isGap({ id, data }: Pick<Entry, "id" | "data">): boolean {
   return data?.length === 0 && id.startsWith(gapIdPrefix);
+}
+
+export function isErasure(entry: Pick<Entry, "id" | "data">): boolean {
+  return isGap(entry) && entry.id.startsWith(erasureIdPrefix);
+}
+
+/** An erasure is appended like a message, so it reaches each copy in the order of the topic, also a copy that was away. */
+export function createErasure(random: { bytes(count: number): Uint8Array }): KeptMessage {
+  return { id: erasureIdPrefix + random.bytes(12).join("."), data: new Uint8Array() };
 }
 
 /**

@@ -1,0 +1,13 @@
+import type { HistoryStore } from "../../contracts/history-store.js";
+import { SimurghError } from "../errors.js";
+
+/** Rejects with `store_unusable` if the history cannot erase. */
+export async function eraseTopic(history: HistoryStore, topic: string): Promise<void> {
+  if (history.erase === undefined)
+    throw new SimurghError(
+      "store_unusable",
+      "the history lacks the method erase; add it to your HistoryStore",
+    );
+
+  await history.erase(topic);
+}
