@@ -61,8 +61,10 @@ export interface HistoryStore {
    */
   has?(topic: string, id: string): boolean;
   /**
-   * Removes all messages of a topic, which need not be open. When it resolves, no node replays them any more. A client that resumes from
-   * before an erased message is told `recovered: false`. Only operators need it.
+   * Removes all messages of a topic, which need not be open. When it resolves, this node replays them no more. Other nodes follow within
+   * about a second; a node that is frozen or cut off, within about a second after it has connected again. A client that resumes from
+   * before an erased message is told `recovered: false`, and subscribers MAY be told so too. Rejects like `append`, and can be repeated.
+   * Only operators need it.
    */
   erase?(topic: string): Promise<void>;
   /** Hands over to other nodes, within a bound, and frees everything. */

@@ -23,7 +23,10 @@ export interface Store {
    * `simurgh restored` calls it. Rejects like `rooms`.
    */
   markRestored?(): Promise<void>;
-  /** Does what `HistoryStore.erase` does, without a node. `simurgh rooms erase` calls it. Rejects like `rooms`. */
+  /**
+   * Does what `HistoryStore.erase` does, without a node, and nothing if the store has no history of the topic. A node with many open topics
+   * can take longer to notice. `simurgh rooms erase` calls it. Rejects like `rooms`.
+   */
   eraseHistory?(topic: string): Promise<void>;
 }
 

@@ -119,6 +119,42 @@ const cases: Readonly<Record<string, Check>> = {
     await last.store.append(topic, message("m2"));
     assert.deepEqual(last.ids, ["m1", "m2"]);
   },
+  "erases a topic on every node and goes on, if it has the method erase": async (first, last) => {
+    if (first.store.erase === undefined) return;
+
+    await Promise.all([open(first), open(last)]);
+    const { position } = await resume(last);
+    await first.store.append(topic, message("m1"));
+    await last.includes("m1");
+
+    await first.store.erase(topic);
+    assert.deepEqual(idsOf(await resume(first, "-50")), []);
+
+    await first.store.append(topic, message("m2"));
+    await last.includes("m2");
+    for (const node of [first, last]) {
+      const missed = await resume(node, position);
+      assert.deepEqual([missed.recovered, idsOf(missed).includes("m1")], [false, false]);
+      assert.deepEqual(idsOf(await resume(node, "-50")), ["m2"]);
+      assert.deepEqual(node.ids, ["m1", "m2"]);
+    }
+  },
+  "erases a topic that is not open, and no other, if it has the method erase": async (first) => {
+    const { store } = first;
+    if (store.erase === undefined) return;
+
+    const other = `${topic}0`;
+    await store.append(topic, message("m1"));
+    await store.append(other, message("m2"));
+    await store.erase(topic);
+
+    await open(first);
+    assert.deepEqual(idsOf(await resume(first, "-50")), []);
+
+    store.open(other);
+    await store.resume(other, "-50");
+    assert.deepEqual(idsOf(store.replay(other, "-50")), ["m2"]);
+  },
   [dropped]: async (first) => {
     await open(first);
     const { position } = await resume(first);

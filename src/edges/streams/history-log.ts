@@ -22,7 +22,7 @@ export interface HistoryLog {
   readonly handoverMark: HandoverMark;
   /**
    * Appends a message, unless the stream has its id. MUST keep the order of the calls for a stream: if one fails, so do those that wait
-   * behind it. Only a message that is too large leaves the others alone.
+   * behind it. Only a message that is too large leaves the others alone. An erasure, also a repeated one, MUST remove the data before it.
    */
   append(stream: string, id: string, data: Buffer): Promise<Appended>;
   /** Reads the entries after an offset, or all that a client can ask for. */

@@ -1,6 +1,7 @@
 import type { Cancel, Clock } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
-import { readAcrossGaps } from "../../core/history/gaps.js";
+import type { Random } from "../../contracts/random.js";
+import { createErasure, readAcrossGaps } from "../../core/history/gaps.js";
 import type { KeptMessage } from "../../core/history/host.js";
 import type { HistoryLimits } from "../../core/history/limits.js";
 import type { Resumed } from "../../core/history/replay.js";
@@ -19,6 +20,7 @@ interface StreamSettings {
   /** The kind of server, for errors. */
   readonly server: string;
   readonly clock: Clock;
+  readonly random: Random;
   readonly listener: HistoryListener;
   readonly limits: HistoryLimits;
   readonly sizes: BrokerLimits;
@@ -113,6 +115,10 @@ export abstract class StreamHistory implements HistoryStore {
 
   has(topic: string, id: string): boolean {
     return this.#streamOf(topic).log?.has(id) === true;
+  }
+
+  erase(topic: string): Promise<void> {
+    return this.append(topic, createErasure(this.#settings.random));
   }
 
   async stop(): Promise<void> {

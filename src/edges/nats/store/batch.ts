@@ -1,3 +1,4 @@
+import { isErasure } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
 import type { StreamEntry } from "../../streams/stream-link.js";
 import type { HeadAndBody } from "./head-and-body.js";
@@ -22,7 +23,9 @@ export interface BatchHead {
   readonly storeEpoch: string;
   readonly atMs: number;
   /** The node that has written the batch, if it also writes for others. */
-  readonly writer?: string;
+  readonly writer?: string | undefined;
+  /** In the batch of an erasure: the latest ids before it, so that a repeated push does not bring its message back. */
+  readonly erasedIds?: readonly string[];
   /** The sequence of the batch before, or 0. */
   readonly previous: number;
   /** The sequences of the oldest batches whose messages, and whose ids, are within the limits. 0: this batch. */
@@ -64,6 +67,13 @@ export function fitting(messages: readonly NewMessage[], bytesMax: number): read
     return bytes > bytesMax;
   });
   return firstTooMany < 0 ? messages : messages.slice(0, firstTooMany);
+}
+
+/** The first messages that can share a batch. An erasure has its own, because JetStream removes only whole batches. */
+export function nextBatchOf(messages: readonly NewMessage[], bytesMax: number): readonly NewMessage[] {
+  const first = fitting(messages, bytesMax);
+  const erasureAt = first.findIndex(isErasure);
+  return erasureAt < 0 ? first : first.slice(0, Math.max(erasureAt, 1));
 }
 
 /** The offset before the first message of a batch. */

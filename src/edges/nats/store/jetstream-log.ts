@@ -1,5 +1,6 @@
 import type { HandoverMark } from "../../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
+import { isErasure } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { BatchersByKey } from "../../servers/batcher.js";
@@ -14,7 +15,7 @@ import type { Stream } from "./stream.js";
 import { type Placement, TopicSubjects, type WriteRequest } from "./topic-subjects.js";
 
 /** What a batch needs beside the id and the data of a single message. */
-const OVERHEAD_BYTES = 1_024;
+export const OVERHEAD_BYTES = 1_024;
 
 /** After this many attempts in vain to have another node write its messages, a node writes them itself. */
 const FORWARDS_MAX = 3;
@@ -86,6 +87,9 @@ export class JetStreamLog implements HistoryLog {
       );
 
     const { position, isNew } = await this.#appends.add(stream, { id, data });
+    if (isErasure({ id, data }))
+      await this.#connection.use(({ subjects }) => subjects.removeBefore(stream, id));
+
     return { position, entry: isNew ? { before: position.epoch, at: position, id, data } : undefined };
   }
 

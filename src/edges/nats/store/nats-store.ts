@@ -6,6 +6,7 @@ import { cannotOpen, noStoreWith, requirePrefix } from "../../servers/store-erro
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
+import { eraseHistory } from "./erase-history.js";
 import { connectJetStream, type NatsSettings } from "./jetstream.js";
 import { JetStreamLog, openHistoryStream } from "./jetstream-log.js";
 import { openRoomStreams } from "./room-streams.js";
@@ -37,6 +38,7 @@ export function natsStore(options: NatsStoreOptions = {}): Store {
     history: async (host) =>
       new LogHistory("NATS", await JetStreamLog.open(settings, host), topicNames("topic", "."), host),
     markRestored: () => markRestored(settings),
+    eraseHistory: (topic) => eraseHistory(settings, topicNames("topic", ".")(topic)),
   };
 }
 

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
-import { gapIdPrefix } from "../../../core/history/gaps.js";
+import { gapIdPrefix, isErasure } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
-import { type Batch, type BatchHead, entriesOf, fitting, type NewMessage, startOf } from "./batch.js";
+import { type Batch, type BatchHead, entriesOf, type NewMessage, nextBatchOf, startOf } from "./batch.js";
 import { CheckedTime } from "./checked-time.js";
 import { ExpiringMap } from "./expiring-map.js";
 import { REREAD_BYTES_MAX, type Stream } from "./stream.js";
@@ -41,12 +41,14 @@ export interface Written {
 export interface SubjectSettings {
   readonly storeEpoch: string;
   readonly batchBytesMax: number;
-  /** Names this node in its batches. */
-  readonly writer: string;
+  /** Names this node in its batches. Undefined for a process that cannot write for others. */
+  readonly writer: string | undefined;
 }
 
 /** What a comparison needs of the last batch of a topic. */
 type TopicEnd = Pick<BatchHead, "last" | "storeEpoch"> & { readonly sequence: number };
+
+type Host = Pick<StoreHistoryHost, "clock" | "limits">;
 
 const createEpoch = () => `e${randomBytes(8).toString("hex")}`;
 
@@ -61,14 +63,14 @@ export class TopicSubjects {
   readonly #stream: Stream<BatchHead>;
   readonly #storeEpoch: string;
   readonly #batchBytesMax: number;
-  readonly #writer: string;
-  readonly #host: StoreHistoryHost;
+  readonly #writer: string | undefined;
+  readonly #host: Host;
   /** The topics that this node writes. */
   readonly #tails: ExpiringMap<TopicTail>;
   /** The topics that this node follows, if their last batch is large. */
   readonly #largeEnds: ExpiringMap<TopicEnd>;
 
-  constructor(stream: Stream<BatchHead>, settings: SubjectSettings, host: StoreHistoryHost) {
+  constructor(stream: Stream<BatchHead>, settings: SubjectSettings, host: Host) {
     this.time = new CheckedTime(host.clock, stream);
     this.#stream = stream;
     this.#storeEpoch = settings.storeEpoch;
@@ -100,7 +102,8 @@ export class TopicSubjects {
     if (batch === undefined) return undefined;
 
     const end = { sequence: batch.sequence, last: batch.head.last, storeEpoch: batch.head.storeEpoch };
-    if (batch.body.length > REREAD_BYTES_MAX) this.#largeEnds.set(subject, end);
+    const mayBeLarge = batch.body.length > REREAD_BYTES_MAX || batch.head.erasedIds !== undefined;
+    if (mayBeLarge) this.#largeEnds.set(subject, end);
     return end;
   }
 
@@ -149,6 +152,16 @@ export class TopicSubjects {
     this.#tails.set(subject, tail);
   }
 
+  /** Removes the batches before the one with this id. If that one has left the limits, it removes all that have. */
+  async removeBefore(subject: string, id: string): Promise<void> {
+    const hasId = ({ head }: Batch) => head.messages.some(([other]) => other === id);
+    const last = await this.usableLast(subject);
+    const batches = hasId(last) ? [last] : await this.#readBack(subject, last, 0, last.head.idsFrom);
+
+    const firstKept = batches.find(hasId) ?? batches[0] ?? last;
+    await this.#stream.removeBefore(subject, firstKept.sequence);
+  }
+
   /**
    * Only the node with the last batch writes for others, so that all nodes end up at one writer. A request can arrive long after its
    * sender has given up and written the messages itself. That is harmless as long as their ids are known.
@@ -170,10 +183,12 @@ export class TopicSubjects {
     let written = 0;
 
     while (written < unknown.length && tail.isCurrent) {
-      const next = fitting(unknown.slice(written), this.#batchBytesMax);
+      const next = nextBatchOf(unknown.slice(written), this.#batchBytesMax);
       if (next.length === 0) throw new RangeError("a message is too large for NATS; raise max_payload");
 
-      const head = tail.headOf(next, this.#writer, nowMs);
+      let head = tail.headOf(next, this.#writer, nowMs);
+      if (next.some(isErasure)) head = { ...head, erasedIds: tail.latestIds(this.#batchBytesMax / 2) };
+
       const body = Buffer.concat(next.map(({ data }) => data));
       const sequence = await this.#stream.addAfter(head.previous, subject, head, body);
 

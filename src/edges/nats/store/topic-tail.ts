@@ -1,7 +1,7 @@
 import assert from "node:assert";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import { Fifo } from "../../../core/shared/fifo.js";
-import { type BatchHead, listOf, type NewMessage } from "./batch.js";
+import { type BatchHead, fitting, listOf, type NewMessage } from "./batch.js";
 
 interface KnownBatch {
   readonly sequence: number;
@@ -53,8 +53,17 @@ export class TopicTail {
     });
   }
 
+  /** As many of the latest ids as fit into a size, the oldest first. */
+  latestIds(bytesMax: number): string[] {
+    const data = Buffer.alloc(0);
+    const newestFirst = [...this.#ids].reverse().map((id) => ({ id, data }));
+    return fitting(newestFirst, bytesMax)
+      .map(({ id }) => id)
+      .reverse();
+  }
+
   /** The head of the next batch. */
-  headOf(messages: readonly NewMessage[], writer: string, nowMs: number): BatchHead {
+  headOf(messages: readonly NewMessage[], writer: string | undefined, nowMs: number): BatchHead {
     const head = this.lastHead;
     this.#dropOldBatches(nowMs);
 
@@ -78,6 +87,7 @@ export class TopicTail {
     this.#last = { sequence, head, bytesUntil: (this.#last?.bytesUntil ?? 0) + bytes };
     this.#replayable.push(this.#last);
     this.#withIds.push(this.#last);
+    for (const id of head.erasedIds ?? []) this.#ids.add(id);
     for (const [id] of head.messages) this.#ids.add(id);
   }
 
@@ -103,6 +113,7 @@ export class TopicTail {
 
       this.#withIds.shift();
       for (const [id] of oldest.head.messages) this.#ids.delete(id);
+      for (const id of oldest.head.erasedIds ?? []) this.#ids.delete(id);
       this.obsoleteBatches++;
     }
   }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { HandoverMark } from "../../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
+import { isErasure } from "../../../core/history/gaps.js";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import type { Position } from "../../../core/history/position.js";
 import { Batcher } from "../../servers/batcher.js";
@@ -8,6 +9,9 @@ import type { Appended, HistoryLog } from "../../streams/history-log.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../streams/stream-link.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
 import { postgresMark } from "./postgres-mark.js";
+
+/** Puts a row beyond any `topicBytes`, so that no release reads it. */
+const ERASED_BYTES_UNTIL = -(2n ** 62n);
 
 /** Without a message, it only brings the row of the stream up to date. */
 interface Append {
@@ -63,7 +67,7 @@ export class PostgresLog implements HistoryLog {
     ({ message }) => message?.data.length ?? 0,
   );
 
-  constructor(database: Database, settings: DatabaseSettings, host: StoreHistoryHost) {
+  constructor(database: Database, settings: DatabaseSettings, host: Pick<StoreHistoryHost, "limits">) {
     this.handoverMark = postgresMark(database, settings);
     this.#database = database;
     this.#schema = settings.schema;
@@ -72,8 +76,19 @@ export class PostgresLog implements HistoryLog {
     database.removeExpiredRows(["messages", "topics"]);
   }
 
-  append(stream: string, id: string, data: Buffer): Promise<Appended> {
-    return this.#appends.add({ stream, message: { id, data } });
+  async append(stream: string, id: string, data: Buffer): Promise<Appended> {
+    const message = { id, data };
+    const appended = await this.#appends.add({ stream, message });
+
+    if (isErasure(message)) await this.#emptyRowsBefore(stream, id);
+    return appended;
+  }
+
+  async has(stream: string): Promise<boolean> {
+    const rows = await this.#database.query(
+      `select key from ${this.#schema}.topics where key = ${literal(stream)}`,
+    );
+    return rows.length > 0;
   }
 
   async read(stream: string, after?: number): Promise<StreamPage> {
@@ -107,6 +122,22 @@ export class PostgresLog implements HistoryLog {
 
   close(): void {
     this.#database.close();
+  }
+
+  /**
+   * The rows keep the hashes of their ids until they expire, so that a repeated push does not bring its message back. Appends delete
+   * old rows, so this takes their lock first.
+   */
+  async #emptyRowsBefore(stream: string, id: string): Promise<void> {
+    const messages = `${this.#schema}.messages`;
+    const key = literal(stream);
+    const idHash = `decode('${hashOf(id).toString("hex")}', 'hex')`;
+
+    await this.#database.query(
+      `select key from ${this.#schema}.topics where key = ${key} for update;
+      update ${messages} set data = '', id_json = '""', bytes_until = ${ERASED_BYTES_UNTIL}
+      where key = ${key} and number < (select number from ${messages} where key = ${key} and id_hash = ${idHash})`,
+    );
   }
 
   /** The newest message first. Has no row if the stream needs to be created or brought up to date. */

@@ -9,6 +9,7 @@ import { LogHistory } from "../../streams/log-history.js";
 import type { PostgresClientOptions } from "../connection/access.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { Database } from "./database.js";
+import { eraseHistory } from "./erase-history.js";
 import { PostgresLog } from "./postgres-log.js";
 import { PostgresRooms } from "./postgres-rooms.js";
 
@@ -79,5 +80,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
         database.close();
       }
     },
+
+    eraseHistory: (topic) => eraseHistory(settings, topicNames(settings.prefix, ":")(topic)),
   };
 }

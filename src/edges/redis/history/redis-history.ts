@@ -12,11 +12,12 @@ import { decodeEntry, positionMs, type StreamLink } from "../../streams/stream-l
 import { Era } from "../connection/era.js";
 import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
-import { keeperSuffix, StreamScript } from "./stream-script.js";
+import { createEpoch, keeperSuffix, StreamScript } from "./stream-script.js";
 
-/** The key of the era of a cluster's history. */
-export function historyEraKey(settings: BrokerSettings): string {
-  return `${clusterPrefix(settings, ":")}:history.era`;
+/** The keys of a cluster's history. */
+export function historyNames(settings: BrokerSettings) {
+  const prefix = `${clusterPrefix(settings, ":")}:history`;
+  return { prefix, eraKey: `${prefix}.era`, nameOf: topicNames(prefix, ":") };
 }
 
 /** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
@@ -35,13 +36,9 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
   constructor(driver: BrokerDriver<RedisLink>, request: HistoryRequest) {
     const { host, settings, listener } = request;
     const { clock, logger, random } = host;
-    const prefix = `${clusterPrefix(settings, driver.separator)}:history`;
+    const { prefix, eraKey, nameOf } = historyNames(settings);
     const limits = { ...defaultLimits, ...request.limits };
-    const nameOf = topicNames(prefix, driver.separator);
-    super({ server: "Redis", clock, listener, limits, sizes: settings.limits, nameOf });
-
-    const eraKey = historyEraKey(settings);
-    const createEpoch = () => `e${Buffer.from(random.bytes(8)).toString("hex")}`;
+    super({ server: "Redis", clock, random, listener, limits, sizes: settings.limits, nameOf });
 
     this.handoverMark = this.#markAt(`${prefix}.handed-over`);
     this.#request = request;
@@ -49,10 +46,10 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     this.#era = new Era({
       key: eraKey,
       clock,
-      createName: createEpoch,
+      createName: () => createEpoch(random),
       idlePeriodMs: settings.timing.idlePeriodMs,
     });
-    this.#script = new StreamScript({ prefix, eraKey, limits, createEpoch });
+    this.#script = new StreamScript({ prefix, eraKey, limits, createEpoch: () => createEpoch(random) });
 
     this.#connection = new ReconnectingLink(driver, host, settings.timing, {
       prepare: (link) => answered(clock, settings.timing.connectTimeoutMs, this.#prepare(link)),

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { gapIdPrefix } from "../../../core/history/gaps.js";
+import type { Random } from "../../../contracts/random.js";
+import { erasureIdPrefix, gapIdPrefix } from "../../../core/history/gaps.js";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import type { Position } from "../../../core/history/position.js";
 import { SimurghError } from "../../../runtime/errors.js";
@@ -90,9 +91,13 @@ elseif (streamEra or '') ~= era then
   redis.call('HSET', last, 'era', era)
 end
 
+-- The ids stay, so that a repeated push does not bring its message back.
+local isErasure = data == '' and string.find(id, '${erasureIdPrefix}', 1, true) == 1
+if isErasure and not redis.call('ZSCORE', ids, id) then redis.call('DEL', log) end
+
 if id and rememberId() then
   append(id, data)
-  if hasNodeWithoutHistory() then redis.call('PUBLISH', plain, '${copyMark.padEnd(publisherBytes)}' .. data) end
+  if not isErasure and hasNodeWithoutHistory() then redis.call('PUBLISH', plain, '${copyMark.padEnd(publisherBytes)}' .. data) end
 end
 
 removeOldEntries()
@@ -105,6 +110,10 @@ end
 return result`;
 
 const hash = createHash("sha1").update(source).digest("hex");
+
+export function createEpoch(random: Random): string {
+  return `e${Buffer.from(random.bytes(8)).toString("hex")}`;
+}
 
 /** Whether the servers have a part of the keys each. */
 export function isClusterError(error: unknown): boolean {

@@ -3,6 +3,7 @@ import { checkNames } from "../../../runtime/options/read-options.js";
 import { brokerPrefix, resolveBrokerOptions } from "../../servers/broker-options.js";
 import { cannotOpen, requirePrefix } from "../../servers/store-errors.js";
 import { parseServers, type RedisOptions, redisDriver } from "../connection/redis-driver.js";
+import { eraseHistory } from "./erase-history.js";
 import { RedisRooms } from "./redis-rooms.js";
 import { markRestored } from "./restored.js";
 
@@ -50,5 +51,6 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
     },
 
     markRestored: () => markRestored(servers, settings),
+    eraseHistory: (topic) => eraseHistory(servers, settings, topic),
   };
 }

@@ -6,7 +6,7 @@ import { beginEra } from "../connection/era.js";
 import type { RedisServers } from "../connection/redis-driver.js";
 import { movedTo } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
-import { historyEraKey } from "../history/redis-history.js";
+import { historyNames } from "../history/redis-history.js";
 import { connectToStore, roomKeys } from "./store-connection.js";
 
 /** Gives rooms and history a new era. Rejects with `store_unusable`, also if no node has used the prefix. */
@@ -15,7 +15,7 @@ export async function markRestored(servers: RedisServers, settings: BrokerSettin
   const connection = connectToStore(servers, systemClock, (link) => link.command(["EXISTS", roomEraKey]));
 
   async function beginEras(link: RedisLink): Promise<boolean> {
-    const keys = [roomEraKey, historyEraKey(settings)];
+    const keys = [roomEraKey, historyNames(settings).eraKey];
     const found = await Promise.all(keys.map((key) => unlessMoved(link.command(["EXISTS", key]))));
     if (!found.includes(1)) return false;
 
@@ -33,7 +33,7 @@ export async function markRestored(servers: RedisServers, settings: BrokerSettin
 }
 
 /** In a Redis Cluster, the key of the history may belong to another server. A cluster keeps no history anyway. */
-function unlessMoved(request: Promise<unknown>): Promise<unknown> {
+export function unlessMoved(request: Promise<unknown>): Promise<unknown> {
   return request.catch((cause: unknown) => {
     if (movedTo(cause) === undefined) throw cause;
   });
