@@ -1,0 +1,336 @@
+import { channel, type ImportInput, memoryStore, type StoredRooms } from "simurgh";
+import { describe, expect, it, vi } from "vitest";
+import {
+  forEver,
+  pass,
+  passInLeaps,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../../support/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+interface Options {
+  readonly version?: number;
+  readonly save?: (text: string, signal: AbortSignal) => Promise<unknown>;
+}
+
+const notes = ({ version = 1, save = forEver }: Options = {}) =>
+  channel<{ said: { text: string } }>()
+    .state(() => ({ text: "", events: [] as string[] }), {
+      version,
+      idleMs: 60_000,
+      migrate: (old) => Object(old),
+    })
+    .history("said")
+    .join(() => {})
+    .enter((room, { user }) => void room.state.events.push(`${user} enters`))
+    .leave({ afterMs: 10_000 }, (room, { user }) => void room.state.events.push(`${user} leaves`))
+    .action("say", (room, payload) => {
+      room.state.text += Object(payload).text;
+      room.broadcast("said", Object(payload));
+      return { text: room.state.text };
+    })
+    .action("wind", (room) => room.after(30_000, "ring"))
+    .action("save", (room) => room.start("save"))
+    .action("finish", (room) => {
+      room.start("save");
+      room.end();
+    })
+    .timer("ring", (room) => void room.state.events.push("ring"))
+    .task("save", ({ state, signal }) => save(state.text, signal));
+
+const call = (node: RoomNode, action: string, text = "", topic = "room:1") =>
+  settled(node.endpoint.room(topic).call(action, { text }));
+const stateAt = (node: RoomNode, topic = "room:1") => settled(node.endpoint.room(topic).state());
+const on = <Result>(node: RoomNode, command: (rooms: StoredRooms) => Promise<Result>) =>
+  settled(command(node.endpoint.storedRooms));
+
+async function exported(rooms: StoredRooms, lines: string[] = []) {
+  for await (const line of rooms.export()) lines.push(line);
+  return lines;
+}
+
+const line = (topic: string, text = "") => JSON.stringify({ topic, state: { text, events: [] } });
+
+/** All records and logs. */
+async function contentOfStore() {
+  const store = await cluster().open();
+  const { names = [] } = (await store.list?.({ prefix: "", cursor: undefined, limit: 1_000 })) ?? {};
+  return JSON.stringify(await Promise.all(names.flatMap((name) => [store.read(name), store.log(name, 0)])));
+}
+
+async function loseSnapshot(node: RoomNode) {
+  for (const text of ["x".repeat(20_000), "y"]) await call(node, "say", text);
+  await pass(2_000);
+  node.kill();
+
+  const store = await cluster().open();
+  const [tag] = await store.tags(["phx_snapshot:0:room:1"]);
+  await store.remove("phx_snapshot:0:room:1", tag ?? expect.fail("the room has no snapshot"));
+}
+
+describe("list and show", () => {
+  it("name each matching room once, in pages, and nothing of the nodes", async () => {
+    const node = await cluster().start(notes());
+    const topics = Array.from({ length: 25 }, (_, n) => `room:a${n}`);
+    for (const topic of topics) await call(node, "say", "é", topic);
+    await node.join("room:b");
+
+    const first = await on(node, (rooms) => rooms.list("room:a*", { limit: 20 }));
+    const second = await on(node, (rooms) => rooms.list("room:a*", { cursor: first.cursor ?? "" }));
+    expect([first.rooms.length, second.cursor]).toEqual([20, null]);
+    expect([...first.rooms, ...second.rooms].map(({ topic }) => topic).sort()).toEqual(topics.sort());
+
+    expect((await on(node, (rooms) => rooms.list())).rooms).toHaveLength(26);
+    expect((await on(node, (rooms) => rooms.list("room:a1"))).rooms).toMatchObject([
+      { bytes: 25, stateVersion: 1 },
+    ]);
+  });
+
+  it("tell the state, the members and the jobs", async () => {
+    const node = await cluster().start(notes());
+    await node.join("room:1", "Ada");
+    for (const action of ["wind", "save"]) await call(node, action);
+
+    expect(await on(node, (rooms) => rooms.show("room:1"))).toMatchObject({
+      state: { events: ["Ada enters"] },
+      members: [{ user: "Ada", leavesAtMs: null }],
+      jobs: [
+        { name: "ring", status: "waiting", atMs: expect.closeTo(Date.now() + 30_000, -3) },
+        { name: "save", status: "running", attempts: 1 },
+      ],
+    });
+  });
+
+  it.each<[string, (rooms: StoredRooms) => Promise<unknown>]>([
+    ["may only be the last character", (rooms) => rooms.list("*:1")],
+    ["limit must be a whole number from 1 to 1000", (rooms) => rooms.list("*", { limit: 0 })],
+    ["the cursor is not from a list", (rooms) => rooms.list("*", { cursor: "next" })],
+    ["phx_format belongs to the nodes", (rooms) => rooms.erase("phx_format")],
+    ["state.at is a Date", (rooms) => rooms.set("room:1", { at: new Date() })],
+    ["room_not_found", (rooms) => rooms.set("room:1", {})],
+  ])("refuse bad input, as the others do: %s", async (message, command) => {
+    await expect(on(await cluster().start(notes()), command)).rejects.toThrow(message);
+  });
+
+  it.each(["list", "eraseLog"])("say that a store lacks %s, and change nothing", async (method) => {
+    const memory = memoryStore();
+    cluster().store = {
+      name: "own",
+      rooms: async (host) => Object.assign(await memory.rooms(host), { [method]: undefined }),
+    };
+    const node = await cluster().start(notes());
+    await call(node, "say", "kept");
+
+    await expect(on(node, (rooms) => rooms.erase("room:1"))).rejects.toThrow(`has no method ${method}`);
+    expect(await on(node, (rooms) => rooms.show("room:1"))).toMatchObject({ state: { text: "kept" } });
+  });
+});
+
+describe("set", () => {
+  it("reaches the clients of all nodes at once, without a gap, and keeps members and timers", async () => {
+    const [a, b, c] = await cluster().startThree(notes());
+    const clients = [await a.join("room:1", "Ada"), await b.join("room:1", "Bo")];
+    await call(a, "wind");
+
+    await on(c, (rooms) => rooms.set("room:1", { text: "mended", events: [] }));
+    await pass(50);
+    for (const client of clients) {
+      expect(client.state).toEqual({ text: "mended", events: [] });
+      expect(client.payloads("room_state").at(-1)?.recovered).not.toBe(false);
+    }
+
+    await passInLeaps(31_000);
+    expect(clients[1]?.state).toEqual({ text: "mended", events: ["ring"] });
+  });
+
+  it("changes nothing if the room has changed since it was shown", async () => {
+    const node = await cluster().start(notes());
+    await call(node, "say", "a");
+    const shown = await on(node, (rooms) => rooms.show("room:1"));
+    await call(node, "say", "b");
+
+    const stale = on(node, (rooms) => rooms.set("room:1", {}, { ifRevision: shown?.revision }));
+    await expect(stale).rejects.toThrow("room_changed");
+    expect(await stateAt(node)).toMatchObject({ text: "ab" });
+  });
+
+  it("frees a room that a rollback has stranded", async () => {
+    const canary = await cluster().start(notes({ version: 2 }));
+    await call(canary, "say", "a");
+    await settled(canary.endpoint.stop());
+    const old = await cluster().start(notes());
+    expect((await call(old, "say", "b")).response).toMatchObject({ reason: "room needs a newer release" });
+
+    await on(old, (rooms) => rooms.set("room:1", { text: "a", events: [] }, { stateVersion: 1 }));
+    await pass(50);
+    expect((await call(old, "say", "c")).response).toEqual({ text: "ac" });
+  });
+
+  it("mends a room whose snapshot is lost, which an export names", async () => {
+    await loseSnapshot(await cluster().start(notes()));
+    const node = await cluster().start(notes());
+    await call(node, "say", "whole", "room:2");
+
+    const lines: string[] = [];
+    await expect(on(node, (rooms) => exported(rooms, lines))).rejects.toThrow(
+      /lacks 1 .*room:1: .*snapshot/s,
+    );
+    expect(lines).toEqual([expect.stringContaining("whole")]);
+
+    await on(node, (rooms) => rooms.set("room:1", { text: "mended", events: [] }));
+    expect(await stateAt(node)).toMatchObject({ text: "mended" });
+  });
+});
+
+describe("erase", () => {
+  it("leaves nothing of a room and its predecessor, and closes its channels without a state", async () => {
+    const signals: AbortSignal[] = [];
+    const [a, b, c] = await cluster().startThree(
+      notes({ save: (_, signal) => Promise.all([signals.push(signal), forEver()]) }),
+    );
+    await call(a, "say", "secret of the first room");
+    await call(a, "finish");
+    const client = await b.join("room:1", "secret name");
+    for (const text of ["secret ".repeat(3_000), "secret"]) await client.ask("say", { text });
+    await call(a, "save");
+    await call(a, "say", "of another room", "room:11");
+    const { epoch } = client.payloads("room_state")[0] ?? {};
+    const eventsBefore = client.events.length;
+
+    expect(await on(c, (rooms) => rooms.erase("room:1"))).toEqual({ hadRoom: true });
+    await pass(50);
+
+    expect(await contentOfStore()).not.toContain("secret");
+    expect(await stateAt(a, "room:11")).toMatchObject({ text: "of another room" });
+    expect(JSON.stringify(await settled(b.endpoint.history("room:1")))).not.toContain("secret");
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+    expect(client.events.slice(eventsBefore).map(({ event }) => event)).toEqual(["phx_close"]);
+    await expect(a.join("room:1", "Ada", { phx_room: { epoch } })).rejects.toThrow("room ended");
+    expect((await a.join("room:1")).state).toEqual({ text: "", events: ["Ada enters"] });
+  });
+
+  it("removes the history and the last state of a room that has ended minutes ago", async () => {
+    const node = await cluster().start(notes({ save: async () => {} }), { history: { ttlMs: 600_000 } });
+    await call(node, "say", "secret");
+    await call(node, "finish");
+    await passInLeaps(200_000);
+    const traces = async () => [
+      await contentOfStore(),
+      JSON.stringify(await settled(node.endpoint.history("room:1"))),
+    ];
+    for (const trace of await traces()) expect(trace).toContain("secret");
+
+    expect(await on(node, (rooms) => rooms.erase("room:1"))).toEqual({ hadRoom: false });
+    for (const trace of await traces()) expect(trace).not.toContain("secret");
+  });
+
+  it("does not give a repeated call its erased reply", async () => {
+    const node = await cluster().start(notes());
+    const read = () => settled(node.endpoint.room("room:1").call("say", { text: "" }, { id: "read" }));
+    await call(node, "say", "secret");
+    expect((await read()).response).toEqual({ text: "secret" });
+
+    await on(node, (rooms) => rooms.erase("room:1"));
+    expect((await read()).response).toEqual({ text: "" });
+  });
+});
+
+describe("export and import", () => {
+  async function moveToEmptyStore(old: RoomNode, options?: Options) {
+    const lines = await on(old, exported);
+    old.kill();
+    cluster().store = memoryStore();
+    return { lines, node: await cluster().start(notes(options)) };
+  }
+
+  it("move timers, running tasks, last tasks, and members with their whole waiting time", async () => {
+    const old = await cluster().start(notes());
+    for (const action of ["say", "finish"]) await call(old, action, "first");
+    for (const action of ["say", "save", "wind"]) await call(old, action, "second");
+    for (const name of ["Ada", "Bo"]) await old.join("room:1", name);
+
+    const saved: string[] = [];
+    const { lines, node } = await moveToEmptyStore(old, { save: async (text) => saved.push(text) });
+    await pass(12_000);
+    expect(await on(node, (rooms) => rooms.import(lines))).toMatchObject({ imported: 2, failed: 0 });
+
+    await pass(8_000);
+    const ada = await node.join("room:1", "Ada");
+    expect(saved.sort()).toEqual(["first", "second"]);
+    expect(ada.state).toEqual({ text: "second", events: ["Ada enters", "Bo enters"] });
+
+    await pass(11_000);
+    expect(ada.state).toMatchObject({ events: ["Ada enters", "Bo enters", "Bo leaves", "ring"] });
+  });
+
+  it("give the rooms of an old backup their idle time anew", async () => {
+    const old = await cluster().start(notes());
+    await call(old, "say", "kept");
+    const { lines, node } = await moveToEmptyStore(old);
+    vi.setSystemTime(Date.now() + 86_400_000);
+    await pass(3_000);
+
+    await on(node, (rooms) => rooms.import(lines));
+    await passInLeaps(55_000);
+    expect(await stateAt(node)).toMatchObject({ text: "kept" });
+    await passInLeaps(25_000);
+    expect(await stateAt(node)).toBeUndefined();
+  });
+
+  it("continue after an interruption, and overwrite only on request", async () => {
+    const node = await cluster().start(notes());
+    const text = Array.from({ length: 50 }, (_, n) => line(`room:${n}`, "a")).join("\n");
+    node.writeFault = (write, passOn) =>
+      write.room === "room:30" ? Promise.reject(new Error("cut")) : passOn();
+    await expect(on(node, (rooms) => rooms.import(text))).rejects.toThrow("cut");
+    node.writeFault = undefined;
+    await call(node, "say", "b");
+
+    expect(await on(node, (rooms) => rooms.import(text))).toMatchObject({ imported: 11, skipped: 39 });
+    expect(await stateAt(node)).toMatchObject({ text: "ab" });
+
+    const replaced = await on(node, (rooms) => rooms.import(text, { pattern: "room:1", replace: true }));
+    expect(replaced).toMatchObject({ imported: 1, skipped: 0 });
+    expect((await call(node, "say", "c")).response).toEqual({ text: "ac" });
+  });
+
+  const saved = (end: string) =>
+    ["", line("room:1", "Grüße 😀\u2028"), " ", '{"topic":"room:3","st', line("room:2")].join(end);
+  const byteByByte = (bytes: Buffer) => [...bytes].map((byte) => Uint8Array.of(byte));
+
+  it.each<[string, ImportInput]>([
+    ["line feeds", saved("\n")],
+    ["carriage returns", saved("\r")],
+    ["a byte order mark and CRLF", byteByByte(Buffer.from(`\ufeff${saved("\r\n")}\r\n`))],
+    ["UTF-16", byteByByte(Buffer.from(`\ufeff${saved("\r\n")}`, "utf16le"))],
+    ["big-endian UTF-16", Buffer.from(`\ufeff${saved("\n")}`, "utf16le").swap16()],
+  ])("read a file with %s, and name its cut line", async (_, input) => {
+    const node = await cluster().start(notes());
+
+    const result = await on(node, (rooms) => rooms.import(input));
+    expect(result).toMatchObject({
+      imported: 2,
+      failures: [{ line: 4, reason: expect.stringContaining("cut off") }],
+    });
+    expect(await stateAt(node)).toMatchObject({ text: "Grüße 😀\u2028" });
+  });
+
+  it.each([
+    ["not saved as UTF-8", Buffer.from(line("room:1", "Grüße"), "latin1")],
+    ["a line must be an object", "[]"],
+    ["state is missing", '{"topic":"room:1"}'],
+    ["atMs must be a whole number", '{"topic":"room:1","state":{},"jobs":[{"name":"ring"}]}'],
+    ["assigns must be an object", '{"topic":"room:1","state":{},"members":[{"id":"a"}]}'],
+    ["belongs to the nodes", line("phx_format")],
+    ["upgrade Simurgh", '{"format":2}'],
+  ])("write nothing of a damaged line: %s", async (reason, input) => {
+    const node = await cluster().start(notes());
+
+    const { failures } = await on(node, (rooms) => rooms.import(input));
+    expect(failures).toEqual([{ line: 1, reason: expect.stringContaining(reason) }]);
+    expect(await on(node, exported)).toEqual([]);
+  });
+});
