@@ -207,10 +207,143 @@ paths:
                 properties: { state: { description: Any JSON value } }
         default: { $ref: "#/components/responses/Error" }
 
+  /rooms/list:
+    get:
+      operationId: listRooms
+      summary: Lists a page of rooms. Needs a key with the action rooms/list.
+      parameters:
+        - $ref: "#/components/parameters/Pattern"
+        - $ref: "#/components/parameters/Cursor"
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RoomList" }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/show/{topic}:
+    get:
+      operationId: showRoom
+      summary: Returns the state, members, timers and tasks of a room. Needs a key with the action rooms/show.
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RoomDetails" }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/export:
+    get:
+      operationId: exportRooms
+      summary: Exports a page of rooms. Needs a key with the action rooms/export.
+      parameters:
+        - $ref: "#/components/parameters/Pattern"
+        - $ref: "#/components/parameters/Cursor"
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RoomExport" }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/import:
+    post:
+      operationId: importRooms
+      summary: Stores the rooms of an export. Needs a key with the action rooms/import.
+      parameters:
+        - $ref: "#/components/parameters/Pattern"
+        - { name: replace, in: query, schema: { type: boolean, default: false } }
+      requestBody:
+        required: true
+        content:
+          application/jsonl: { schema: { type: string } }
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ImportResult" }
+        "422":
+          description: Some lines have failed. The others were imported.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ImportResult" }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/set/{topic}:
+    post:
+      operationId: setRoom
+      summary: Replaces the state of a room. Needs a key with the action rooms/set.
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [state]
+              properties:
+                state: { description: Any JSON value }
+                stateVersion: { type: integer }
+                ifRevision: { type: integer }
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { type: object, required: [revision], properties: { revision: { type: integer } } }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/erase/{topic}:
+    post:
+      operationId: eraseRoom
+      summary: Removes a room, its log and its history. Needs a key with the action rooms/erase.
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { type: object, required: [hadRoom], properties: { hadRoom: { type: boolean } } }
+        default: { $ref: "#/components/responses/Error" }
+
+  /rooms/retry:
+    post:
+      operationId: retryRooms
+      summary: Starts timers and tasks again that were given up. Needs a key with the action rooms/retry.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [pattern]
+              properties:
+                pattern: { type: string }
+                name: { type: string }
+                key: { type: string }
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { type: object, required: [retried], properties: { retried: { type: integer } } }
+        default: { $ref: "#/components/responses/Error" }
+
 components:
   securitySchemes:
     key: { type: http, scheme: bearer }
   parameters:
+    Pattern: { name: pattern, in: query, schema: { type: string, default: "*", examples: ["game:*"] } }
+    Cursor: { name: cursor, in: query, description: That of the page before, schema: { type: string } }
     Topic:
       name: topic
       in: path
@@ -244,6 +377,70 @@ components:
         rssBytes: { type: integer, description: Resident memory }
         queuedBytes: { type: integer, description: Bytes that wait for slow clients }
         publishLagMs: { type: number, description: Time until a broadcast reaches another node }
+    RoomPage:
+      type: object
+      required: [cursor, unreadable]
+      properties:
+        cursor: { type: [string, "null"], description: Null on the last page }
+        unreadable:
+          { type: array, items: { type: string }, description: A message for each room that the page lacks }
+    RoomList:
+      allOf: [{ $ref: "#/components/schemas/RoomPage" }]
+      required: [rooms]
+      properties:
+        rooms: { type: array, items: { $ref: "#/components/schemas/RoomSummary" } }
+    RoomExport:
+      allOf: [{ $ref: "#/components/schemas/RoomPage" }]
+      required: [lines]
+      properties:
+        lines: { type: string, description: JSON Lines }
+    RoomSummary:
+      type: object
+      required: [topic, hasEnded, bytes, stateVersion, revision, changedAtMs, givenUp]
+      properties:
+        topic: { type: string }
+        hasEnded: { type: boolean, description: Only tasks of the room are left }
+        bytes: { type: integer }
+        stateVersion: { type: integer }
+        revision: { type: integer }
+        changedAtMs: { type: integer }
+        givenUp: { type: integer, description: Timers and tasks that were given up }
+    RoomDetails:
+      allOf: [{ $ref: "#/components/schemas/RoomSummary" }]
+      required: [state, members, jobs]
+      properties:
+        state: { description: Any JSON value }
+        members:
+          type: array
+          items:
+            type: object
+            properties:
+              id: { type: string }
+              user: { type: string }
+              assigns: { type: object }
+              leavesAtMs: { type: [integer, "null"], description: Null while the member is connected }
+        jobs:
+          type: array
+          description: The timers and tasks
+          items:
+            type: object
+            properties:
+              name: { type: string }
+              key: { type: string }
+              status: { enum: [waiting, running, given up] }
+              atMs: { type: [integer, "null"], description: "When it is due, or was given up" }
+              attempts: { type: integer }
+              lastError: { type: [string, "null"] }
+    ImportResult:
+      type: object
+      required: [imported, skipped, failed, failures]
+      properties:
+        imported: { type: integer }
+        skipped: { type: integer }
+        failed: { type: integer }
+        failures:
+          type: array
+          items: { type: object, properties: { line: { type: integer }, reason: { type: string } } }
     Error:
       type: object
       required: [error, message]

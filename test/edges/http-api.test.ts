@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { RealtimeClient } from "@supabase/realtime-js";
 import { afterEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { actions } from "../../src/edges/api/caller.js";
+import { actions, allActions } from "../../src/edges/api/caller.js";
 import { identifyRequest, Repeats } from "../../src/edges/api/repeats.js";
 import { local } from "../../src/edges/pubsub/local.js";
 import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
 import type { EndpointOptions } from "../../src/endpoint-types.js";
 import type { PubSub } from "../../src/runtime/delivery/pubsub.js";
-import { apiDocument, expectDocumented } from "../support/api-document.js";
+import { actionOf, apiDocument, expectDocumented } from "../support/api-document.js";
 import { connectChannels } from "../support/channel-client.js";
 import { type AskOptions, ask } from "../support/http.js";
 import { type MeasuredEndpoint, startMeasured } from "../support/metrics.js";
@@ -213,7 +213,8 @@ describe("the HTTP API", () => {
   // `call` compares each answer of these tests with the document.
   it("has an OpenAPI document with all operations", () => {
     const operations = Object.values(apiDocument.paths).flatMap((path) => Object.values(path));
-    expect(operations.map(({ operationId }) => operationId)).toEqual(actions);
+    expect(operations.map(({ operationId }) => operationId).slice(0, actions.length)).toEqual(actions);
+    expect(Object.keys(apiDocument.paths).map(actionOf)).toEqual(allActions);
   });
 
   it("disconnects a user", async () => {

@@ -18,14 +18,6 @@ import { until } from "../support/wait.js";
 
 const topic = "board:1";
 
-/** Where the command finds the address of each store. */
-const addressVariables: Record<string, string> = {
-  files: "SIMURGH_STORE_FOLDER",
-  postgres: "DATABASE_URL",
-  redis: "REDIS_URL",
-  nats: "NATS_URL",
-};
-
 /** About 1 KB each. */
 const cardsOf = (count: number) => Array.from({ length: count }, (_, index) => "".padEnd(1_000, `${index} `));
 
@@ -46,7 +38,7 @@ function boardApp({ channel, socket }: ReleaseWithStores) {
 }
 
 /** An empty store, and what a test does with it. All of it ends with the test. */
-async function startStore({ name, start, open }: LastingStore, { onTestFinished }: TestContext) {
+async function startStore({ name, variable, start, open }: LastingStore, { onTestFinished }: TestContext) {
   const server = await start();
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
@@ -78,7 +70,7 @@ async function startStore({ name, start, open }: LastingStore, { onTestFinished 
   /** Runs `simurgh rooms format`, and resolves with its output. Rejects unless it exits with 0. */
   async function runFormat(...words: string[]): Promise<string> {
     const args = [join(root, "dist/cli/main.js"), "rooms", "format", ...words, "--store", name];
-    const env = { ...process.env, [addressVariables[name] ?? ""]: server.address };
+    const env = { ...process.env, [variable]: server.address };
     return (await promisify(execFile)(process.execPath, args, { env })).stdout;
   }
 

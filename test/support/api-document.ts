@@ -44,10 +44,13 @@ function expectValid({ schema }: Content["application/json"], value: unknown): v
   expect(ajv.errors, JSON.stringify(value)).toBeNull();
 }
 
+export const actionOf = (path: string) => /^\/?((?:rooms\/)?[^/?]*)/.exec(path)?.[1];
+
 /** Fails if a response, or the body of a successful request, does not match the document. */
 export function expectDocumented({ method, path, sent, status, received }: Exchange): void {
-  const [name = ""] = path.split(/[/?]/);
-  const operations = Object.entries(apiDocument.paths).find(([known]) => known.split("/")[1] === name)?.[1];
+  const operations = Object.entries(apiDocument.paths).find(
+    ([known]) => actionOf(known) === actionOf(path),
+  )?.[1];
   const operation = operations?.[method.toLowerCase()];
   const { Error: failure = {} } = apiDocument.components.responses;
   if (operation === undefined) expect(status).toBe(operations === undefined ? 404 : 405);
@@ -56,7 +59,7 @@ export function expectDocumented({ method, path, sent, status, received }: Excha
   if (response === failure) expect(status).toBeGreaterThanOrEqual(400);
   if (response.content === undefined) expect(received).toBeUndefined();
   else expectValid(response.content["application/json"], received);
-  if (status < 400 && operation?.requestBody !== undefined) {
+  if (status < 400 && operation?.requestBody?.content["application/json"] !== undefined) {
     expectValid(operation.requestBody.content["application/json"], sent);
   }
 }

@@ -25,6 +25,8 @@ export interface LastingStore {
   readonly name: string;
   /** The name of its dump in `test/released`. */
   readonly file: string;
+  /** Where a command finds its address. */
+  readonly variable: string;
   readonly keepsHistory: boolean;
   /** The program that it needs. */
   readonly program?: ServerName;
@@ -228,6 +230,7 @@ export const lastingStores: readonly LastingStore[] = [
   {
     name: "files",
     file: "files.json",
+    variable: "SIMURGH_STORE_FOLDER",
     keepsHistory: false,
     start: startFolder,
     open: (release, folder) => release.fileStore({ folder }),
@@ -235,6 +238,7 @@ export const lastingStores: readonly LastingStore[] = [
   {
     name: "postgres",
     file: "postgres.sql",
+    variable: "DATABASE_URL",
     keepsHistory: true,
     program: "pg_ctlcluster",
     start: startDatabase,
@@ -243,6 +247,7 @@ export const lastingStores: readonly LastingStore[] = [
   {
     name: "redis",
     file: "redis.json",
+    variable: "REDIS_URL",
     keepsHistory: true,
     program: "redis-server",
     start: startRedisServer,
@@ -251,6 +256,7 @@ export const lastingStores: readonly LastingStore[] = [
   {
     name: "nats",
     file: "nats.json",
+    variable: "NATS_URL",
     keepsHistory: true,
     program: "nats-server",
     start: startNatsServer,

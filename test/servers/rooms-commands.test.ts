@@ -1,0 +1,154 @@
+import { connect } from "simurgh/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { silentLogger } from "../../src/edges/system/logger.js";
+import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
+import { psql } from "../support/postgres.js";
+import { runSimurgh } from "../support/program.js";
+import { loadRelease, type ReleaseWithStores, readStored } from "../support/releases.js";
+import { requireServer } from "../support/servers.js";
+import { thisRelease } from "../support/stored-app.js";
+import { until } from "../support/wait.js";
+
+async function startStore({ name, variable, start, open }: LastingStore) {
+  const server = await start();
+  onTestFinished(() => server.end());
+  const mail = { isDown: true, sent: [] as string[] };
+
+  async function startNode(release: ReleaseWithStores = thisRelease) {
+    const isOld = release !== thisRelease;
+    if (name === "postgres")
+      await psql(
+        server.address,
+        isOld ? readStored("0.3.0", "postgres-install.sql") : thisRelease.installSql(),
+      );
+
+    const notes = release
+      .channel<{ said: { text: string } }>()
+      .state(() => ({ text: "", count: 0 }))
+      .history("said")
+      .join(() => {})
+      .action("count", (room) => void room.state.count++)
+      .action("mail", (room) => room.start("mail"))
+      .action("say", (room, payload) => {
+        room.state.text += Object(payload).text;
+        room.broadcast("said", Object(payload));
+      });
+    const send = async ({ topic }: { topic: string }) => {
+      if (mail.isDown) throw new Error("no \u001b[2Jmail");
+      mail.sent.push(topic);
+    };
+    const withTask = isOld ? notes.task("mail", send) : notes.task("mail", { retryMs: 1 }, send);
+
+    const endpoint = release.createEndpoint({
+      sockets: { "/socket": release.socket({}).channel("notes:*", withTask) },
+      store: open(release, server.address),
+      // The servers of the tests do not write to the disk.
+      rooms: { acceptDataLoss: true },
+      logger: silentLogger,
+    });
+    await endpoint.listen({ host: "127.0.0.1", port: 0 });
+    onTestFinished(() => endpoint.stop());
+    return endpoint;
+  }
+
+  const tryRun = (words: string, input?: string) =>
+    runSimurgh(["rooms", ...words.split(" "), "--store", name], { [variable]: server.address }, input);
+
+  async function run(words: string, input?: string): Promise<string> {
+    const { code, stdout, stderr } = await tryRun(words, input);
+    expect(code, stderr).toBe(0);
+    return stdout;
+  }
+
+  /** With the bytes that the dump has in base64. */
+  const content = async () =>
+    (await server.dump())
+      .replace(/"base64": "(.*)"/g, (_, bytes) => Buffer.from(bytes, "base64").toString())
+      .replace(/\\x([0-9a-f]+)/g, (_, bytes) => Buffer.from(bytes, "hex").toString());
+
+  return { startNode, tryRun, run, content, mail };
+}
+
+// That release has stores.
+const oldRelease = async () => (await loadRelease("0.3.0")) as ReleaseWithStores;
+
+const available = lastingStores.filter(({ program }) => !program || !requireServer(program).missing);
+
+describe.each(available)("simurgh rooms on $name", (kind) => {
+  it("sets the state of a busy room, and erases all of it, while a node runs", async () => {
+    const { startNode, run, content } = await startStore(kind);
+    const endpoint = await startNode();
+    const room = endpoint.room("notes:1");
+    const client = (await connect(endpoint)).channel("notes:1");
+    await client.join();
+
+    let isBusy = true;
+    const counters = Array.from({ length: 5 }, async () => {
+      while (isBusy) expect((await room.call("count")).status).toBe("ok");
+    });
+    await run("set notes:1 -", '\ufeff{\r\n"text": "mended", "count": 0\r\n}').finally(() => {
+      isBusy = false;
+    });
+    await Promise.all(counters);
+    await until(() => client.state?.text === "mended", "the client has the new state");
+
+    for (const text of ["confidential ".repeat(2_000), "confidential"]) await room.call("say", { text });
+    await endpoint.room("notes:2").call("say", { text: "of another room" });
+    expect(await content()).toContain("confidential");
+
+    await run("erase notes:1");
+    await until(() => client.hasEnded, "the room of the client ends");
+    await until(
+      async () => (await endpoint.history("notes:1")).messages.length === 0,
+      "the history is empty",
+    );
+    await endpoint.stop();
+    expect(await content()).not.toContain("confidential");
+    expect(await content()).toContain("of another room");
+  });
+
+  it("exports the rooms of 0.3.0, and imports them into a new store", async () => {
+    const [source, target] = [await startStore(kind), await startStore(kind)];
+    expect(await source.tryRun("export")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("store_unusable"),
+    });
+
+    const old = await source.startNode(await oldRelease());
+    const topics = ["notes:a.b %_*", "notes:чат", ...Array.from({ length: 120 }, (_, n) => `notes:${n}`)];
+    await Promise.all(topics.map((topic) => old.room(topic).call("count")));
+    await old.stop();
+    const lines = await source.run("export");
+
+    const cut = await target.tryRun("import -", lines.slice(0, -10));
+    expect(cut).toMatchObject({ code: 1, stderr: expect.stringContaining("line 122: the line is damaged") });
+    expect(await target.run("import -", lines)).toBe("imported: 1, skipped: 121, failed: 0\n");
+    expect(await target.run("format")).toContain("format 2");
+
+    const first = JSON.parse(await target.run("list notes:* --json"));
+    const second = JSON.parse(await target.run(`list notes:* --json --cursor ${first.cursor}`));
+    expect([...first.rooms, ...second.rooms].map(({ topic }) => topic).sort()).toEqual(topics.sort());
+    expect(await (await target.startNode()).room("notes:чат").state()).toEqual({ text: "", count: 1 });
+  });
+});
+
+it("keeps a given-up task through a rollback to 0.3.0, whose node runs the retry", async () => {
+  const { startNode, run, mail } = await startStore(available[0] ?? expect.fail("no store"));
+  const young = await startNode();
+  await young.room("notes:1").call("mail");
+  await young.room("notes:2").call("count");
+  await until(() => young.stats().rooms?.given_up_total === 1, "the task is given up");
+  await young.stop();
+
+  const old = await startNode(await oldRelease());
+  await old.room("notes:1").call("count");
+  expect(await run("list --given-up")).toMatch(/^TOPIC.*\nnotes:1 .* 1\n$/);
+  expect(await run("show notes:1")).toMatch(/mail +- +given up .* 2 +Error: no \\u001b\[2Jmail/);
+
+  mail.isDown = false;
+  expect(await run("retry notes:1")).toContain("started again: 1");
+  await until(() => mail.sent.length === 1, "the task runs");
+
+  await run("erase notes:1");
+  expect(await old.room("notes:1").state()).toBeUndefined();
+});
