@@ -188,7 +188,8 @@ export class EndpointCore {
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
     const hasEarlierNodes = () => this.statuses?.hasEarlierNodes === true;
-    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses);
+    const hasOtherRooms = (node: string) => this.rooms?.hasOtherStore(node) === true;
+    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,
@@ -278,7 +279,9 @@ export class EndpointCore {
   }
 
   #measure(processLoad: ProcessLoad): OwnStatus {
-    const stage = this.#state === "ready" || this.#state === "starting" ? this.#state : "draining";
+    // Other nodes must not count on a node that stands back to take their clients.
+    const state = this.#state === "ready" && this.rooms?.standsBack ? "starting" : this.#state;
+    const stage = state === "ready" || state === "starting" ? state : "draining";
 
     let queuedBytes = 0;
     for (const session of this.#connections()) queuedBytes += session.queuedBytes;
@@ -337,7 +340,9 @@ export class EndpointCore {
 
   /** Whether the node accepts new connections, regardless of the PubSub engine. */
   get readyLocally(): boolean {
-    return this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true;
+    return (
+      this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true && !this.rooms?.standsBack
+    );
   }
 
   /**

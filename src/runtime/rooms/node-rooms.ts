@@ -232,6 +232,15 @@ export class NodeRooms implements Watched, InboxListener {
     }
   }
 
+  /** Whether an older node has another store. */
+  get standsBack(): boolean {
+    return this.#host?.peers.haveCommonStore === false;
+  }
+
+  hasOtherStore(node: string): boolean {
+    return this.#host?.peers.hasOtherStore(node) === true;
+  }
+
   get hasTasks(): boolean {
     return this.context.taskBudget.count > 0;
   }

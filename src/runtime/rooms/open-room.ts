@@ -380,6 +380,7 @@ export class OpenRoom {
 
   /** Undefined: there is a commit that only the store can tell. */
   #hear(notice: Notice | undefined): void {
+    if (notice?.from !== undefined && this.#host.peers.hasOtherStore(notice.from)) return;
     if (notice?.from !== undefined) this.#host.peers.sawCommit(notice.from);
 
     if (notice !== undefined && this.#notices.length < NOTICES_MAX) this.#notices.push(notice);

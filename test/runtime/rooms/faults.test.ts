@@ -354,19 +354,6 @@ describe("a store", () => {
     },
   });
 
-  it("that differs between linked nodes serves no rooms, and the log says so", async () => {
-    const first = await cluster().start(counter);
-    const second = await cluster().start(counter, { store: memoryStore() });
-
-    for (const node of [first, second]) {
-      await expect(node.join("room:1")).rejects.toThrow("nodes have no common store");
-      expect(node.log.join()).toContain("give all nodes the same option store");
-    }
-
-    await settled(second.endpoint.stop());
-    expect((await first.join("room:1")).state).toMatchObject({ count: 0 });
-  });
-
   it("that can forget is refused, unless the application accepts that", async () => {
     const store = changed(memoryStore(), { dataLossRisk: "it saves once a minute" });
 

@@ -6,6 +6,7 @@ import type { RoomDefinition, RoomRoute } from "../../session/room-definition.js
 import type { Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 import type { Silence } from "./calls.js";
+import { type StoreAges, StoreConflict } from "./store-conflict.js";
 import type { Uptime } from "./uptime.js";
 
 const TOPIC = "phx_rooms";
@@ -59,6 +60,9 @@ interface Announcement {
   /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
   readonly sentAtMs?: number;
   readonly uptimeMs?: number;
+  readonly storeAges?: StoreAges;
+  /** The node runs, but its stage says `stopped`: a node of 0.3.0 serves no rooms while it knows a peer with another store. */
+  readonly standsBack?: boolean;
 }
 
 interface Peer {
@@ -81,11 +85,12 @@ export interface Need {
   readonly jobs?: readonly Job[] | undefined;
 }
 
-/** The other nodes that serve rooms: their stores, and the code that they have. */
+/** The other nodes that serve rooms from the same store, and the code that they have. */
 export class Peers {
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
   readonly #uptime: Uptime;
+  readonly #conflict: StoreConflict;
   readonly #peers = new Map<string, Peer>();
   /** Nodes with another version that have vanished without a drain. They count until the store shows that they are dead. */
   readonly #unlinked = new Map<string, Peer>();
@@ -108,6 +113,7 @@ export class Peers {
     this.#pubsub = pubsub;
     this.#context = context;
     this.#uptime = uptime;
+    this.#conflict = new StoreConflict(store, context);
     this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
 
     const code = routes.map(({ pattern, definition }) => [
@@ -155,12 +161,13 @@ export class Peers {
     this.#announce();
   }
 
-  /** False if a linked node uses another store. The same room would then exist twice. */
+  /** False if an older node uses another store. This node then serves no rooms. */
   get haveCommonStore(): boolean {
-    for (const { announcement } of this.#peers.values()) {
-      if (announcement.store !== this.#own.store) return false;
-    }
-    return true;
+    return !this.#conflict.standsBack;
+  }
+
+  hasOtherStore(node: string): boolean {
+    return this.#conflict.hasOtherStore(node);
   }
 
   get isAlone(): boolean {
@@ -298,7 +305,7 @@ export class Peers {
       const cancel = this.#context.clock.after(INTRODUCTION_MS, resolve);
 
       this.#onAnnouncement = () => {
-        if (!this.#pubsub.nodes().every((node) => this.#peers.has(node))) return;
+        if (!this.#pubsub.nodes().every((node) => this.#conflict.processOf(node) !== undefined)) return;
 
         this.#awaitsUntilMs = Number.NEGATIVE_INFINITY;
         cancel();
@@ -311,7 +318,16 @@ export class Peers {
 
   #announce(): void {
     const times = { sentAtMs: this.#context.clusterClock.ownNow(), uptimeMs: this.#uptime.ms };
-    this.#pubsub.broadcast(TOPIC, "node", { ...this.#own, ...times });
+    const standsBack = this.#conflict.standsBack && this.#own.stage !== "stopped";
+    const stage = standsBack ? "stopped" : this.#own.stage;
+
+    this.#pubsub.broadcast(TOPIC, "node", {
+      ...this.#own,
+      ...times,
+      stage,
+      standsBack,
+      storeAges: this.#conflict.ages,
+    });
   }
 
   #repeat(): void {
@@ -325,8 +341,11 @@ export class Peers {
     for (const node of this.#committedAtMs.keys())
       if (!this.#isWorking(node)) this.#committedAtMs.delete(node);
 
+    const stoodBack = this.#conflict.standsBack;
+    this.#conflict.forgetVanished(linked);
+
     this.#sinceRepeatedMs += ANNOUNCE_MS;
-    if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs) return;
+    if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs && !stoodBack) return;
 
     this.#sinceRepeatedMs = 0;
     this.#announce();
@@ -342,15 +361,30 @@ export class Peers {
   }
 
   #hear(announcement: Announcement): void {
-    const { node, process, store, stage, sentAtMs, uptimeMs = 0 } = announcement;
+    const { node, process, store, stage, standsBack } = announcement;
     if (process === this.#own.process) return;
 
-    this.#unlinked.delete(node);
-    if (stage === "stopped") {
-      this.#peers.delete(node);
-      return;
-    }
+    const hasStopped = stage === "stopped" && !standsBack;
+    const isPeer = stage !== "stopped" && store === this.#own.store;
+    const knownProcess = isPeer
+      ? this.#peers.get(node)?.announcement.process
+      : this.#conflict.processOf(node);
+    const stoodBack = this.#conflict.standsBack;
 
+    if (hasStopped) this.#conflict.forget(node);
+    else this.#conflict.hear(announcement);
+
+    this.#unlinked.delete(node);
+    if (isPeer) this.#keep(announcement);
+    else this.#peers.delete(node);
+
+    const isNew = !hasStopped && knownProcess !== process;
+    if (isNew || stoodBack !== this.#conflict.standsBack) this.#pubsub.afterDispatch(() => this.#announce());
+    this.#onAnnouncement?.();
+  }
+
+  #keep(announcement: Announcement): void {
+    const { node, process, sentAtMs, uptimeMs = 0 } = announcement;
     const isNew = this.#peers.get(node)?.announcement.process !== process;
     const heardAtMs = this.#context.clock.monotonic();
     const hasOtherVersion = Object.entries(announcement.code).some(
@@ -359,20 +393,8 @@ export class Peers {
     );
     this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
 
-    if (store !== this.#own.store) this.#reportOtherStore(announcement);
     if (isNew && sentAtMs !== undefined) this.#context.clusterClock.report(node, sentAtMs);
     if (isNew) this.#uptime.inherit(uptimeMs);
-    if (isNew) this.#pubsub.afterDispatch(() => this.#announce());
-    this.#onAnnouncement?.();
-  }
-
-  #reportOtherStore({ node, store }: Announcement): void {
-    this.#context.logger.error("nodes have no common store, so they serve no rooms", {
-      store: this.#own.store,
-      peer: node,
-      peerStore: store,
-      fix: "give all nodes the same option store, or the same --store",
-    });
   }
 }
 

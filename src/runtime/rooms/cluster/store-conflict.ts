@@ -1,0 +1,132 @@
+import type { RoomContext } from "../room-context.js";
+
+/** A node that has vanished without a stop still counts for this time, because it may be restarting or cut off. */
+const VANISHED_MS = 15_000;
+
+/** A node of 0.3.0 tells no age. With this one, it is older than a node that is joining, and younger than a running cluster. */
+const ASSUMED_AGE_MS = 60_000;
+
+/** For how many milliseconds linked nodes have used each store. Unlike times, ages do not depend on a correct clock. */
+export type StoreAges = Readonly<Record<string, number>>;
+
+interface StoreUser {
+  readonly node: string;
+  readonly process: string;
+  readonly store: string;
+  readonly stage: string;
+  readonly storeAges?: StoreAges;
+}
+
+/**
+ * If linked nodes served rooms from different stores, the same room would exist twice. So only the nodes with the store that has been in
+ * use for longest serve rooms. The others stand back, and are not ready.
+ */
+export class StoreConflict {
+  readonly #store: string;
+  readonly #context: RoomContext;
+  /** By store. Monotonic. */
+  readonly #usedSinceMs = new Map<string, number>();
+  /** By node, also those with the store of this one. */
+  readonly #users = new Map<string, { readonly user: StoreUser; vanishedAtMs?: number }>();
+  #standsBack = false;
+
+  constructor(store: string, context: RoomContext) {
+    this.#store = store;
+    this.#context = context;
+    this.#usedSinceMs.set(store, context.clock.monotonic());
+  }
+
+  get standsBack(): boolean {
+    return this.#standsBack;
+  }
+
+  get ages(): StoreAges {
+    const nowMs = this.#context.clock.monotonic();
+    return Object.fromEntries([...this.#usedSinceMs].map(([store, sinceMs]) => [store, nowMs - sinceMs]));
+  }
+
+  /** Undefined: the node is unknown, or has vanished. */
+  processOf(node: string): string | undefined {
+    const known = this.#users.get(node);
+    return known?.vanishedAtMs === undefined ? known?.user.process : undefined;
+  }
+
+  hasOtherStore(node: string): boolean {
+    return (this.#users.get(node)?.user.store ?? this.#store) !== this.#store;
+  }
+
+  hear(user: StoreUser): void {
+    const { node, process, store, stage, storeAges } = user;
+    const isAlreadyRunning = this.processOf(node) !== process && stage !== "starting";
+    const ages = storeAges ?? { [store]: isAlreadyRunning ? ASSUMED_AGE_MS : 0 };
+    this.#users.set(node, { user });
+
+    // A node inherits the age of its store, so that neither a deploy nor a restart makes a cluster young.
+    const nowMs = this.#context.clock.monotonic();
+    for (const one of [store, this.#store]) {
+      const sinceMs = nowMs - (ages[one] ?? 0);
+      this.#usedSinceMs.set(one, Math.min(sinceMs, this.#usedSinceMs.get(one) ?? sinceMs));
+    }
+
+    this.#decide();
+    if (store !== this.#store) this.#report(user);
+  }
+
+  forget(node: string): void {
+    this.#users.delete(node);
+    this.#decide();
+  }
+
+  /** Call it regularly. */
+  forgetVanished(linked: readonly string[]): void {
+    const nowMs = this.#context.clock.monotonic();
+
+    for (const [node, known] of this.#users) {
+      if (linked.includes(node)) continue;
+
+      known.vanishedAtMs ??= nowMs;
+      if (nowMs - known.vanishedAtMs >= VANISHED_MS) this.forget(node);
+    }
+  }
+
+  #decide(): void {
+    const rivals = [...this.#users.values()]
+      .map(({ user }) => user)
+      .filter(({ store }) => store !== this.#store);
+    const inUse = new Set([this.#store, ...rivals.map(({ store }) => store)]);
+    for (const store of this.#usedSinceMs.keys()) if (!inUse.has(store)) this.#usedSinceMs.delete(store);
+
+    const stoodBack = this.#standsBack;
+    this.#standsBack = rivals.some((rival) => this.#yieldsTo(rival));
+    if (stoodBack && !this.#standsBack)
+      this.#context.logger.warn("no older node has another store any more, so this node serves rooms", {
+        store: this.#store,
+      });
+  }
+
+  #yieldsTo({ store, storeAges = {} }: StoreUser): boolean {
+    const ownView = isOlder(store, this.#store, this.ages);
+    const rivalsView = this.#store in storeAges ? isOlder(store, this.#store, storeAges) : ownView;
+
+    // Nodes that have started within the travel time of a message each find themselves older.
+    return ownView === rivalsView ? ownView : store < this.#store;
+  }
+
+  #report(rival: StoreUser): void {
+    const message = this.#yieldsTo(rival)
+      ? "nodes have no common store, so this younger node is not ready"
+      : "nodes have no common store, so the younger peer serves no rooms";
+
+    this.#context.logger.error(message, {
+      store: this.#store,
+      peer: rival.node,
+      peerStore: rival.store,
+      fix: "give all nodes the same option store, or the same --store, other than memory. To change the store, stop all nodes, and run simurgh rooms export and simurgh rooms import",
+    });
+  }
+}
+
+function isOlder(store: string, other: string, ages: StoreAges): boolean {
+  const leadMs = (ages[store] ?? 0) - (ages[other] ?? 0);
+  return leadMs === 0 ? store < other : leadMs > 0;
+}
