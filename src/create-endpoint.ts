@@ -9,6 +9,7 @@ import { publicApi } from "./edges/api/public-api.js";
 import { local } from "./edges/pubsub/local.js";
 import { memoryStore } from "./edges/stores/memory.js";
 import { systemClock } from "./edges/system/clock.js";
+import { clusterMark } from "./edges/system/cluster-mark.js";
 import { guardLogger, lineLogger, silentLogger } from "./edges/system/logger.js";
 import { isMadeUpKeyInUse } from "./edges/system/made-up-key.js";
 import { MIB, usableMemoryBytes } from "./edges/system/memory.js";
@@ -87,6 +88,8 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     fleet: adapter.engine === "local" ? undefined : { ...options.fleet, processLoad: systemLoad() },
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
+    // The key of a command is derived from the secret, or made up.
+    clusterMark: (store: string) => clusterMark(adapter, host ? undefined : options.secretKeyBase, store),
     storeWait: host?.storeWait,
     usesMadeUpKey: host && isMadeUpKeyInUse,
     memoryBytes: usableMemoryBytes(),

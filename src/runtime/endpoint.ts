@@ -112,6 +112,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly signerFor: LongPollParts["signerFor"] | undefined;
   /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
   readonly usesMadeUpKey?: (() => boolean) | undefined;
+  /** See `RoomContext`. */
+  readonly clusterMark?: ((store: string) => string) | undefined;
   /** The results of `presence(…)`. */
   readonly presence?: readonly object[] | undefined;
   /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
@@ -212,6 +214,7 @@ export class EndpointCore {
       options: roomOptions,
       hasOwnStateLimit,
       restMs: clock.restMs,
+      clusterMark: options.store?.name === "memory" ? undefined : options.clusterMark,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;

@@ -94,7 +94,7 @@ export class RoomNode {
   readonly topics = new Set<string>();
   host: PubSubHost | undefined;
   /** Nodes hear each other if they are on the same side. */
-  side = 0;
+  side: number;
   isDead = false;
   /** True: the engine loses its messages to this node. The history still works. */
   missesMessages = false;
@@ -115,6 +115,7 @@ export class RoomNode {
   constructor(cluster: RoomCluster, name: string, room: AnyChannel, options: Partial<EndpointOptions>) {
     this.#cluster = cluster;
     this.name = name;
+    this.side = cluster.side;
 
     const write = (message: string, fields?: object) =>
       void this.log.push(`${message} ${JSON.stringify(fields)}`);
@@ -126,7 +127,7 @@ export class RoomNode {
     // The tests give channels of all types.
     const sockets = { "/socket": users.channel("room:*", room as never) };
     const store = {
-      name: "memory",
+      name: cluster.storeName,
       rooms: async (host) => this.#faulty(await cluster.store.rooms(host)),
     } satisfies Store;
     this.endpoint = createEndpoint({ name, sockets, logger, store, pubsub: this.#engine(), ...options });
@@ -396,6 +397,10 @@ export class RoomClient implements Sink {
 /** Nodes with one store, in this process and with fake time. */
 export class RoomCluster {
   store = memoryStore();
+  /** With another name, the nodes expect that other clusters can reach the store. */
+  storeName = "memory";
+  /** The side of nodes that start later. */
+  side = 0;
   readonly nodes: RoomNode[] = [];
   /** False lets every write succeed, to show that the tests notice it. */
   checksTags = true;

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
+import { FLEET_FOLDER_VARIABLE } from "../../edges/system/cluster-mark.js";
 import { lineLogger } from "../../edges/system/logger.js";
 import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../edges/system/memory.js";
 import { type BalancerChoice, chooseBalancer } from "../balancer/choose-balancer.js";
@@ -201,6 +202,7 @@ async function createFleet(options: UpOptions, release: Release, printer: Printe
   ];
   const env = {
     [variables.secret]: process.env[variables.secret] || randomSecret(),
+    [FLEET_FOLDER_VARIABLE]: process.env[variables.secret] ? "" : process.cwd(),
     // Always set: the environment of a later deploy must not move new nodes to another cluster.
     [variables.prefix]: options.prefix,
     [variables.store]: options.store,

@@ -1,6 +1,7 @@
 import type { NodeStage, SignalValues } from "../../core/cluster/node-report.js";
 import { isRecord } from "../../core/shared/json.js";
 import type { ApiKey } from "../../edges/api/keys.js";
+import { SECRET_VARIABLE } from "../../edges/system/cluster-mark.js";
 import { invalid } from "../../runtime/options/option-checks.js";
 
 /** Environment variables of the nodes. `simurgh up` sets them for its nodes, except for the keys. */
@@ -20,7 +21,7 @@ export const variables = {
   /** `false`: the certificate of a Redis server is not checked. */
   redisVerify: "SIMURGH_REDIS_VERIFY",
   /** The secret that the nodes of a cluster share. */
-  secret: "SIMURGH_SECRET",
+  secret: SECRET_VARIABLE,
   /** The default of `--store`. A variable, because a deploy can start nodes of a release that lacks the option. */
   store: "SIMURGH_STORE",
   /** The folder of `--store files`. */

@@ -11,7 +11,7 @@ import { StoreClock } from "./store-clock.js";
 
 type NodeParts = Pick<
   RoomContext,
-  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs"
+  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs" | "clusterMark"
 >;
 
 /** The rooms of a node, if one of its channels has state. */

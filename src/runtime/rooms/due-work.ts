@@ -59,13 +59,16 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
 }
 
 /** Whether a job is no task, and this node has its code. */
-function runsInCommit({ name, member, last }: Job, { timers, members }: RoomDefinition): boolean {
+export function runsInCommit({ name, member, last }: Job, { timers, members }: RoomDefinition): boolean {
   if (member !== undefined) return members !== undefined;
   return last !== undefined || timers.has(name);
 }
 
 /** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
-export function turnAtMs({ peers, pubsub, storeHealth }: RoomHost, need: Need, dueAtMs: number): number {
+export function turnAtMs(host: RoomHost, need: Need, dueAtMs: number): number {
+  const { clusterLease, peers, pubsub, storeHealth } = host;
+  if (clusterLease.isGuestIn(need.pattern)) return Number.POSITIVE_INFINITY;
+
   const turns = Math.min(peers.rank(need).indexOf(pubsub.nodeName), TURNS_MAX);
   if (turns === 0) return dueAtMs;
 

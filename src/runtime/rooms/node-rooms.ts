@@ -26,6 +26,7 @@ import type { RoomContext, RoomCounters } from "./room-context.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
 import { StaleCalls } from "./stale-calls.js";
+import { ClusterLease } from "./store/cluster-lease.js";
 import { EndedRooms } from "./store/ended-rooms.js";
 import { openStore } from "./store/open-store.js";
 import { ProcessLeases } from "./store/process-leases.js";
@@ -143,6 +144,12 @@ export class NodeRooms implements Watched, InboxListener {
       storeHealth,
       format,
       leases,
+      clusterLease: new ClusterLease(store, context, {
+        node: pubsub.nodeName,
+        patterns: this.routes.all.map(({ pattern }) => pattern),
+        marks: peers.marks,
+        idlePeriodMs: () => pubsub.idlePeriodMs,
+      }),
       endedRooms: new EndedRooms(store, context),
       attendedRooms: new AttendedRooms(store, leases, context),
       uptime,
@@ -161,11 +168,14 @@ export class NodeRooms implements Watched, InboxListener {
 
     await inbox.open();
     await peers.start();
+    await keepClusterLease(host);
     for (const begin of this.#earlyFollowers) begin();
     this.#earlyFollowers.clear();
 
     const watch = new StoreWatch(host, this);
     const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
+      if (host.clusterLease.isGuestIn(this.routes.require(topic).pattern)) return undefined;
+
       const opened = this.open(topic);
       return opened instanceof Reply ? undefined : opened.attendance;
     });
@@ -190,11 +200,12 @@ export class NodeRooms implements Watched, InboxListener {
 
     this.#isStopping = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
-    host.peers.stop();
+    host.peers.setStage("stopped");
     for (const { room } of this.#rooms.values()) room.tasks.stop();
     await this.#lastCommits(host);
 
     this.#host = undefined;
+    host.peers.close();
     host.inbox.close();
     host.storeHealth.close();
     for (const room of this.#rooms.values()) room.close();
@@ -202,19 +213,14 @@ export class NodeRooms implements Watched, InboxListener {
     await this.closeStore();
   }
 
-  async #lastCommits({ attendedRooms, leases, storeHealth }: RoomHost): Promise<void> {
-    const { clock, taskBudget } = this.context;
+  async #lastCommits(host: RoomHost): Promise<void> {
+    const { clock } = this.context;
     const untilMs = clock.monotonic() + STOP_MS;
     await this.#waitWhile(() => [...this.#rooms.values()].some(({ isBusy }) => isBusy), untilMs);
 
-    // If a task or a member could not be released, the lease must run out, so that another node finds it.
-    if (taskBudget.count > 0) return;
-
     let isReleasing = true;
-    void attendedRooms
-      .removeIfUnused(0)
-      .then(() => (attendedRooms.isStored ? undefined : leases.release()))
-      .catch((cause: unknown) => storeHealth.failed(cause))
+    void Promise.all([releaseProcessLease(host), host.clusterLease.release(() => !host.peers.haveReadyNode)])
+      .catch((cause: unknown) => host.storeHealth.failed(cause))
       .then(() => {
         isReleasing = false;
       });
@@ -402,6 +408,7 @@ export class NodeRooms implements Watched, InboxListener {
     const onFailure = (cause: unknown): void => storeHealth.failed(cause);
     leases.keep(taskBudget.count > 0 || attendedRooms.isStored || peers.haveOtherVersions).catch(onFailure);
     attendedRooms.removeIfUnused().catch(onFailure);
+    void keepClusterLease(host);
     lostProcesses.tick();
     void watch.round();
   }
@@ -462,6 +469,19 @@ export class NodeRooms implements Watched, InboxListener {
     this.#openAt(topic, route, host).compareDueTime(dueAtMs);
     return true;
   }
+}
+
+/** Never rejects. */
+async function keepClusterLease({ clusterLease, peers, storeHealth }: RoomHost): Promise<void> {
+  if (peers.haveCommonStore) await clusterLease.keep().catch((cause: unknown) => storeHealth.failed(cause));
+}
+
+/** If a task or a member could not be released, the lease must run out, so that another node finds it. */
+async function releaseProcessLease({ attendedRooms, context, leases }: RoomHost): Promise<void> {
+  if (context.taskBudget.count > 0) return;
+
+  await attendedRooms.removeIfUnused(0);
+  if (!attendedRooms.isStored) await leases.release();
 }
 
 /** Without a spread, which V8 is slow to extend. */

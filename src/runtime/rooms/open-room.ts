@@ -21,6 +21,7 @@ import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-
 import { isNewerThanCode } from "./commit/state.js";
 import { heapBytes, jsonBytes } from "./commit/state-size.js";
 import { failures } from "./failures.js";
+import { awaitsTimer, GUEST_LOOK_MS } from "./guest-writes.js";
 import { handOverLastTasks } from "./last-tasks.js";
 import { type ActionCall, isForwardable, isRefusable, type Operation } from "./operations.js";
 import type { RoomHost } from "./room-host.js";
@@ -256,6 +257,11 @@ export class OpenRoom {
 
     const next = await pacer.run(() => this.#runOperations(base));
     if (next === undefined) return;
+    if (next === "awaits timer") {
+      this.#queue.dropExpired();
+      this.#markDoubtful();
+      return this.#pause(GUEST_LOOK_MS);
+    }
 
     if (next.refusedJoins.length > 0) {
       this.#firstState.forget();
@@ -281,7 +287,7 @@ export class OpenRoom {
     const { peers, pubsub } = this.#host;
     const wouldMigrate =
       this.#record?.status === "open" && this.#record.stateVersion < this.definition.stateVersion;
-    if (wouldMigrate && peers.awaitsAnnouncements) return true;
+    if (wouldMigrate && (peers.awaitsAnnouncements || this.#isGuest)) return true;
     if (!peers.haveOtherVersions) return false;
 
     const own = codeOf(this.definition);
@@ -290,8 +296,11 @@ export class OpenRoom {
   }
 
   /** Returns undefined if an operation needs a first state that is being loaded. All operations then run again after the load. */
-  #runOperations(base: RoomRecord | undefined): NextCommit | undefined {
+  #runOperations(base: RoomRecord | undefined): NextCommit | "awaits timer" | undefined {
     const next = new NextCommit(this.writer, this.#host.context, base);
+    if (this.#isGuest && awaitsTimer(base, this.definition, this.#host.context.clock.now()))
+      return "awaits timer";
+
     next.fireDueTimers();
 
     for (const operation of this.#queue.unexpired()) {
@@ -639,6 +648,7 @@ export class OpenRoom {
       topic,
       definition,
       hasClients: this.clients.size > 0,
+      isGuest: this.#isGuest,
       hasStoreFailedLately: storeHealth.hasFailedLately,
       mayHaveOldNodes: !format.writesChanges,
       firstState: () => this.#firstState.get(),
@@ -661,7 +671,11 @@ export class OpenRoom {
   }
 
   get #freeTasks(): number {
-    return this.#host.isStopping() ? 0 : this.tasks.free;
+    return this.#host.isStopping() || this.#isGuest ? 0 : this.tasks.free;
+  }
+
+  get #isGuest(): boolean {
+    return this.#host.clusterLease.isGuestIn(this.#pattern);
   }
 
   close(): void {

@@ -7,6 +7,7 @@ import type { Inbox } from "./cluster/wire.js";
 import type { CommitGatherer } from "./commit/commit-gatherer.js";
 import type { AttendedRooms } from "./members/attended-rooms.js";
 import type { RoomContext } from "./room-context.js";
+import type { ClusterLease } from "./store/cluster-lease.js";
 import type { EndedRooms } from "./store/ended-rooms.js";
 import type { ProcessLeases } from "./store/process-leases.js";
 import type { StoreFormat } from "./store/store-format.js";
@@ -20,6 +21,7 @@ export interface RoomHost {
   readonly storeHealth: StoreHealth;
   readonly format: StoreFormat;
   readonly leases: ProcessLeases;
+  readonly clusterLease: ClusterLease;
   readonly endedRooms: EndedRooms;
   readonly attendedRooms: AttendedRooms;
   readonly uptime: Uptime;

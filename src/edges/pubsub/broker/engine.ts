@@ -3,6 +3,7 @@ import type { Cancel } from "../../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../../contracts/history-store.js";
 import type { PubSubAdapter, PubSubHost } from "../../../contracts/pubsub-adapter.js";
 import type { HistoryLimits } from "../../../core/history/limits.js";
+import { engineSecrets } from "../../../runtime/engine-secrets.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { ThrottledLogger } from "../../../runtime/throttled-logger.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
@@ -49,6 +50,7 @@ export class BrokerEngine implements PubSubAdapter {
     this.engine = driver.engine;
     this.#driver = driver;
     this.#settings = settings;
+    engineSecrets.set(this, settings.secret);
     this.#nameOf = topicNames(prefix, driver.separator);
     this.#membershipName = `${prefix}${driver.separator}n`;
     this.#interest = new BrokerInterest(settings.timing.interestTimeoutMs);

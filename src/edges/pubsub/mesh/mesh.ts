@@ -5,6 +5,7 @@ import type { PubSubAdapter, PubSubHost } from "../../../contracts/pubsub-adapte
 import { formatHostPort } from "../../../core/cluster/node-address.js";
 import type { HistoryLimits } from "../../../core/history/limits.js";
 import { Discovery } from "../../../runtime/discovery/discovery.js";
+import { engineSecrets } from "../../../runtime/engine-secrets.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import { MemoryHistory } from "../memory-history.js";
@@ -70,6 +71,7 @@ class Mesh implements MeshAdapter {
 
   constructor(options: MeshOptions) {
     this.#settings = resolveOptions(options);
+    engineSecrets.set(this, this.#settings.secrets[0]);
     const { network, certificates, timing, peers } = this.#settings;
     const onFault = (host: string, reason: string) => this.#onNetworkFault(host, reason);
     this.#network = network ?? tcpNetwork({ certificates, tlsTimeoutMs: timing.handshakeTimeoutMs, onFault });

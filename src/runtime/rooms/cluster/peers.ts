@@ -6,6 +6,7 @@ import type { RoomDefinition, RoomRoute } from "../../session/room-definition.js
 import type { Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 import type { Silence } from "./calls.js";
+import { ClusterMarks } from "./cluster-marks.js";
 import { type StoreAges, StoreConflict } from "./store-conflict.js";
 import type { Uptime } from "./uptime.js";
 
@@ -60,6 +61,7 @@ interface Announcement {
   /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
   readonly sentAtMs?: number;
   readonly uptimeMs?: number;
+  readonly marks?: readonly string[];
   readonly storeAges?: StoreAges;
   /** The node runs, but its stage says `stopped`: a node of 0.3.0 serves no rooms while it knows a peer with another store. */
   readonly standsBack?: boolean;
@@ -87,6 +89,7 @@ export interface Need {
 
 /** The other nodes that serve rooms from the same store, and the code that they have. */
 export class Peers {
+  readonly marks: ClusterMarks | undefined;
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
   readonly #uptime: Uptime;
@@ -113,6 +116,7 @@ export class Peers {
     this.#pubsub = pubsub;
     this.#context = context;
     this.#uptime = uptime;
+    this.marks = context.clusterMark && new ClusterMarks(context.clusterMark(store));
     this.#conflict = new StoreConflict(store, context);
     this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
 
@@ -151,8 +155,7 @@ export class Peers {
     if (this.#own.stage === "starting") this.setStage("ready");
   }
 
-  stop(): void {
-    this.setStage("stopped");
+  close(): void {
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
@@ -327,6 +330,7 @@ export class Peers {
       stage,
       standsBack,
       storeAges: this.#conflict.ages,
+      marks: this.marks?.announced,
     });
   }
 
@@ -392,6 +396,7 @@ export class Peers {
         stateVersion !== (this.#own.code[pattern]?.stateVersion ?? stateVersion),
     );
     this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
+    this.marks?.hear(announcement.marks ?? []);
 
     if (isNew && sentAtMs !== undefined) this.#context.clusterClock.report(node, sentAtMs);
     if (isNew) this.#uptime.inherit(uptimeMs);

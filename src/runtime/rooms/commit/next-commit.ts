@@ -45,6 +45,8 @@ export interface Writer extends StateLimits, JobWriter, MemberWriter {
   /** See `FirstState.get`. */
   firstState(): Json | Reply;
   readonly hasClients: boolean;
+  /** Whether another cluster does the due work of the room. */
+  readonly isGuest: boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
   /** How long the history recognises a repeated broadcast. */
@@ -169,7 +171,7 @@ export class NextCommit {
     this.#jobs.releaseOutdatedTasks(this.#base?.stateVersion);
     this.#jobs.leaseTasks(freeTasks);
     this.#steps += this.#jobs.steps;
-    this.#endIfIdle();
+    if (!this.#writer.isGuest) this.#endIfIdle();
     this.#jobs.limitFailures();
 
     const base = this.#base;
