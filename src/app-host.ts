@@ -51,12 +51,22 @@ export interface LoadedApp {
   readonly onListening?: (at: Listening) => void;
 }
 
+/** Where the store of a command comes from. */
+export interface HostStore {
+  readonly store: Store;
+  /** False: it is the default. */
+  readonly isChosen: boolean;
+  /** The folder of `--store files`, also if the store is another one. */
+  readonly folder: string;
+}
+
 /** The command that runs this program: `simurgh up`, `simurgh node` or `simurgh schema`. */
 export interface AppHost {
   /** Defaults for the options of `createEndpoint`. */
   readonly context: NodeContext;
   /** How `listen` waits for a store that is away. */
   readonly storeWait?: StoreWait | undefined;
+  readonly storeSource?: HostStore | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
   takeOver?: ((app: LoadedApp) => void) | undefined;
 }

@@ -3,6 +3,7 @@ import { Server as NetServer, type Socket } from "node:net";
 import { type AppHost, claimAppHost } from "./app-host.js";
 import type { Logger } from "./contracts/logger.js";
 import type { PubSubEvent } from "./contracts/pubsub-adapter.js";
+import type { Store } from "./contracts/store.js";
 import { formatHostPort } from "./core/cluster/node-address.js";
 import { Dashboard } from "./dashboard/dashboard.js";
 import { publicApi } from "./edges/api/public-api.js";
@@ -47,6 +48,7 @@ import type { StoredRooms } from "./runtime/rooms/admin/stored-rooms-types.js";
 import { roomHandle } from "./runtime/rooms/room-handle.js";
 import type { ChannelsOf } from "./runtime/session/channel-contract.js";
 import type { RoomHandle } from "./runtime/session/room-types.js";
+import { warnAboutStore } from "./store-warnings.js";
 
 /**
  * Creates an endpoint. Throws `endpoint_config_invalid` for invalid options. `simurgh up` and `simurgh node` change the
@@ -97,7 +99,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     random: systemRandom,
     logger,
   };
-  const endpoint = new NodeEndpoint(coreOptions, options.http, host);
+  const endpoint = new NodeEndpoint(coreOptions, options.http, host, options.store || undefined);
   if (options.api) endpoint.publicApi = publicApi(endpoint, options.api);
   // The types of events and payloads only restrict the callers.
   return endpoint as unknown as TypedEndpoint<ChannelsOf<Sockets[keyof Sockets]>, StrictTopics>;
@@ -124,20 +126,25 @@ function checkGroups(given: EndpointOptions, logger: Logger): void {
 class NodeEndpoint extends EndpointCore implements Endpoint {
   readonly #app: RequestListener | undefined;
   readonly #host: AppHost | undefined;
-  readonly #storeName: string | undefined;
+  readonly #givenStore: Store | undefined;
   #server: HttpServer | undefined = undefined;
   #dashboard: Dashboard | undefined = undefined;
   #health: EndpointHealthPort | undefined = undefined;
   readonly #turns = watchEventLoopDelay();
   #undoStandalone = () => {};
 
-  constructor(options: EndpointCoreOptions, app: RequestListener | undefined, host: AppHost | undefined) {
+  constructor(
+    options: EndpointCoreOptions,
+    app: RequestListener | undefined,
+    host: AppHost | undefined,
+    givenStore: Store | undefined,
+  ) {
     super(options);
     // An Express application has its own `bind`.
     this.#app =
       app && ((request, response) => andThen(Reflect.apply(app, this, [request, response]), refuseFetch));
     this.#host = host;
-    this.#storeName = options.store?.name;
+    this.#givenStore = givenStore;
   }
 
   async listen(at: ListenOptions | number): Promise<Listening> {
@@ -186,6 +193,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
 
     this.#logStart(`http://${formatHostPort({ host: host ?? "localhost", port })}`);
     if (this.#host === undefined) this.#undoStandalone = stopOnSignals(() => this.stop());
+    await this.#warnAboutStore();
     return { port, healthPort: this.#health?.port, takeOver: (client: Socket) => server.takeOver(client) };
   }
 
@@ -195,7 +203,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
       url,
       node: this.name,
       engine: this.pubsub.engine,
-      store: this.#storeName,
+      store: this.store?.name,
       memoryMb: Math.round(usableMemoryBytes() / MIB),
       otherNodes: this.nodes().length,
     });
@@ -227,6 +235,13 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
       if (this.state === "idle") await this.stop();
       throw cause;
     });
+    await this.#warnAboutStore();
+  }
+
+  /** Not a part of `start`, which `simurgh/testing` calls. */
+  async #warnAboutStore(): Promise<void> {
+    if (this.rooms !== undefined)
+      await warnAboutStore(this.#givenStore, this.#host?.storeSource, this.logger);
   }
 
   localBroadcast(topic: string, event: string, payload: object): void {

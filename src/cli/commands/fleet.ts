@@ -78,7 +78,7 @@ export function addDrain(program: Command): void {
 
 const deployHelp = `
 Replaces the nodes one by one: starts a new node, waits until it gets requests, then drains the old one. New nodes have new
-names, and use the working directory and environment of this command.
+names, and use the working directory and environment of this command. A deploy cannot change the store.
 
 If a new node fails, it is removed, the old one stays, and the deploy stops. To roll back the nodes
 that were already replaced, deploy the old application.

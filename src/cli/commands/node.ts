@@ -88,6 +88,7 @@ function withDefaults(options: NodeOptions, command: Command): NodeOptions {
 
   return {
     ...options,
+    isDefaultStore: isDefault("store"),
     ...(needsOwnName && isDefault("name") && { name: `n${randomBytes(4).toString("hex")}@${hostname()}` }),
     ...(options.host === "auto" && { host: automaticHost() }),
     ...(isDefault("port") && { port: isDiscovered ? 0 : undefined }),

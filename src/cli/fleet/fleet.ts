@@ -6,6 +6,7 @@ import type { DrainOptions } from "../control/messages.js";
 import { loopback } from "../support/ports.js";
 import type { Printer } from "../support/printer.js";
 import { FleetNode } from "./fleet-node.js";
+import { variables } from "./messages.js";
 import type { NodePlan } from "./node-process.js";
 import type { Release } from "./release.js";
 
@@ -72,6 +73,11 @@ export class Fleet {
     this.#isUp = true;
     // Nodes may have changed during the start.
     void this.#balance();
+  }
+
+  /** The store of all nodes, also after a deploy. */
+  get store(): string | undefined {
+    return this.#options.env[variables.store];
   }
 
   get isUp(): boolean {

@@ -1,8 +1,12 @@
+import { findName } from "../../core/shared/input.js";
 import { SimurghError } from "../../runtime/errors.js";
+import { howToMoveRooms } from "../../runtime/rooms/store/moving-rooms.js";
 import type { ControlHandler } from "../control/server.js";
+import { storeChoices } from "../store.js";
 import { deploy } from "./deploy.js";
 import { type Fleet, refused } from "./fleet.js";
-import { appPath, nextRelease } from "./release.js";
+import { variables } from "./messages.js";
+import { appPath, nextRelease, type Release } from "./release.js";
 import { drainNode, scaleFleet } from "./scale.js";
 
 /** Handles the requests on the control socket of a fleet. Only one deploy or change of size runs at a time. */
@@ -38,6 +42,7 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
       case "deploy": {
         const release = nextRelease(request.app, request.context ?? fleet.release, fleet.release);
         appPath(release);
+        requireSameStore(fleet, release);
         return exclusively("deploy", () => deploy(fleet, { ...request, release, progress }));
       }
       case "scale":
@@ -50,6 +55,23 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
 
   /** `isBusy`: whether a command changes the fleet. */
   return { handle, isBusy: () => running !== undefined };
+}
+
+/** The new nodes would ignore the variable, and the deploy would seem to have changed the store. */
+function requireSameStore({ store }: Fleet, { env }: Release): void {
+  const given = env[variables.store] ?? "";
+  const wanted = findName(given, storeChoices) ?? given.trim();
+  // `simurgh up` had the same variable, and `--store` has overruled it.
+  const isUnchanged = given === process.env[variables.store];
+  if (store === undefined || wanted === "" || wanted === store || isUnchanged) return;
+
+  const hasMemory = store === "memory" || wanted === "memory";
+  const steps = hasMemory
+    ? `start simurgh up again with --store ${wanted}, without its rooms`
+    : howToMoveRooms(store, wanted);
+  throw refused(
+    `nothing was deployed: ${variables.store} is ${wanted}, but the fleet uses the store ${store}, and a deploy cannot change that. Unset the variable, or ${steps}`,
+  );
 }
 
 async function cancelDrain(fleet: Fleet, name: string): Promise<void> {

@@ -3,19 +3,22 @@ import { pathToFileURL } from "node:url";
 import type { AppEndpoint, NodeContext } from "../../app-host.js";
 import { type AppHost, type LoadedApp, setAppHost } from "../../app-host.js";
 import { appFrames, SimurghError, stackOf } from "../../runtime/errors.js";
-import type { StoreWait } from "../../runtime/open-stores.js";
 
 /**
  * Loads the module at an absolute path, and returns the endpoint for which it calls `listen`, or which its default export
  * creates. Rejects with `app_load_failed`.
  */
-export async function loadApp(path: string, context: NodeContext, storeWait?: StoreWait): Promise<LoadedApp> {
+export async function loadApp(
+  path: string,
+  context: NodeContext,
+  aboutStore?: Pick<AppHost, "storeWait" | "storeSource">,
+): Promise<LoadedApp> {
   await enableTypeScript(path);
 
   return new Promise((resolve, reject) => {
     const host: AppHost = {
       context,
-      storeWait,
+      ...aboutStore,
       takeOver(app) {
         host.takeOver = undefined;
         resolve(app);

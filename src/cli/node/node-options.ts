@@ -13,6 +13,7 @@ export interface NodeOptions extends Omit<ServerOptions, "port" | "healthPort"> 
   readonly discover: readonly DiscoveryStrategy[];
   /** Default: the health port of the application, or a free port. */
   readonly healthPort?: number | undefined;
+  readonly isDefaultStore?: boolean;
   /** In seconds. */
   readonly idlePeriod?: number | undefined;
 }

@@ -1,8 +1,8 @@
 import type { Logger } from "../../contracts/logger.js";
+import { currentPlatform } from "../../edges/system/platform.js";
 import { variables } from "../fleet/messages.js";
 import { isLoopback } from "../support/ports.js";
 import { isLinked, type NodeOptions } from "./node-options.js";
-import { currentPlatform } from "./platform.js";
 
 const RANDOM_KEY = "secretKeyBase is random: other nodes and the next start refuse the tokens of this node";
 const SET_SECRET = `set ${variables.secret} to the same value on all nodes, such as the output of: openssl rand -base64 32`;

@@ -10,7 +10,7 @@ import { brokerUrl, describeEngine, loadEngine } from "../engine.js";
 import { readApiKeys, variables } from "../fleet/messages.js";
 import { appPath } from "../fleet/release.js";
 import { portDefault } from "../options.js";
-import { createStore } from "../store.js";
+import { createStore, storeFolder } from "../store.js";
 import { loopback } from "../support/ports.js";
 import { createPrinter } from "../support/printer.js";
 import type { StartedNode } from "./lifecycle.js";
@@ -54,7 +54,12 @@ export async function startNode(
     limitMs: STORE_WAIT_MS,
     onWaiting: () => supervisor?.send({ type: "simurgh:waiting", limitMs: STORE_WAIT_MS }),
   };
-  const { endpoint, listenOptions: ofApp, onListening } = await loadApp(path, context, storeWait);
+  const storeSource = { store: context.store, isChosen: !options.isDefaultStore, folder: storeFolder() };
+  const {
+    endpoint,
+    listenOptions: ofApp,
+    onListening,
+  } = await loadApp(path, context, { storeWait, storeSource });
 
   const balancer = env[variables.balancer] ?? "";
   if (balancer !== "") endpoint.behind?.({ name: balancer });

@@ -18,7 +18,7 @@ function app(name: string, version = 1) {
   return channel()
     .state(() => ({ isOpen: true }), { version, migrate: () => ({ isOpen: true }), idleMs: 20_000 })
     .join(() => {})
-    .task("work", () => void runs.push(`task by ${name}`))
+    .task("work", async () => void runs.push(`task by ${name}`))
     .timer("close", (room) => {
       runs.push(`timer by ${name}`);
       room.state.isOpen = false;

@@ -10,6 +10,7 @@ export const runtimeLevels: readonly (readonly (readonly string[])[])[] = [
   [
     [
       "counters.ts",
+      "engine-secrets.ts",
       "errors.ts",
       "http-answer.ts",
       "internal-events.ts",
