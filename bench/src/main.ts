@@ -72,7 +72,7 @@ const benches: Readonly<
     run: benchPresence,
   },
   rooms: {
-    what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, guarded, a store, a number of rooms",
+    what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, guarded, lists, a store, a number of rooms",
     run: benchRooms,
   },
   size: {

@@ -9,6 +9,7 @@ import { benchActions, benchGuarded } from "./rooms/actions.js";
 import { byHandTable, SCHEMA } from "./rooms/auctions.js";
 import { type Bidder, joinAll } from "./rooms/bidder.js";
 import { cpuBetween, postgresCpu } from "./rooms/cpu.js";
+import { benchLists } from "./rooms/lists.js";
 import { Nodes, until } from "./rooms/nodes.js";
 import { benchSizes } from "./rooms/sizes.js";
 import { figure, median, sum, table } from "./stats.js";
@@ -39,7 +40,7 @@ const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes"];
 
 /**
  * Arguments: names of parts, or of rows of `actions`, to run only these; a store for `actions` and `sizes`; a number of unused rooms.
- * `guarded` runs the two rows of `actions` that need no server.
+ * `guarded` runs the two rows of `actions` that need no server. `lists` measures the pages of a list of rooms in the store.
  */
 export async function benchRooms(words: readonly string[]): Promise<void> {
   const store = STORE_NAMES.find((name) => words.includes(name)) ?? "postgres";
@@ -51,10 +52,11 @@ export async function benchRooms(words: readonly string[]): Promise<void> {
   if (parts.includes("actions")) await benchActions(rows.length > 0 ? rows : WORKLOADS, store);
   if (parts.includes("sizes")) await benchSizes(store);
   if (parts.includes("guarded")) await benchGuarded();
+  if (parts.includes("lists")) await benchLists(store, unusedRooms);
 }
 
 function partsOf(words: readonly string[], store: StoreName): readonly string[] {
-  const partNames = [...ALL_PARTS, "guarded"];
+  const partNames = [...ALL_PARTS, "guarded", "lists"];
   const rowNames = WORKLOADS.map(({ name }) => name);
   const known = [...partNames, ...rowNames, ...STORE_NAMES];
   const unknown = words.find((word) => !known.includes(word) && !(Number(word) > 0));

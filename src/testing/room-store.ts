@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import type { RoomStore, RoomWrite } from "../contracts/store.js";
+import { operatorChecks } from "./room-store-operators.js";
+import { assertCurrent, assertInLog, type Check, commit, nextWrite, ROOM } from "./room-store-steps.js";
 
 /** Opens one new, empty store several times, as the nodes of a cluster do. Pass `logMs` on to `store.rooms`. */
 export type OpenRoomStores = (count: number, logMs: number) => Promise<readonly RoomStore[]>;
@@ -13,7 +15,6 @@ export interface RoomStoreCase {
 }
 
 const LOG_MS = 150_000;
-const ROOM = "room:1";
 
 /** Far enough in the future that no store takes it for the past. */
 const SOME_TIME_MS = 4_000_000_000_000;
@@ -24,58 +25,11 @@ const PAST_TIME_MS = 1_600_000_000_000;
 /** Even a store in memory needs more than a millisecond to tell its time this often. */
 const TIME_READS_MAX = 100_000;
 
-let lastTag = 0;
-
-/** The write after `previous`, or the first one of a room. */
-function nextWrite(previous: RoomWrite | undefined, changes: Partial<RoomWrite> = {}): RoomWrite {
-  lastTag++;
-  const tag = `tag-${lastTag}`;
-  const version = (previous?.version ?? 0) + 1;
-
-  return {
-    room: previous?.room ?? ROOM,
-    expectedTag: previous?.tag,
-    tag,
-    version,
-    record: JSON.stringify({ record: tag }),
-    entry: JSON.stringify({ entry: tag }),
-    dueAtMs: undefined,
-    ...changes,
-  };
-}
-
-async function commit(
-  store: RoomStore,
-  previous: RoomWrite | undefined,
-  changes?: Partial<RoomWrite>,
-): Promise<RoomWrite> {
-  const write = nextWrite(previous, changes);
-  assert.equal(await store.write(write), true, `version ${write.version} of ${write.room} was refused`);
-  return write;
-}
-
-async function assertCurrent(store: RoomStore, room: string, write: RoomWrite | undefined): Promise<void> {
-  assert.equal((await store.read(room)).record, write?.record);
-  assert.deepEqual(await store.tags([room]), [write?.tag]);
-}
-
-async function assertInLog(
-  store: RoomStore,
-  afterVersion: number,
-  writes: readonly RoomWrite[],
-): Promise<void> {
-  const log = new Set(await store.log(writes[0]?.room ?? ROOM, afterVersion));
-  const missing = writes.filter(({ entry }) => !log.has(entry)).map(({ version }) => version);
-  assert.deepEqual(missing, [], "versions that the log lacks");
-}
-
 /** The rooms that are due, as `room@time`, with times after `SOME_TIME_MS`. */
 async function dueRooms(store: RoomStore, fromMs: number, untilMs: number, limit = 100): Promise<string[]> {
   const due = await store.due(SOME_TIME_MS + fromMs, SOME_TIME_MS + untilMs, limit);
   return due.map(({ room, dueAtMs }) => `${room}@${dueAtMs - SOME_TIME_MS}`);
 }
-
-type Check = (first: RoomStore, second: RoomStore) => Promise<void>;
 
 const checks: Readonly<Record<string, Check>> = {
   "has nothing for a new room": async (store) => {
@@ -312,7 +266,7 @@ export function roomStoreCases(open: OpenRoomStores): RoomStoreCase[] {
     }
   };
 
-  const cases = Object.entries(checks).map(([name, check]) => ({
+  const cases = Object.entries({ ...checks, ...operatorChecks }).map(([name, check]) => ({
     name,
     run: () => withStores((stores) => check(...stores)),
   }));

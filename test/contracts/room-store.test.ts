@@ -80,8 +80,32 @@ describe("the cases", () => {
     "tells its time in seconds": () => ({ now: async () => Date.now() / 1_000 }),
     "tells its time in microseconds": () => ({ now: async () => Date.now() * 1_000 }),
     "tells the time of its start": () => ({ now: async () => performance.timeOrigin }),
+    "lists only one page": (store) => ({
+      list: async (request) => ({ names: [], ...(await store.list?.(request)), cursor: undefined }),
+    }),
+    "lists other prefixes": (store) => ({
+      list: async (request) => ({
+        names: [],
+        cursor: undefined,
+        ...(await store.list?.({ ...request, prefix: "" })),
+      }),
+    }),
+    "erases nothing": () => ({ eraseLog: async () => {} }),
+    "erases one version too many": (store) => ({
+      eraseLog: async (room, before) => store.eraseLog?.(room, before + 1),
+    }),
     "has a fixed identity": () => ({ identity: "fixed" }),
   };
+
+  it("pass for a store without the methods for operators", async () => {
+    const open: OpenRoomStores = async (count, logMs) => {
+      const stores = await opener(memoryStore)(count, logMs);
+      for (const store of stores) Object.assign(store, { list: undefined, eraseLog: undefined });
+      return stores;
+    };
+
+    for (const { run } of roomStoreCases(open)) await run();
+  });
 
   it.each(Object.entries(faults))("fail for a store that %s", async (_name, fault) => {
     const spoil = (store: RoomStore) =>

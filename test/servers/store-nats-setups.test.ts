@@ -7,7 +7,7 @@ import { askJetStream, startJetStreamCluster } from "../support/jetstream.js";
 import { hostedAccount } from "../support/nats-accounts.js";
 import { lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { Relay } from "../support/relay.js";
-import { openRooms, writeAfter } from "../support/room-stores.js";
+import { listAll, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -151,6 +151,20 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
 
     const { messages } = await (await startNotesNode(storeAt(leaf))).endpoint.history("chat:1");
     expect(messages.map(({ payload }) => Object(payload).text.length)).toEqual([780_000]);
+    expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
+  });
+
+  it("refuses a list behind a leaf node if it would close the leaf connection", async () => {
+    const config = 'default_js_domain: { "$G": "" }\nmax_payload: 20000';
+    const leaf = await startLeaf(`${jetStream}\n${config}`, config);
+    const rooms = await openRooms(storeAt(leaf));
+    await rooms.write(writeAfter());
+    expect((await listAll(rooms)).names).toEqual(["room:1"]);
+
+    const names = Array.from({ length: 100 }, (_, index) => String(index).padEnd(200, "x"));
+    await Promise.all(names.map((room) => rooms.write(writeAfter(undefined, { room }))));
+
+    await expect(listAll(rooms)).rejects.toThrow("connect to the hub");
     expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
   });
 

@@ -114,7 +114,7 @@ describe.skipIf(natsServer.missing)("the store on three NATS servers", () => {
   afterAll(() => Promise.all(servers.map((server) => server.end())));
 
   const races = roomStoreCases(openerOf((prefix) => storeAt(servers, prefix))).filter(({ name }) =>
-    /one of several writers|entries after a version|begin anew|tells its time/.test(name),
+    /one of several writers|entries after a version|begin anew|tells its time|`list`|`eraseLog`/.test(name),
   );
   it.each(races)("$name", ({ run }) => run());
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { type Broker, startRedis } from "../support/brokers.js";
 import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
-import { newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
+import { listAll, newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -103,8 +103,27 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
       expect(await rooms.write(write)).toBe(true);
       expect(await rooms.tags(["room:2", write.room])).toEqual([undefined, write.tag]);
       expect(await rooms.now?.()).toBeLessThanOrEqual(Date.now());
+      expect(await listAll(rooms)).toEqual({ names: [write.room], unnamed: 0 });
+      await rooms.eraseLog?.(write.room, write.version);
+      expect(await rooms.log(write.room, 0)).toEqual([write.entry]);
       write = writeAfter(write);
     }
+  });
+
+  it("refuses a cursor from before a restart, which would skip rooms", async () => {
+    const server = await start(synced);
+    const rooms = await openRooms(storeAt(server));
+    await Promise.all(
+      Array.from({ length: 50 }, (_, index) => rooms.write(writeAfter(undefined, { room: `room:${index}` }))),
+    );
+    const request = { prefix: "other", cursor: undefined, limit: 1 };
+    const page = await rooms.list?.(request);
+
+    await server.kill();
+    await server.restart();
+    await until(() => rooms.read("room:1"), "the store answers");
+
+    await expect(rooms.list?.({ ...request, cursor: page?.cursor })).rejects.toThrow("begin the list again");
   });
 
   it("serves rooms and history with the documented permissions", async () => {
@@ -122,6 +141,8 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
     const rooms = await openRooms(redisStore(options));
     expect(await rooms.now?.()).toBeLessThanOrEqual(Date.now());
     expect(rooms.dataLossRisk).toContain("set appendonly to yes");
+    expect((await listAll(rooms)).names).not.toEqual([]);
+    await rooms.eraseLog?.("room:1", 1);
   });
 
   it.each([

@@ -62,3 +62,20 @@ export function writeAfter(previous?: RoomWrite, changes: Partial<RoomWrite> = {
     ...changes,
   };
 }
+
+/** All pages of a list, sorted. */
+export async function listAll(rooms: RoomStore): Promise<{ names: string[]; unnamed: number }> {
+  const names: string[] = [];
+  let unnamed = 0;
+  let cursor: string | undefined;
+
+  do {
+    const page = await rooms.list?.({ prefix: "", cursor, limit: 1_000 });
+    if (page === undefined) throw new Error("the store has no list");
+
+    names.push(...page.names);
+    unnamed += page.unnamed ?? 0;
+    cursor = page.cursor;
+  } while (cursor !== undefined);
+  return { names: names.sort(), unnamed };
+}

@@ -54,7 +54,8 @@ async function withStore(whole: Store, work: Work): Promise<void> {
     tellOfCommit: async (room) => void (await ask("tellOfCommit", room)),
 
     async eraseHistory(topic) {
-      if (whole.eraseHistory !== undefined) return whole.eraseHistory(topic);
+      await whole.eraseHistory?.(topic);
+      // Only the nodes reach a history that their engine keeps.
       await waitForNode(host, await ask("eraseHistory", topic));
     },
   };
@@ -79,7 +80,9 @@ async function waitForNode({ store, clock }: AdminHost, note: string): Promise<v
     const [tag] = await store.tags([note]);
     if (tag === undefined) return;
   }
-  process.stderr.write("no node has answered: if the topic has a history, the next running node erases it\n");
+  process.stderr.write(
+    "no node has answered: if the engine keeps the history, the next running node erases it\n",
+  );
 }
 
 /** Nodes of 0.3.0 store no format. */

@@ -40,3 +40,17 @@ export function topicNames(prefix: string, separator: string): (topic: string) =
     return [prefix, "h", hash].join(separator);
   };
 }
+
+/** The source of a pattern for the last part of a name of `topicNames`: an escaped topic, or a hash. */
+export const NAME_END_PATTERN = `[A-Za-z0-9_:/@+=-]{1,${plainLengthMax}}`;
+
+/** What the escaped form of each text with this beginning begins with. */
+export function escapeBeginning(beginning: string): string {
+  return beginning.replace(unsafe, escapeUnit);
+}
+
+/** Reverses `escapeName`. */
+export function unescapeName(name: string): string {
+  if (name === "=") return "";
+  return name.replace(/=([0-9a-f]{4})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
+}

@@ -1,5 +1,5 @@
 import type { RoomNames, RoomNamesRequest } from "../../contracts/store.js";
-import { readCursor } from "./cursors.js";
+import { readCursor } from "../servers/cursors.js";
 
 /** The most slots that one page looks at. */
 const SLOTS_PER_PAGE = 10_000;

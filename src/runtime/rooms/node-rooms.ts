@@ -350,6 +350,7 @@ export class NodeRooms implements Watched, InboxListener {
   adminHost(): AdminHost {
     const host = this.#host;
     if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+    if (this.standsBack) throw new SimurghError("room_unavailable", "an older node has another store");
 
     const { clock, ids, pacer } = this.context;
     return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };

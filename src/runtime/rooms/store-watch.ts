@@ -2,6 +2,7 @@ import type { DueRoom, RoomStore } from "../../contracts/store.js";
 import { dueAtOf } from "../../core/rooms/record.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import { isStoreRefusal } from "../errors.js";
+import { Notes } from "./admin/notes.js";
 import type { Peers } from "./cluster/peers.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { horizonMsOf } from "./due-work.js";
@@ -55,6 +56,7 @@ export class StoreWatch {
   readonly #format: StoreFormat;
   readonly #leases: ProcessLeases;
   readonly #endedRooms: EndedRooms;
+  readonly #notes: Notes;
   /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
   #searchFromMs: number | undefined = undefined;
   #commitsAtRefresh: number | undefined = undefined;
@@ -67,10 +69,10 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor(
-    { store, storeHealth, context, pubsub, peers, format, leases, endedRooms }: RoomHost,
-    node: Watched,
-  ) {
+  constructor(host: RoomHost, node: Watched) {
+    const { store, storeHealth, context, pubsub, peers, format, leases, endedRooms } = host;
+
+    this.#notes = new Notes(host);
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
@@ -100,6 +102,7 @@ export class StoreWatch {
     try {
       if (needsTime) await this.#refreshClock();
       const due = await this.#findDueRooms(idlePeriodMs);
+      this.#notes.actOn(due);
       await this.#findLostTasks(due);
       await this.#forgetDeadPeers();
       await this.#compareQuietRooms();

@@ -78,6 +78,7 @@ const usedByEdge: Readonly<Record<string, readonly string[]>> = {
   servers: ["system/"],
   stores: ["system/"],
   pubsub: ["servers/"],
+  stores: ["servers/cursors", "servers/key-pages"],
 };
 
 /** The memory of the process, which the default limits of the engines follow. */

@@ -2,14 +2,18 @@ import type { RoomStore, RoomStoreHost, Store } from "../../../contracts/store.j
 import { checkNames } from "../../../runtime/options/read-options.js";
 import { brokerPrefix } from "../../servers/broker-options.js";
 import { hostWithoutNode } from "../../servers/host-without-node.js";
+import { KeyPages } from "../../servers/key-pages.js";
 import { cannotOpen, noStoreWith, requirePrefix } from "../../servers/store-errors.js";
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
+
 import { eraseHistory } from "./erase-history.js";
+import { allSubjects } from "./all-subjects.js";
+
 import { connectJetStream, type NatsSettings } from "./jetstream.js";
 import { JetStreamLog, openHistoryStream } from "./jetstream-log.js";
-import { openRoomStreams } from "./room-streams.js";
+import { openRoomStreams, roomIn } from "./room-streams.js";
 
 /** Options of {@link natsStore}. They mean the same as for the engine. */
 export type NatsStoreOptions = Pick<NatsOptions, "servers" | "client" | "prefix">;
@@ -71,6 +75,15 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
       throw cannotOpen("nats", cause);
     });
 
+  const pages = new KeyPages(
+    {
+      keys: () => allSubjects((offset) => connection.use(({ rooms }) => rooms.subjectPage(offset))),
+      nameIn: roomIn,
+      readName: (subject) => connection.use(({ rooms }) => rooms.readName(subject)),
+    },
+    host.clock,
+  );
+
   return {
     identity,
     isNew,
@@ -84,6 +97,11 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
     remove: (room, tag) => connection.use(({ rooms }) => rooms.remove(room, tag)),
     due: (fromMs, untilMs, limit) =>
       connection.use(({ rooms }) => rooms.dueIndex.due(fromMs, untilMs, limit)),
-    close: async () => connection.close(),
+    list: (request) => pages.page(request),
+    eraseLog: (room, beforeVersion) => connection.use(({ rooms }) => rooms.eraseLog(room, beforeVersion)),
+    async close() {
+      pages.forget();
+      connection.close();
+    },
   };
 }

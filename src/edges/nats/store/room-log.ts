@@ -1,4 +1,4 @@
-/** Reads the log of one room from the stream that all rooms share, in few round trips. */
+/** Reads and erases the log of one room in the stream that all rooms share, in few round trips. */
 
 import type { StoredMessage, Stream } from "./stream.js";
 
@@ -29,6 +29,27 @@ export async function readEntries(
   const from = afterVersion === 0 ? 1 : await findStart(log, subject, record.entry, afterVersion);
   const entries = await log.range(subject, from, record.entry);
   return entries.filter(({ sequence, head }) => sequence <= record.entry && head.version > afterVersion);
+}
+
+/** Removes the entries before a version. */
+export async function eraseEntries(
+  log: Stream<EntryHead>,
+  subject: string,
+  beforeVersion: number,
+): Promise<void> {
+  if (beforeVersion === Number.MAX_SAFE_INTEGER) return log.removeAll(subject);
+
+  await log.synchronize();
+  const last = await log.last(subject);
+  if (last === undefined) return;
+
+  const entries = await log.range(subject, 1, last.sequence);
+  const erased = entries.filter(({ head }) => head.version < beforeVersion).map(({ sequence }) => sequence);
+  const firstKept = entries.find(({ head }) => head.version >= beforeVersion)?.sequence ?? last.sequence + 1;
+  if (erased.some((sequence) => sequence < firstKept)) await log.removeBefore(subject, firstKept);
+
+  // A low version follows a higher one after a failed write, and when a room has begun anew.
+  for (const sequence of erased) if (sequence > firstKept) await log.remove(sequence);
 }
 
 async function readBackwards(log: Stream<EntryHead>, lastSequence: number, count: number): Promise<Entry[]> {

@@ -1,11 +1,12 @@
 import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
 import { SNAPSHOTS_DUE_AT_MS } from "../../../core/rooms/snapshots.js";
-import { topicNames } from "../../servers/topic-names.js";
+import { topicNames, unescapeName } from "../../servers/topic-names.js";
+import type { SubjectPage } from "./all-subjects.js";
 import { CheckedTime } from "./checked-time.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
-import { type EntryHead, readEntries } from "./room-log.js";
+import { type EntryHead, eraseEntries, readEntries } from "./room-log.js";
 import { REREAD_BYTES_MAX, type Stream, type StreamMessage } from "./stream.js";
 
 /** Rooms whose last record a node remembers, so that it can write them without a read. */
@@ -13,6 +14,9 @@ const REMEMBERED_MAX = 10_000;
 
 /** What a message needs beside the text of its record. */
 const HEAD_BYTES_MAX = 1_000;
+
+/** What a head needs beside the name of its room. */
+const NAMELESS_HEAD_BYTES_MAX = 250;
 
 interface RecordHead {
   readonly tag: string;
@@ -22,6 +26,8 @@ interface RecordHead {
   readonly entry: number;
   /** The sequence of the last marker that a writer has added for it. */
   readonly marker?: number | undefined;
+  /** Only if the subject is a hash. Release 0.3.0 leaves it out. */
+  readonly room?: string | undefined;
 }
 
 type KnownRecord = RecordHead & { readonly sequence: number; readonly isLarge: boolean };
@@ -34,6 +40,12 @@ function knownRecord(
 }
 
 const subjectOf = topicNames("room", ".");
+const PLAIN_SUBJECT = "room.t.";
+
+/** The room of a subject. Undefined if the subject is a hash. */
+export function roomIn(subject: string): string | undefined {
+  return subject.startsWith(PLAIN_SUBJECT) ? unescapeName(subject.slice(PLAIN_SUBJECT.length)) : undefined;
+}
 
 /** Opens the three streams of rooms. */
 export async function openRoomStreams(open: StreamOpener, host: RoomStoreHost) {
@@ -122,7 +134,8 @@ class RoomStreams {
       needsMarker ? this.dueIndex.mark({ room, dueAtMs, replaces }) : base?.marker,
     ]);
 
-    const head = { tag, version, dueAtMs, entry: entrySequence, marker };
+    const storesName = !subject.startsWith(PLAIN_SUBJECT) && this.#hasSpaceForName(room, record);
+    const head = { tag, version, dueAtMs, entry: entrySequence, marker, room: storesName ? room : undefined };
     const sequence = await this.#records.addAfter(replaces, subject, head, record);
     this.#remember(room, sequence === undefined ? undefined : knownRecord({ head, sequence }, record));
     if (sequence === undefined) return false;
@@ -144,6 +157,30 @@ class RoomStreams {
     // Other markers are removed when their time has come. That of a snapshot never comes.
     if (record.marker === undefined || record.dueAtMs !== SNAPSHOTS_DUE_AT_MS) return;
     if ((await this.#readHead(room)) === undefined) await this.dueIndex.unmark(record.marker);
+  }
+
+  /** Rooms are listed by their subjects. Each write gives a record a new sequence, so a walk through the sequences might never end. */
+  async subjectPage(offset: number): Promise<SubjectPage> {
+    await this.#records.synchronize();
+    return this.#records.subjectPage("room.>", offset);
+  }
+
+  /** Undefined if the subject has no record. */
+  async readName(subject: string): Promise<{ name: string | undefined } | undefined> {
+    await this.#records.synchronize();
+    const record = await this.#records.last(subject);
+    return record && { name: record.head.room };
+  }
+
+  eraseLog(room: string, beforeVersion: number): Promise<void> {
+    return eraseEntries(this.#log, subjectOf(room), beforeVersion);
+  }
+
+  /** A record within `recordBytesMax` must not be refused for its name. */
+  #hasSpaceForName(room: string, record: string): boolean {
+    const bytes =
+      NAMELESS_HEAD_BYTES_MAX + Buffer.byteLength(JSON.stringify(room)) + Buffer.byteLength(record);
+    return bytes <= this.#records.messageBytesMax;
   }
 
   /** The remembered record if it has this tag, and otherwise the current one. */

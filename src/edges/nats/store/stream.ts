@@ -3,6 +3,7 @@ import type { Msg } from "@nats-io/transport-node";
 import { Batcher } from "../../servers/batcher.js";
 import { SERVER_TIMEOUT_MS } from "../../servers/server-connection.js";
 import { jetStreamCodes, meaningOf, unlessCode } from "../connection/nats-errors.js";
+import type { SubjectPage } from "./all-subjects.js";
 import { type HeadAndBody, joinHeadAndBody, splitHeadAndBody } from "./head-and-body.js";
 import {
   answerOf,
@@ -13,6 +14,7 @@ import {
   type StreamInfo,
 } from "./jetstream-api.js";
 import { RangeSearch } from "./range-search.js";
+import { placeOf } from "./stream-place.js";
 
 /** A few messages are read with a request each. For more, a consumer is worth its cost. */
 const SINGLE_READS_MAX = 16;
@@ -28,6 +30,9 @@ const PULL_SILENCE_MS = 500;
 
 /** In a cluster, nobody takes the messages of a stream for a moment after it was created, and after its leader has changed. */
 const NO_LEADER = { attempts: 10, pauseMs: 200 };
+
+/** The most that a subject adds to an answer, beside the part that all subjects share. */
+const SUBJECT_BYTES_MAX = 220;
 
 interface Consumer {
   readonly name: string;
@@ -208,6 +213,17 @@ export class Stream<Head> {
     return Object.keys(state.subjects ?? {}).map((subject) => subject.slice(this.#base.length + 1));
   }
 
+  /** Like `subjects`, for a stream that may have more than one answer holds. */
+  async subjectPage(filter: string, offset: number): Promise<SubjectPage> {
+    await this.#requireSubjectsFit();
+
+    const query = { subjects_filter: `${this.#base}.${filter}`, offset };
+    const { state, total = 0 } = await this.#call<StreamInfo & { total?: number }>("STREAM.INFO", query);
+
+    const subjects = Object.keys(state.subjects ?? {}).map((subject) => subject.slice(this.#base.length + 1));
+    return { subjects, total };
+  }
+
   /** Does nothing if the message is gone. */
   async remove(sequence: number): Promise<void> {
     await unlessCode(
@@ -222,6 +238,19 @@ export class Stream<Head> {
 
   async removeAll(subject: string): Promise<void> {
     await this.#call("STREAM.PURGE", { filter: `${this.#base}.${subject}` });
+  }
+
+  /** An answer above `max_payload` closes a leaf connection for all of its users, and JetStream cannot be asked for fewer subjects. */
+  async #requireSubjectsFit(): Promise<void> {
+    const server = this.#client.connection.info;
+    const info = await this.#call<StreamInfo & { state: { num_subjects?: number } }>("STREAM.INFO", {});
+    if (server === undefined || placeOf(info, server) !== "hub") return;
+
+    const bytes = (info.state.num_subjects ?? 0) * (this.#base.length + SUBJECT_BYTES_MAX);
+    if (bytes <= this.messageBytesMax) return;
+    throw new RangeError(
+      `the stream ${this.#name} is too large to list through a leaf node; connect to the hub`,
+    );
   }
 
   #call<Answer>(name: string, body: object): Promise<Answer> {

@@ -1,10 +1,22 @@
-import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
+import type {
+  DueRoom,
+  RoomNames,
+  RoomNamesRequest,
+  RoomStore,
+  RoomStoreHost,
+  RoomWrite,
+  StoredRoom,
+} from "../../../contracts/store.js";
 import { Batcher } from "../../servers/batcher.js";
-import { topicNames } from "../../servers/topic-names.js";
+import { readCursor } from "../../servers/cursors.js";
+import { escapeBeginning, NAME_END_PATTERN, topicNames } from "../../servers/topic-names.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
 
 /** What a log counts for in a batch. Its real size is not known before it is read. */
 const LOG_BYTES = 100_000;
+
+/** The last key of a page, without the prefix of the store. */
+const CURSOR = new RegExp(`^([th]:${NAME_END_PATTERN})$`);
 
 interface LogRequest {
   readonly key: string;
@@ -88,6 +100,33 @@ export class PostgresRooms implements RoomStore {
       where prefix = ${literal(this.#prefix)} and due_at_ms between ${fromMs} and ${untilMs} order by due_at_ms limit ${limit}`,
     );
     return rows.map((row) => ({ room: JSON.parse(row.topic_json), dueAtMs: Number(row.due_at_ms) }));
+  }
+
+  /** Reads two ranges of the primary key: all hashed names, and the other names with the prefix. */
+  async list({ prefix, cursor, limit }: RoomNamesRequest): Promise<RoomNames> {
+    const base = `${this.#prefix}:`;
+    const [lastKey = ""] = cursor === undefined ? [] : readCursor(cursor, CURSOR);
+
+    // `~` comes after each character of a key.
+    const ranges = [`${base}h:`, `${base}t:${escapeBeginning(prefix)}`].map(
+      (start) => `(select key, topic_json from ${this.#schema}.rooms
+      where key >= ${literal(start)} and key < ${literal(`${start}~`)} and key > ${literal(base + lastKey)} order by key limit ${limit})`,
+    );
+    const rows = await this.#database.query<{ key: string; topic_json: string }>(
+      `${ranges.join(" union all ")} order by key limit ${limit}`,
+    );
+
+    const names = rows.map((row): string => JSON.parse(row.topic_json));
+    return {
+      names: names.filter((name) => name.startsWith(prefix)),
+      cursor: rows[limit - 1]?.key.slice(base.length),
+    };
+  }
+
+  async eraseLog(room: string, beforeVersion: number): Promise<void> {
+    await this.#database.query(
+      `delete from ${this.#schema}.room_log where key = ${literal(this.#keyOf(room))} and version < ${beforeVersion}`,
+    );
   }
 
   async close(): Promise<void> {

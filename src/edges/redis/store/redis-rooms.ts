@@ -1,17 +1,26 @@
 import { randomUUID } from "node:crypto";
 import type { Cancel } from "../../../contracts/clock.js";
-import type { DueRoom, RoomStore, RoomStoreHost, RoomWrite, StoredRoom } from "../../../contracts/store.js";
+import type {
+  DueRoom,
+  RoomNames,
+  RoomNamesRequest,
+  RoomStore,
+  RoomStoreHost,
+  RoomWrite,
+  StoredRoom,
+} from "../../../contracts/store.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
 import { plainReasonOf, reasonOf } from "../../servers/connect-error.js";
 import type { ServerConnection } from "../../servers/server-connection.js";
 import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../servers/store-errors.js";
-import { topicNames } from "../../servers/topic-names.js";
+import { escapeBeginning, topicNames, unescapeName } from "../../servers/topic-names.js";
 import { Era } from "../connection/era.js";
 import type { RedisServers } from "../connection/redis-driver.js";
 import { isNotPermitted } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 import { dataLossRiskOf } from "./durability.js";
 import { roomScripts, type Script } from "./room-scripts.js";
+import { cursorAfter, formatCursor, parseCursor, type ScanCursor } from "./scan-cursor.js";
 import { connectToStore, roomKeys } from "./store-connection.js";
 
 function run(
@@ -35,6 +44,8 @@ export class RedisRooms implements RoomStore {
 
   readonly #host: RoomStoreHost;
   readonly #keys: Readonly<Record<"store" | "era" | "due", string>>;
+  /** The key of a record continues with `t:` and its escaped topic, or with `h:` and a hash. */
+  readonly #recordBase: string;
   readonly #roomKey: (room: string) => string;
   readonly #logKey: (room: string) => string;
   readonly #era: Era;
@@ -69,6 +80,7 @@ export class RedisRooms implements RoomStore {
 
     this.#host = host;
     this.#keys = keys;
+    this.#recordBase = `${base}:record:`;
     this.#roomKey = topicNames(`${base}:record`, ":");
     this.#logKey = topicNames(`${base}:log`, ":");
     this.#era = new Era({
@@ -116,7 +128,8 @@ export class RedisRooms implements RoomStore {
   }
 
   async write({ room, expectedTag, tag, version, record, entry, dueAtMs }: RoomWrite): Promise<boolean> {
-    const keys = [this.#roomKey(room), this.#logKey(room), this.#keys.due];
+    const roomKey = this.#roomKey(room);
+    const keys = [roomKey, this.#logKey(room), this.#keys.due];
     const args = [
       JSON.stringify(room),
       expectedTag ?? "",
@@ -127,6 +140,7 @@ export class RedisRooms implements RoomStore {
       dueAtMs ?? "",
       this.#host.logMs,
     ];
+    if (roomKey.startsWith("h:", this.#recordBase.length)) args.push("hashed");
 
     const isWritten = (await this.#run(roomScripts.write, keys, args.map(String))) === 1;
     if (isWritten) this.#era.onConfirmed();
@@ -147,6 +161,30 @@ export class RedisRooms implements RoomStore {
     );
   }
 
+  async list(request: RoomNamesRequest): Promise<RoomNames> {
+    const { prefix, limit } = request;
+    const scanned = await this.#scan(request);
+    const keys = scanned.keys.slice(0, limit);
+
+    const hashed = keys.filter((key) => key.startsWith("h:")).map((key) => this.#recordBase + key);
+    const topics = hashed.length === 0 ? [] : textsOf(await this.#run(roomScripts.topics, hashed));
+    const stored = topics.filter((topic) => topic !== "").map((topic): string => JSON.parse(topic));
+    const plain = keys
+      .filter((key) => key.startsWith("t:"))
+      .map((key) => unescapeName(key.slice("t:".length)));
+
+    return {
+      names: [...plain, ...stored].filter((name) => name.startsWith(prefix)),
+      cursor: formatCursor({ ...scanned, keys: scanned.keys.slice(limit) }),
+      unnamed: topics.length - stored.length,
+    };
+  }
+
+  async eraseLog(room: string, beforeVersion: number): Promise<void> {
+    const command = ["ZREMRANGEBYSCORE", this.#logKey(room), "-inf", `(${beforeVersion}`];
+    await this.#connection.use((link) => link.command(command));
+  }
+
   async close(): Promise<void> {
     this.#stopChecking();
     this.#connection.close();
@@ -154,6 +192,15 @@ export class RedisRooms implements RoomStore {
 
   #run(script: Script, keys: readonly string[], args?: readonly string[]): Promise<unknown> {
     return this.#connection.use((link) => run(link, script, keys, args));
+  }
+
+  /** Scans further, unless keys are left from the page before. */
+  async #scan({ prefix, cursor, limit }: RoomNamesRequest): Promise<ScanCursor> {
+    const previous = cursor === undefined ? undefined : parseCursor(cursor);
+    if (previous !== undefined && previous.keys.length > 0) return previous;
+
+    const args = [previous?.position ?? "0", String(limit), this.#recordBase, `t:${escapeBeginning(prefix)}`];
+    return cursorAfter(previous, textsOf(await this.#run(roomScripts.scan, [this.#keys.era], args)));
   }
 
   async #prepare(link: RedisLink): Promise<void> {

@@ -10,8 +10,8 @@ function script(source: string): Script {
 }
 
 /**
- * A room is a hash with its tag and its record. Its log is a sorted set by version, whose members begin with the time at which they
- * expire. One sorted set has the due times of all rooms.
+ * A room is a hash with its tag and its record, and with its topic if the key does not tell it. Its log is a sorted set by version, whose
+ * members begin with the time at which they expire. One sorted set has the due times of all rooms.
  */
 export const roomScripts = {
   /** Returns the id and the format of the store, and 1 if release 0.3.0 has not created it. A node that has seen the store before restores its id after a loss. */
@@ -33,7 +33,7 @@ return tags`),
 
   write: script(`
 local room, log, due = unpack(KEYS)
-local topic, expectedTag, tag, version, record, entry, dueAtMs, logMs = unpack(ARGV)
+local topic, expectedTag, tag, version, record, entry, dueAtMs, logMs, isHashed = unpack(ARGV)
 if (redis.call('HGET', room, 'tag') or '') ~= expectedTag then return 0 end
 
 local time = redis.call('TIME')
@@ -44,6 +44,7 @@ redis.call('ZADD', log, version, string.format('%.0f ', now + logMs) .. entry)
 redis.call('PEXPIRE', log, logMs)
 if dueAtMs == '' then redis.call('ZREM', due, topic) else redis.call('ZADD', due, dueAtMs, topic) end
 redis.call('HSET', room, 'tag', tag, 'record', record)
+if isHashed then redis.call('HSETNX', room, 'topic', topic) end
 
 for _ = 1, 1000 do
   local oldest = redis.call('ZRANGE', log, 0, 0)[1]
@@ -59,6 +60,26 @@ if redis.call('HGET', room, 'tag') ~= tag then return 0 end
 
 redis.call('DEL', room)
 return redis.call('ZREM', due, topic)`),
+
+  /** Returns the era, the next cursor, and the ends of the keys that are hashed or have the wanted beginning. */
+  scan: script(`
+local cursor, count, base, wanted = unpack(ARGV)
+local page = redis.call('SCAN', cursor, 'MATCH', base .. '*', 'COUNT', count)
+local reply = { redis.call('HGET', KEYS[1], 'era') or '', page[1] }
+
+for _, key in ipairs(page[2]) do
+  local rest = key:sub(#base + 1)
+  if rest:sub(1, 2) == 'h:' or rest:sub(1, #wanted) == wanted then reply[#reply + 1] = rest end
+end
+return reply`),
+
+  /** Leaves out rooms without a record. A topic is empty if only release 0.3.0 has written the room. */
+  topics: script(`
+local topics = {}
+for _, room in ipairs(KEYS) do
+  if redis.call('EXISTS', room) == 1 then topics[#topics + 1] = redis.call('HGET', room, 'topic') or '' end
+end
+return topics`),
 
   /** Unlike the command, a script answers alike in both versions of the protocol. */
   due: script(

@@ -3,6 +3,9 @@
 import { constants, type FileHandle, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 
+/** Most first lines are shorter. */
+const FIRST_READ_BYTES = 1_024;
+
 /** Resolves with undefined if the operation fails with one of the codes. */
 export async function unless<Result>(
   codes: readonly string[],
@@ -23,6 +26,18 @@ export function unlessMissing<Result>(operation: Promise<Result>): Promise<Resul
 /** The names in a folder. Empty if it does not exist. */
 export async function list(folder: string): Promise<string[]> {
   return (await unlessMissing(readdir(folder))) ?? [];
+}
+
+export async function readFirstLine(path: string): Promise<string> {
+  const file = await open(path, "r");
+
+  try {
+    const { buffer } = await file.read(Buffer.alloc(FIRST_READ_BYTES), 0, FIRST_READ_BYTES, 0);
+    const bytes = buffer.includes("\n") ? buffer : await file.readFile();
+    return bytes.toString("utf8", 0, bytes.indexOf("\n"));
+  } finally {
+    await file.close();
+  }
 }
 
 export async function removeFile(path: string): Promise<void> {

@@ -4,6 +4,8 @@ import { join, resolve } from "node:path";
 import type { Cancel } from "../../../contracts/clock.js";
 import type {
   DueRoom,
+  RoomNames,
+  RoomNamesRequest,
   RoomStore,
   RoomStoreHost,
   RoomWrite,
@@ -12,7 +14,8 @@ import type {
 } from "../../../contracts/store.js";
 import { SimurghError, stackOf } from "../../../runtime/errors.js";
 import { invalid } from "../../../runtime/options/option-checks.js";
-import { removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
+import { KeyPages } from "../../servers/key-pages.js";
+import { list, removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
 import { DueIndex } from "./due-index.js";
 import { Logs } from "./logs.js";
 import { explainPermission, withRefusals } from "./permissions.js";
@@ -115,6 +118,8 @@ function keyOf(room: string): string {
   return createHash("sha256").update(room).digest("hex").slice(0, 32);
 }
 
+const KEY = /^[0-9a-f]{32}$/;
+
 class FileRooms implements RoomStore {
   readonly identity: string;
   readonly isNew: boolean;
@@ -122,6 +127,7 @@ class FileRooms implements RoomStore {
   readonly #host: RoomStoreHost;
   readonly #logs: Logs;
   readonly #due: DueIndex;
+  readonly #pages: KeyPages;
   readonly #cancelTidying: Cancel;
   #tidying: Promise<void> | undefined = undefined;
 
@@ -132,6 +138,10 @@ class FileRooms implements RoomStore {
     this.#host = host;
     this.#logs = new Logs(join(root, "logs"), host);
     this.#due = new DueIndex(join(root, "due"));
+    this.#pages = new KeyPages(
+      { keys: () => this.#keys(), readName: (key) => this.#readName(key) },
+      host.clock,
+    );
 
     this.#cancelTidying = host.clock.every(Math.ceil(host.logMs / 5), () => {
       this.#tidying ??= this.#tidy();
@@ -251,7 +261,41 @@ class FileRooms implements RoomStore {
     return rooms;
   }
 
+  list(request: RoomNamesRequest): Promise<RoomNames> {
+    return this.#pages.page(request);
+  }
+
+  async #keys(): Promise<string[]> {
+    const keys = (await list(join(this.#root, "rooms"))).filter((name) => KEY.test(name));
+
+    if (keys.length === 0) await this.#requireFolder();
+    return keys;
+  }
+
+  async #readName(key: string): Promise<{ name: string } | undefined> {
+    const name = await this.#folderOf(key).topic();
+    if (name !== undefined) return { name };
+
+    await this.#requireFolder();
+    return undefined;
+  }
+
+  /** Also removes the old records that a dead writer has left. Some of them are only in the due index, at an unknown time. */
+  async eraseLog(room: string, beforeVersion: number): Promise<void> {
+    const key = keyOf(room);
+    const folder = this.#folderOf(key);
+
+    await this.#logs.erase(key, beforeVersion);
+    await folder.tidy();
+
+    for await (const due of this.#due.between(0, Number.POSITIVE_INFINITY)) {
+      if (due.key === key && isObsolete(due.name, await folder.head())) await this.#discard(key, due.name);
+    }
+    await this.#requireFolder();
+  }
+
   async close(): Promise<void> {
+    this.#pages.forget();
     this.#cancelTidying();
     await this.#tidying;
   }

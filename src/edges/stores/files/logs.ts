@@ -1,4 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
+import { type FileHandle, open, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { RoomStoreHost } from "../../../contracts/store.js";
 import { appendSynced, list, removeFile, removeIfEmpty, unlessMissing } from "./disk.js";
@@ -56,6 +56,19 @@ export class Logs {
     return entries;
   }
 
+  /** Overwrites the entries before a version. Replacing or removing a file would lose what another node appends to it meanwhile. */
+  async erase(key: string, beforeVersion: number): Promise<void> {
+    const folder = join(this.#folder, key);
+    const names = (await list(folder)).filter(
+      (name) => Number.parseInt(name, 10) * VERSIONS_PER_FILE < beforeVersion,
+    );
+
+    for (const name of names) {
+      const file = await unlessMissing(open(join(folder, name), "r+"));
+      if (file !== undefined) await blankEntries(file, beforeVersion).finally(() => file.close());
+    }
+  }
+
   /** Removes the files that have expired. Resolves with the rooms that have no log any more. */
   async removeExpired(): Promise<string[]> {
     const keys = (await list(this.#folder)).filter((key) => !key.startsWith("."));
@@ -76,6 +89,24 @@ export class Logs {
     }
     return emptied;
   }
+}
+
+async function blankEntries(file: FileHandle, beforeVersion: number): Promise<void> {
+  // In Latin-1, the index of a character is that of its byte.
+  const content = await file.readFile("latin1");
+
+  for (const { 0: line, index } of content.matchAll(/[^\n]+/g)) {
+    // A line without text is blank already, or is just being appended.
+    const hasText = /[^\d ]|^\d+ \d+ ./.test(line);
+    // A line without a version is the rest of an interrupted erasure.
+    const version = Number(/^\d+(?= )/.exec(line) ?? 0);
+    if (!hasText || version >= beforeVersion) continue;
+
+    // The line becomes too short first, so that no reader takes a half-blank entry for whole.
+    await file.write("\n", index + line.length - 1);
+    await file.write(" ".repeat(line.length - 1), index);
+  }
+  await file.datasync();
 }
 
 async function isWrittenBefore(path: string, timeMs: number): Promise<boolean> {

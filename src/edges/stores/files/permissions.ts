@@ -17,7 +17,7 @@ function refuse(cause: unknown): never {
 }
 
 /** Makes a store reject with `store_refused` if it may not open a file. */
-export function withRefusals(store: RoomStore): RoomStore {
+export function withRefusals(store: RoomStore & Required<Pick<RoomStore, "list" | "eraseLog">>): RoomStore {
   return {
     identity: store.identity,
     isNew: store.isNew,
@@ -27,6 +27,8 @@ export function withRefusals(store: RoomStore): RoomStore {
     write: (write) => store.write(write).catch(refuse),
     remove: (room, tag) => store.remove(room, tag).catch(refuse),
     due: (fromMs, untilMs, limit) => store.due(fromMs, untilMs, limit).catch(refuse),
+    list: (request) => store.list(request).catch(refuse),
+    eraseLog: (room, beforeVersion) => store.eraseLog(room, beforeVersion).catch(refuse),
     close: () => store.close(),
   };
 }

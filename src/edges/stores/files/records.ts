@@ -3,6 +3,7 @@ import { join } from "node:path";
 import {
   inFolder,
   list,
+  readFirstLine,
   removeFile,
   removeIfEmpty,
   syncFolder,
@@ -84,12 +85,23 @@ export class RoomFolder {
   }
 
   async read(): Promise<string | undefined> {
+    const content = await this.#readCurrent((path) => readFile(path, "utf8"));
+    return content?.slice(content.indexOf("\n") + 1);
+  }
+
+  /** Undefined if the room has no record. */
+  async topic(): Promise<string | undefined> {
+    const line = await this.#readCurrent(readFirstLine);
+    return line === undefined ? undefined : JSON.parse(line);
+  }
+
+  async #readCurrent(read: (path: string) => Promise<string>): Promise<string | undefined> {
     for (let reads = 0; reads < READS_MAX; reads++) {
       const head = await this.head();
       if (head === undefined) return undefined;
 
-      const content = await unlessMissing(readFile(this.pathOf(head), "utf8"));
-      if (content !== undefined) return content.slice(content.indexOf("\n") + 1);
+      const content = await unlessMissing(read(this.pathOf(head)));
+      if (content !== undefined) return content;
     }
     throw new Error(`the record that ${this.#headFolder} names is missing`);
   }

@@ -70,10 +70,11 @@ export class Notes {
   }
 
   async #take(name: string): Promise<void> {
-    const { store, context } = this.#host;
+    const { clusterLease, context, peers, store } = this.#host;
     const note = await readOwn<Note>(store, name);
     const nowMs = Math.floor(context.clock.now());
     if (note === undefined || note.value.takenUntilMs > nowMs) return;
+    if (!peers.haveCommonStore || clusterLease.isGuestIn(note.value.room)) return;
 
     const value = { ...note.value, takenUntilMs: nowMs + TAKEN_MS };
     const taken = await writeOwn(store, name, note, { value, dueAtMs: value.takenUntilMs }, context.ids);
