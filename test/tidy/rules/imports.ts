@@ -76,9 +76,8 @@ const usedByEdge: Readonly<Record<string, readonly string[]>> = {
   nats: usedByServers,
   streams: ["servers/"],
   servers: ["system/"],
-  stores: ["system/"],
+  stores: ["system/", "servers/cursors.js", "servers/key-pages.js"],
   pubsub: ["servers/"],
-  stores: ["servers/cursors", "servers/key-pages"],
 };
 
 /** The memory of the process, which the default limits of the engines follow. */

@@ -7,9 +7,8 @@ import { cannotOpen, noStoreWith, requirePrefix } from "../../servers/store-erro
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
-
-import { eraseHistory } from "./erase-history.js";
 import { allSubjects } from "./all-subjects.js";
+import { eraseHistory } from "./erase-history.js";
 
 import { connectJetStream, type NatsSettings } from "./jetstream.js";
 import { JetStreamLog, openHistoryStream } from "./jetstream-log.js";
