@@ -90,14 +90,14 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
       isBusy = false;
     });
     await Promise.all(counters);
-    await until(() => client.state?.text === "mended", "the client has the new state");
+    await until(async () => (await client.state()).text === "mended", "the client has the new state");
 
     for (const text of ["confidential ".repeat(2_000), "confidential"]) await room.call("say", { text });
     await endpoint.room("notes:2").call("say", { text: "of another room" });
     expect(await content()).toContain("confidential");
 
     await run("erase notes:1");
-    await until(() => client.hasEnded, "the room of the client ends");
+    await until(async () => (await client.received("phx_close")).length > 0, "the room of the client ends");
     await until(
       async () => (await endpoint.history("notes:1")).messages.length === 0,
       "the history is empty",
