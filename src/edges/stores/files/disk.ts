@@ -1,5 +1,6 @@
 /** File operations for a folder that several processes change at the same time. */
 
+import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { constants, type FileHandle, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -28,15 +29,17 @@ export async function list(folder: string): Promise<string[]> {
   return (await unlessMissing(readdir(folder))) ?? [];
 }
 
+/** Blocks for one small read. A list does this for each room, and three trips through the thread pool cost far more than the read. */
 export async function readFirstLine(path: string): Promise<string> {
-  const file = await open(path, "r");
+  const file = openSync(path, "r");
 
   try {
-    const { buffer } = await file.read(Buffer.alloc(FIRST_READ_BYTES), 0, FIRST_READ_BYTES, 0);
-    const bytes = buffer.includes("\n") ? buffer : await file.readFile();
+    const buffer = Buffer.allocUnsafe(FIRST_READ_BYTES);
+    const start = buffer.subarray(0, readSync(file, buffer, { position: 0 }));
+    const bytes = start.includes("\n") ? start : readFileSync(file);
     return bytes.toString("utf8", 0, bytes.indexOf("\n"));
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }
 
