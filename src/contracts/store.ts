@@ -156,7 +156,7 @@ export interface RoomWrite {
 export interface RoomNamesRequest {
   /** Only names that begin with this text. */
   readonly prefix: string;
-  /** That of the page before, which another process may have read. Undefined: the first page. */
+  /** That of the page before, which another process may have read. Undefined: the first page. An invalid one gets a `RangeError`. */
   readonly cursor: string | undefined;
   /** The most names of the page, from 1 to 1,000. */
   readonly limit: number;
@@ -167,7 +167,7 @@ export interface RoomNames {
   readonly names: readonly string[];
   /** Continues the list. Undefined: this is the last page. */
   readonly cursor: string | undefined;
-  /** Records that may belong to this page, but of whose names the store has only a hash. */
+  /** Records that may belong to this page, but whose names the store cannot tell. */
   readonly unnamed?: number | undefined;
 }
 

@@ -101,7 +101,7 @@ export const operatorChecks: Readonly<Record<string, Check>> = {
 
     await assert.rejects(
       store.list({ prefix: "", cursor: "../it's no cursor\u0000", limit: 10 }),
-      (error) => error instanceof RangeError || Object(error).code === "store_refused",
+      RangeError,
     );
     await commit(store, undefined);
   },

@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync, truncateSync } from "node:fs";
+import { join } from "node:path";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../src/edges/system/logger.js";
@@ -66,7 +68,7 @@ async function startStore({ name, variable, start, open }: LastingStore) {
       .replace(/"base64": "(.*)"/g, (_, bytes) => Buffer.from(bytes, "base64").toString())
       .replace(/\\x([0-9a-f]+)/g, (_, bytes) => Buffer.from(bytes, "hex").toString());
 
-  return { startNode, tryRun, run, content, mail };
+  return { startNode, tryRun, run, content, mail, address: server.address };
 }
 
 // That release has stores.
@@ -151,4 +153,20 @@ it("keeps a given-up task through a rollback to 0.3.0, whose node runs the retry
 
   await run("erase notes:1");
   expect(await old.room("notes:1").state()).toBeUndefined();
+});
+
+it.each([0, 30])("exports the other rooms, and fails, if a file is cut to %i bytes", async (bytes) => {
+  const { run, tryRun, address } = await startStore(available[0] ?? expect.fail("no store"));
+  await run("import -", '{"topic":"notes:cut","state":{}}\n{"topic":"notes:whole","state":{}}');
+
+  for (const entry of readdirSync(join(address, "rooms"), { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isFile() && readFileSync(path, "utf8").includes("notes:cut")) truncateSync(path, bytes);
+  }
+
+  expect(await tryRun("export")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("notes:whole"),
+    stderr: expect.stringContaining("the export lacks 1 of the rooms"),
+  });
 });

@@ -5,7 +5,7 @@ import { connect } from "../../src/client-node.js";
 import { codeBlocks } from "../support/code-blocks.js";
 import { freePort } from "../support/http.js";
 import { root } from "../support/installed-package.js";
-import { createDatabase } from "../support/postgres.js";
+import { createDatabase, startPostgres } from "../support/postgres.js";
 import { main, startProgram } from "../support/program.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -21,7 +21,9 @@ async function followGuide() {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "server.mjs"), blocks[0]?.text.replace("600_000", String(HOLD_MS)) ?? "");
 
-  const database = await createDatabase(undefined, "");
+  const server = await startPostgres(["fsync=on", "synchronous_commit=on"]);
+  onTestFinished(() => server.end());
+  const database = await createDatabase(server, "");
   onTestFinished(() => database.end());
   const env = {
     DATABASE_URL: database.url,
@@ -87,7 +89,8 @@ it.skipIf(requireServer("pg_ctlcluster").missing)(
 
     const instances = [startNext(), startNext()];
     expect(commands).toEqual([]);
-    for (const instance of instances) await instance.line("ready ");
+    for (const [index, instance] of instances.entries())
+      await instance.line(`n${index + 1}@127.0.0.1 listens`);
     const [one, other] = [(await joinAt("4001")).ticket, (await joinAt("4002")).ticket];
     expect([one.state, other.state]).toMatchObject([{ holds: 1 }, { holds: 1 }]);
 

@@ -26,8 +26,7 @@ export async function allSubjects(read: (offset: number) => Promise<SubjectPage>
     for (const subject of sorted) if (subject > lastKnown) all.push(subject);
     if (offset + sorted.length >= total) return all;
 
-    if (sorted.length <= OVERLAP)
-      throw new RangeError(`NATS names only ${sorted.length} of ${total} subjects`);
+    if (sorted.length <= OVERLAP) throw new Error(`NATS names only ${sorted.length} of ${total} subjects`);
     offset += sorted.length - OVERLAP;
   }
 }

@@ -14,7 +14,7 @@ export interface ScanCursor {
   readonly keys: readonly string[];
 }
 
-/** Throws `store_refused`. */
+/** Throws a `RangeError`. */
 export function parseCursor(cursor: string): ScanCursor {
   const [eraHash = "", position = "", keys = ""] = readCursor(cursor, CURSOR);
   return { eraHash, position, keys: keys.split(".").slice(1) };

@@ -272,9 +272,15 @@ class FileRooms implements RoomStore {
     return keys;
   }
 
-  async #readName(key: string): Promise<{ name: string } | undefined> {
-    const name = await this.#folderOf(key).topic();
-    if (name !== undefined) return { name };
+  async #readName(key: string): Promise<{ name: string | undefined } | undefined> {
+    try {
+      const name = await this.#folderOf(key).topic();
+      if (name !== undefined) return { name };
+    } catch (cause) {
+      // One damaged file must not keep the other rooms out of a backup.
+      if (cause instanceof SyntaxError) return { name: undefined };
+      throw cause;
+    }
 
     await this.#requireFolder();
     return undefined;

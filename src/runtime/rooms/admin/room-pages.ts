@@ -16,7 +16,7 @@ export const ROOMS_AT_ONCE = 20;
 const SEARCH_MS = 1_000;
 
 const UNNAMED =
-  "the store has only the hash of a long topic; it learns the topic with the room's next change";
+  "a room has no readable topic: its file is damaged, or Simurgh 0.3.0 has stored only a hash, until the room's next change";
 
 /** An open room, or one of last tasks. */
 export interface FoundRoom {
