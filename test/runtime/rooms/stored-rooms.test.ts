@@ -325,6 +325,7 @@ describe("export and import", () => {
     ["atMs must be a whole number", '{"topic":"room:1","state":{},"jobs":[{"name":"ring"}]}'],
     ["assigns must be an object", '{"topic":"room:1","state":{},"members":[{"id":"a"}]}'],
     ["belongs to the nodes", line("phx_format")],
+    ['"timers" is none of', '{"topic":"room:1","state":{},"timers":[]}'],
     ["upgrade Simurgh", '{"format":2}'],
   ])("write nothing of a damaged line: %s", async (reason, input) => {
     const node = await cluster().start(notes());

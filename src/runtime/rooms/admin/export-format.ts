@@ -33,6 +33,8 @@ interface ExportedRoom {
   readonly state: Json;
 }
 
+const FIELDS = ["format", "topic", "ended", "stateVersion", "idleAfterMs", "members", "jobs", "state"];
+
 export interface ImportedRoom {
   readonly topic: string;
   /** In the store. */
@@ -67,7 +69,13 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
     members = [],
     jobs = [],
   } = fields;
-  if (format !== EXPORT_FORMAT) throw invalidInput("the line has a later format: upgrade Simurgh");
+  if (requireWhole("format", format) > EXPORT_FORMAT)
+    throw invalidInput("the line has a later format: upgrade Simurgh");
+
+  // A misspelt `jobs` would lose the timers in silence.
+  const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
+  if (unknown !== undefined)
+    throw invalidInput(`the field ${JSON.stringify(unknown.slice(0, 40))} is none of ${FIELDS.join(", ")}`);
 
   const topic = requireTopic(fields.topic);
   const content = {
@@ -87,7 +95,7 @@ function parseJson(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch {
-    throw invalidInput("the line is damaged or cut off: it is not JSON");
+    throw invalidInput("the line is damaged or cut off: each line must be one JSON object");
   }
 }
 
