@@ -30,6 +30,7 @@ async function startStore({ name, variable, start, open }: LastingStore) {
       .history("said")
       .join(() => {})
       .action("count", (room) => void room.state.count++)
+      .action("read", (room) => ({ beginning: room.state.text.slice(0, 50) }))
       .action("mail", (room) => room.start("mail"))
       .action("say", (room, payload) => {
         room.state.text += Object(payload).text;
@@ -84,28 +85,33 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     const client = (await connect(endpoint)).channel("notes:1");
     await client.join();
 
-    let isBusy = true;
-    const counters = Array.from({ length: 5 }, async () => {
-      while (isBusy) expect((await room.call("count")).status).toBe("ok");
-    });
-    await run("set notes:1 -", '\ufeff{\r\n"text": "mended", "count": 0\r\n}').finally(() => {
-      isBusy = false;
-    });
-    await Promise.all(counters);
+    async function whileBusy(command: Promise<unknown>) {
+      let isBusy = true;
+      const readers = Array.from({ length: 5 }, async () => {
+        while (isBusy) expect((await room.call("read")).status).toBe("ok");
+      });
+
+      await command.finally(() => {
+        isBusy = false;
+      });
+      await Promise.all(readers);
+    }
+
+    await whileBusy(run("set notes:1 -", '\ufeff{\r\n"text": "mended", "count": 0\r\n}'));
     await until(async () => (await client.state()).text === "mended", "the client has the new state");
 
     for (const text of ["confidential ".repeat(2_000), "confidential"]) await room.call("say", { text });
     await endpoint.room("notes:2").call("say", { text: "of another room" });
     expect(await content()).toContain("confidential");
 
-    await run("erase notes:1");
+    await whileBusy(run("erase notes:1"));
     await until(async () => (await client.received("phx_close")).length > 0, "the room of the client ends");
     await until(
       async () => (await endpoint.history("notes:1")).messages.length === 0,
       "the history is empty",
     );
     await endpoint.stop();
-    expect(await content()).not.toContain("confidential");
+    expect(/.{0,200}confidential/.exec(await content())?.[0]).toBeUndefined();
     expect(await content()).toContain("of another room");
   });
 

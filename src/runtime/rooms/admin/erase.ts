@@ -1,14 +1,15 @@
+import type { RoomStore } from "../../../contracts/store.js";
 import { lastTasksName } from "../../../core/rooms/last-task-names.js";
 import { isLastRecord } from "../../../core/rooms/lives.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record.js";
 import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../store/ended-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
-import { type Committed, commitAsOperator, firstRecord, type NextHead } from "./operator-commit.js";
+import { commitAsOperator, firstRecord, type NextHead, type StoredRecord } from "./operator-commit.js";
 import { findNames, lastTaskNames } from "./room-names.js";
 
-/** The time for broadcasts that are on their way from the room to its history. */
-const OUTBOX_MS = 2_000;
+/** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
+const STRAGGLERS_MS = 2_000;
 
 /**
  * The record is replaced by an empty one, which the nodes remove later. Without a record, they would take the room for lost, and begin
@@ -20,38 +21,53 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   if (store.eraseLog === undefined) throw lacksMethod("eraseLog");
   const nowMs = await nowMsOf(host);
 
-  const committed = await commitAsOperator(host, topic, async (base, next) => {
+  const { base, record } = await commitAsOperator(host, topic, async (base, next) => {
     if (base === undefined) return undefined;
 
     const mayHaveClients = base.status === "open" || isLastRecord({ ...base, format: ROOM_FORMAT });
     if (mayHaveClients) await markEnded(store, topic, base.epoch, nowMs, ids);
     return emptyRecord(next, nowMs);
   });
-  await eraseBesideRecord(host, topic, committed);
-  const { base } = committed;
+  await eraseBesideRecord(host, topic, record?.version);
 
   // A node may be about to store these. An empty record in their place prevents that.
   const coming = base?.jobs.flatMap(({ key, last }) => (last ? [lastTasksName(topic, key)] : [])) ?? [];
   for (const name of new Set([...coming, ...(await lastTaskNames(store, topic))])) {
     const emptied = await commitAsOperator(host, name, async (_, next) => emptyRecord(next, nowMs));
-    await eraseBesideRecord(host, name, emptied);
+    await eraseBesideRecord(host, name, emptied.record?.version);
   }
 
   for (const key of await findNames(store, ENDED_PREFIX, (name) => topicOfEnded(name) === topic))
     await eraseLastState(store, key, ids);
 
-  if (base !== undefined && base.outbox.length > 0)
-    await new Promise<void>((resolve) => clock.after(OUTBOX_MS, resolve));
+  if (base !== undefined && record !== undefined && mayHaveStragglers(store, base, nowMs)) {
+    await new Promise<void>((resolve) => clock.after(STRAGGLERS_MS, resolve));
+    // A commit that has lost against the empty record has the same version.
+    await eraseBesideRecord(host, topic, record.version + 1);
+  }
   await nodes.eraseHistory(topic);
 
   return { hadRoom: base?.status === "open" };
+}
+
+function mayHaveStragglers(
+  store: RoomStore,
+  { outbox, committedAtMs }: StoredRecord,
+  nowMs: number,
+): boolean {
+  const isInProcess = store.heapBytes !== undefined;
+  return !isInProcess && (outbox.length > 0 || nowMs - committedAtMs < STRAGGLERS_MS);
 }
 
 function emptyRecord(next: NextHead, nowMs: number): RoomRecord {
   return { ...firstRecord(next, nowMs), status: "ended", expiresAtMs: nowMs + LOG_MS };
 }
 
-async function eraseBesideRecord(host: AdminHost, room: string, { record }: Committed): Promise<void> {
-  await host.store.eraseLog?.(room, record?.version ?? Number.MAX_SAFE_INTEGER);
+async function eraseBesideRecord(
+  host: AdminHost,
+  room: string,
+  beforeVersion = Number.MAX_SAFE_INTEGER,
+): Promise<void> {
+  await host.store.eraseLog?.(room, beforeVersion);
   await new StoredRoom(host.store, room, host).removeSnapshots(undefined);
 }

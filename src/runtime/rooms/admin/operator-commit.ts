@@ -22,7 +22,7 @@ export type NextHead = Pick<RoomRecord, "version" | "tag" | "storeEpoch">;
 /** Returns undefined to leave the room as it is. It runs again after a conflict. */
 type Revise = (base: StoredRecord | undefined, next: NextHead) => Promise<StoredRecord | undefined>;
 
-export interface Committed {
+interface Committed {
   readonly base: StoredRecord | undefined;
   /** Undefined: nothing was written. */
   readonly record: StoredRecord | undefined;
