@@ -437,6 +437,7 @@ components:
       properties:
         imported: { type: integer }
         skipped: { type: integer }
+        skippedTopics: { type: array, items: { type: string }, description: The first 100 }
         failed: { type: integer }
         failures:
           type: array

@@ -13,6 +13,7 @@ import type {
 } from "../../runtime/rooms/admin/stored-rooms-types.js";
 
 const PROGRESS_MS = 2_000;
+const SKIPPED_NAMES_MAX = 10;
 
 export async function exportToOutput(rooms: StoredRooms, pattern: string): Promise<void> {
   const showProgress = progressPrinter();
@@ -41,8 +42,15 @@ export async function importFrom(
   });
 
   for (const { line, reason } of result.failures) process.stderr.write(`line ${line}: ${reason}\n`);
-  if (result.skipped > 0)
-    process.stderr.write("skipped rooms exist already, or have just ended: --replace overwrites them\n");
+  if (result.skipped > 0) {
+    const some = JSON.stringify(result.skippedTopics.slice(0, SKIPPED_NAMES_MAX)).slice(1, -1);
+    process.stderr.write(
+      `skipped rooms, such as ${some}, exist or have just ended: --replace overwrites them\n`,
+    );
+  }
+
+  const hasNoMatch = result.imported + result.skipped + result.failed === 0;
+  if (hasNoMatch && options.pattern !== undefined) throw invalidInput(`no line matches ${options.pattern}`);
   return result;
 }
 

@@ -116,6 +116,26 @@ describe("a later cluster in the same store", () => {
     expect(await workOf(later)).toEqual(allBy("first"));
   });
 
+  it("leaves the first time for a restart if it has been there for minutes", async () => {
+    const { first, later } = await startBoth();
+    await pass(120_000);
+    await settled(first.endpoint.stop());
+
+    await pass(15_000);
+    expect(await workOf(later)).toEqual([]);
+    await pass(20_000);
+    expect(runs.sort()).toEqual(allBy("later"));
+  });
+
+  it("gives way if it has started during a restart of the first", async () => {
+    await settled((await startApart("first")).endpoint.stop());
+    const later = await startApart("later");
+
+    await startApart("first");
+    await pass(2_000);
+    expect(await workOf(later)).toEqual(allBy("first"));
+  });
+
   it.each(["fails", "hangs"] as const)("does not take a store that %s for silence", async (access) => {
     const { first, later } = await startBoth();
     first.storeAccess = access;

@@ -110,6 +110,7 @@ describe("list and show", () => {
     ["the cursor is not from a list", (rooms) => rooms.list("*", { cursor: "next" })],
     ["phx_format belongs to the nodes", (rooms) => rooms.erase("phx_format")],
     ["state.at is a Date", (rooms) => rooms.set("room:1", { at: new Date() })],
+    ["not a pattern", (rooms) => rooms.erase("room:*")],
     ["room_not_found", (rooms) => rooms.set("room:1", {})],
   ])("refuse bad input, as the others do: %s", async (message, command) => {
     await expect(on(await cluster().start(notes()), command)).rejects.toThrow(message);
@@ -176,12 +177,46 @@ describe("set", () => {
 
     const lines: string[] = [];
     await expect(on(node, (rooms) => exported(rooms, lines))).rejects.toThrow(
-      /lacks 1 .*room:1: .*snapshot/s,
+      /lacks 1 .*snapshot of room:1/s,
     );
     expect(lines).toEqual([expect.stringContaining("whole")]);
 
     await on(node, (rooms) => rooms.set("room:1", { text: "mended", events: [] }));
     expect(await stateAt(node)).toMatchObject({ text: "mended" });
+  });
+});
+
+describe("a room whose record is cut", () => {
+  async function startBesideDamage() {
+    const cut = { room: "room:1", expectedTag: undefined, tag: "a-1", version: 1, dueAtMs: undefined };
+    await (await cluster().open()).write({ ...cut, record: '{"state":"secret', entry: '"secret' });
+    return cluster().start(notes());
+  }
+
+  it("is named by the log and by the commands, which go on with other rooms", async () => {
+    const node = await startBesideDamage();
+    const named = "the record of room:1 is damaged";
+
+    await expect(node.join("room:1")).rejects.toThrow();
+    expect(node.log.join()).toContain(named);
+    await expect(on(node, (rooms) => rooms.retry("*"))).rejects.toThrow(named);
+
+    const result = await on(node, (rooms) => rooms.import(`${line("room:1")}\n${line("room:2")}`));
+    expect(result).toMatchObject({
+      imported: 1,
+      failures: [{ line: 1, reason: expect.stringContaining(named) }],
+    });
+  });
+
+  it.each<[string, (rooms: StoredRooms) => Promise<unknown>]>([
+    ["restored", (rooms) => rooms.import(line("room:1", "restored"), { replace: true })],
+    ["", (rooms) => rooms.erase("room:1")],
+  ])("can be replaced or erased: %j", async (text, command) => {
+    const node = await startBesideDamage();
+
+    await on(node, command);
+    expect((await node.join("room:1")).state).toMatchObject({ text });
+    expect(await contentOfStore()).not.toContain("secret");
   });
 });
 

@@ -5,7 +5,8 @@ import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record
 import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../store/ended-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
-import { commitAsOperator, firstRecord, type NextHead, type StoredRecord } from "./operator-commit.js";
+import { invalidInput } from "./input-checks.js";
+import { firstRecord, type NextHead, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
 import { findNames, lastTaskNames } from "./room-names.js";
 
 /** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
@@ -21,7 +22,7 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   if (store.eraseLog === undefined) throw lacksMethod("eraseLog");
   const nowMs = await nowMsOf(host);
 
-  const { base, record } = await commitAsOperator(host, topic, async (base, next) => {
+  const { base, record } = await replaceAsOperator(host, topic, async (base, next) => {
     if (base === undefined) return undefined;
 
     const mayHaveClients = base.status === "open" || isLastRecord({ ...base, format: ROOM_FORMAT });
@@ -33,7 +34,7 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   // A node may be about to store these. An empty record in their place prevents that.
   const coming = base?.jobs.flatMap(({ key, last }) => (last ? [lastTasksName(topic, key)] : [])) ?? [];
   for (const name of new Set([...coming, ...(await lastTaskNames(store, topic))])) {
-    const emptied = await commitAsOperator(host, name, async (_, next) => emptyRecord(next, nowMs));
+    const emptied = await replaceAsOperator(host, name, async (_, next) => emptyRecord(next, nowMs));
     await eraseBesideRecord(host, name, emptied.record?.version);
   }
 
@@ -46,6 +47,10 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
     await eraseBesideRecord(host, topic, record.version + 1);
   }
   await nodes.eraseHistory(topic);
+
+  // Only now, because a topic can end with this character.
+  if (base === undefined && topic.endsWith("*"))
+    throw invalidInput("erase takes one topic, not a pattern: list the rooms, and erase each");
 
   return { hadRoom: base?.status === "open" };
 }

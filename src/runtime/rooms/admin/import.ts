@@ -2,18 +2,20 @@ import { isLastRecord } from "../../../core/rooms/lives.js";
 import { ROOM_FORMAT, silentCommit } from "../../../core/rooms/record.js";
 import { matches } from "../../../core/socket/routes.js";
 import { SimurghError } from "../../errors.js";
+import { DamagedRoom } from "../store/damaged-room.js";
 import { markEnded } from "../store/ended-rooms.js";
 import { lastTaskRoomsOf } from "../store/last-task-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
 import { reasonOf, requirePattern } from "./input-checks.js";
-import { commitAsOperator, firstRecord, type StoredRecord } from "./operator-commit.js";
+import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
 import { linesOf, textOf } from "./saved-text.js";
 import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-types.js";
 
-const FAILURES_MAX = 100;
+/** A result names this many failed lines, and as many skipped rooms. */
+const NAMED_MAX = 100;
 
 /**
  * One run of an import. Each room begins a new life. An export has no log, so a push that a client repeats could not be recognised: it
@@ -25,6 +27,7 @@ export class Import {
   readonly #pattern: string;
   readonly #counts = { imported: 0, skipped: 0, failed: 0 };
   readonly #failures: { line: number; reason: string }[] = [];
+  readonly #skippedTopics: string[] = [];
   /** The rooms that are written next, by name. */
   readonly #batch = new Map<string, { readonly line: number; readonly room: ImportedRoom }>();
 
@@ -55,7 +58,11 @@ export class Import {
   }
 
   get #result(): ImportResult {
-    return { ...this.#counts, failures: this.#failures.toSorted((a, b) => a.line - b.line) };
+    return {
+      ...this.#counts,
+      skippedTopics: [...this.#skippedTopics],
+      failures: this.#failures.toSorted((a, b) => a.line - b.line),
+    };
   }
 
   #parse(line: number, bytes: Buffer, nowMs: number): ImportedRoom | undefined {
@@ -70,10 +77,11 @@ export class Import {
 
   /** Throws unless only this line is at fault. */
   #fail(line: number, cause: unknown): void {
-    if (!(cause instanceof SimurghError && cause.code === "room_input_invalid")) throw cause;
+    const isInvalid = cause instanceof SimurghError && cause.code === "room_input_invalid";
+    if (!isInvalid && !(cause instanceof DamagedRoom)) throw cause;
 
     this.#counts.failed++;
-    if (this.#failures.length < FAILURES_MAX) this.#failures.push({ line, reason: reasonOf(cause) });
+    if (this.#failures.length < NAMED_MAX) this.#failures.push({ line, reason: reasonOf(cause) });
   }
 
   async #writeBatch(nowMs: number): Promise<void> {
@@ -86,19 +94,21 @@ export class Import {
     this.#options.onProgress?.(this.#result);
   }
 
-  async #write({ name, content }: ImportedRoom, nowMs: number): Promise<void> {
+  async #write({ topic, name, content }: ImportedRoom, nowMs: number): Promise<void> {
     const host = this.#host;
+    const { replace = false } = this.#options;
+    const commit = replace ? replaceAsOperator : commitAsOperator;
 
-    const { base, record } = await commitAsOperator(host, name, async (base, next) => {
-      if (base !== undefined && this.#options.replace !== true) return undefined;
+    const { record } = await commit(host, name, async (base, next) => {
+      if (base !== undefined && !replace) return undefined;
 
       if (base !== undefined) await this.#keepRemains(name, base);
       return { ...firstRecord(next, nowMs), ...content };
     });
 
     this.#counts[record === undefined ? "skipped" : "imported"]++;
-    if (base !== undefined && record !== undefined)
-      await new StoredRoom(host.store, name, host).removeSnapshots(undefined);
+    if (record === undefined && this.#skippedTopics.length < NAMED_MAX) this.#skippedTopics.push(topic);
+    if (replace) await new StoredRoom(host.store, name, host).removeSnapshots(undefined);
   }
 
   /** Does what a node does before it replaces the record of an ended room. */

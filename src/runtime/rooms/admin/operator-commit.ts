@@ -7,6 +7,7 @@ import {
   silentCommit,
 } from "../../../core/rooms/record.js";
 import { SimurghError } from "../../errors.js";
+import { DamagedRoom, parsing } from "../store/damaged-room.js";
 import type { AdminHost } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
 
@@ -35,7 +36,8 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
 
   while (clock.monotonic() < untilMs) {
     const { record: text, epoch: storeEpoch } = await store.read(room);
-    const base = text === undefined ? undefined : await pacer.run(() => parseRecord(text));
+    const base =
+      text === undefined ? undefined : await pacer.run(() => parsing(room, () => parseRecord(text)));
 
     const record = await revise(base, { version: (base?.version ?? 0) + 1, tag: ids.next(), storeEpoch });
     if (record === undefined) return { base, record };
@@ -45,6 +47,22 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
     return { base, record };
   }
   throw new SimurghError("room_unavailable", `the nodes keep changing ${room}: try again`);
+}
+
+/** Like `commitAsOperator`, for a record that keeps nothing of the one before. If that one is damaged, it is removed first. */
+export async function replaceAsOperator(host: AdminHost, room: string, revise: Revise): Promise<Committed> {
+  // Before the read, so that it cannot be the tag of a later, sound record.
+  const [tag] = await host.store.tags([room]);
+
+  try {
+    return await commitAsOperator(host, room, revise);
+  } catch (cause) {
+    if (!(cause instanceof DamagedRoom) || tag === undefined) throw cause;
+  }
+
+  await host.store.remove(room, tag);
+  await host.store.eraseLog?.(room, Number.MAX_SAFE_INTEGER);
+  return commitAsOperator(host, room, revise);
 }
 
 /** The record of a room that continues no earlier one. */

@@ -1,8 +1,10 @@
 import { isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import type { Job } from "../../../core/rooms/record.js";
+import { SimurghError } from "../../errors.js";
 import { idOf, waitingJob } from "../commit/jobs.js";
+import { DamagedRoom } from "../store/damaged-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { requirePattern, requireTopic } from "./input-checks.js";
+import { reasonOf, requirePattern, requireTopic } from "./input-checks.js";
 import { commitAsOperator } from "./operator-commit.js";
 import { lastTaskNames, matchingNames, PAGE_MAX } from "./room-names.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
@@ -14,15 +16,27 @@ export async function retryJobs(
   options: RetryJobsOptions,
 ): Promise<{ retried: number }> {
   let retried = 0;
+  let damage: DamagedRoom | undefined;
+
+  // A damaged room must not hold up the rooms after it.
+  const postponeDamage = (cause: unknown): number => {
+    if (!(cause instanceof DamagedRoom)) throw cause;
+    damage = cause;
+    return 0;
+  };
 
   for await (const names of pagesOf(host, requirePattern(pattern))) {
     while (names.length > 0) {
       const nowMs = await nowMsOf(host);
-      const retries = names.splice(0, ROOMS_AT_ONCE).map((name) => retryIn(host, name, options, nowMs));
+      const retries = names
+        .splice(0, ROOMS_AT_ONCE)
+        .map((name) => retryIn(host, name, options, nowMs).catch(postponeDamage));
       for (const count of await Promise.all(retries)) retried += count;
     }
   }
-  return { retried };
+
+  if (damage === undefined) return { retried };
+  throw new SimurghError(damage.code, `started again: ${retried}, but ${reasonOf(damage)}`);
 }
 
 async function* pagesOf({ store }: AdminHost, pattern: string): AsyncIterable<string[]> {

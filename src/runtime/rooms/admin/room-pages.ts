@@ -1,5 +1,5 @@
 import type { RoomRecord } from "../../../core/rooms/record.js";
-import { isStoreRefusal } from "../../errors.js";
+import { DamagedRoom } from "../store/damaged-room.js";
 import { lastTaskRoomsOf } from "../store/last-task-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import type { AdminHost } from "./admin-host.js";
@@ -55,10 +55,9 @@ export async function readPage<Room>(
 
   const readOrNote = (name: string): Promise<FoundRoom[]> =>
     readRooms(host, name).catch((cause: unknown) => {
-      const isDamaged = isStoreRefusal(cause) || cause instanceof SyntaxError;
-      if (!isDamaged) throw cause;
+      if (!(cause instanceof DamagedRoom)) throw cause;
 
-      unreadable.push(`${name}: ${reasonOf(cause)}`);
+      unreadable.push(reasonOf(cause));
       return [];
     });
 

@@ -105,6 +105,8 @@ export interface ImportResult {
   readonly imported: number;
   /** Rooms that the store had already. */
   readonly skipped: number;
+  /** The first 100 of those rooms. */
+  readonly skippedTopics: readonly string[];
   /** Lines that were not imported, because they are damaged or too large. */
   readonly failed: number;
   /** The first 100 of those lines. */

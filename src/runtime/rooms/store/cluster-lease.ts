@@ -16,6 +16,9 @@ const LOOK_MS = 1_000;
 /** A new node may not have heard its own cluster yet. So it tells nobody that it is a guest before this time. */
 const REPORT_AFTER_MS = 2_000;
 
+/** A guest that has waited for longer is hardly the next release. It leaves the first cluster time for a restart. */
+const DEPLOY_MS = 120_000;
+
 /** A cluster that starts again within this time gets the lease back from its guest. */
 const RETURN_MS = 300_000;
 
@@ -130,11 +133,11 @@ export class ClusterLease {
     const { mark, earlier, isReleased, periodMs } = stored.value;
     const guest = this.#watch(stored.value);
     const isBack = earlier !== undefined && marks.has(earlier.mark) && this.#startedAtMs < earlier.untilMs;
-    const isFree = isReleased || guest.silentMs >= SILENT_PERIODS * periodMs;
+    const mayBeSuccessor = guest.lookedAtMs - guest.sinceMs < DEPLOY_MS;
+    const isFree = (isReleased && mayBeSuccessor) || guest.silentMs >= SILENT_PERIODS * periodMs;
     if (!isBack && !isFree) return this.#stayGuest(stored, guest);
 
-    const mayReturn = !isBack && guest.reportedAtMs !== undefined;
-    const returning = mayReturn ? { mark, untilMs: clock.now() + RETURN_MS } : undefined;
+    const returning = isBack ? undefined : { mark, untilMs: clock.now() + RETURN_MS };
     if (await this.#write(stored, this.#renewed(marks.own, returning))) this.#becomeHolder();
   }
 

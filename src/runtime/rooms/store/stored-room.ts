@@ -29,9 +29,9 @@ import {
   slotVersionOf,
 } from "../../../core/rooms/snapshots.js";
 import type { Json } from "../../../core/shared/json.js";
-import { SimurghError } from "../../errors.js";
 import { jsonBytes } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
+import { DamagedRoom, parsing } from "./damaged-room.js";
 
 /** What the store has for a room. */
 export interface Reading {
@@ -66,14 +66,15 @@ export class StoredRoom {
       const { record: text, epoch: storeEpoch } = await this.#store.read(this.#topic);
       if (text === undefined) return { record: undefined, storeEpoch };
 
-      const stored = await this.#context.pacer.run(() => parseRecord(text));
+      const stored = await this.#context.pacer.run(() => parsing(this.#topic, () => parseRecord(text)));
       if (stored.tag === known?.tag) return { record: known, storeEpoch };
 
       const record = stored.format === ROOM_FORMAT ? stored : await this.#withState(stored, known);
       if (record !== undefined) return { record: inStoreEpoch(record, storeEpoch), storeEpoch };
 
       // A newer record must have freed the slot. If there is none, the room must not begin anew in silence.
-      if (stored.tag === tagWithoutSnapshot) throw this.#lostSnapshot();
+      if (stored.tag === tagWithoutSnapshot)
+        throw new DamagedRoom(`the store has lost the snapshot of ${this.#topic}`);
       tagWithoutSnapshot = stored.tag;
     }
   }
@@ -163,7 +164,9 @@ export class StoredRoom {
     if (text === undefined) return undefined;
 
     return this.#context.pacer.run(() => {
-      const found: { readonly tag: string; readonly state: Json } = JSON.parse(text);
+      const found: { readonly tag: string; readonly state: Json } = parsing(this.#topic, () =>
+        JSON.parse(text),
+      );
       return found.tag === tag ? deepFreeze(found.state) : undefined;
     });
   }
@@ -195,12 +198,6 @@ export class StoredRoom {
   async #isCurrent(record: RoomRecord): Promise<boolean> {
     const [tag] = await this.#store.tags([this.#topic]);
     return tag === record.tag;
-  }
-
-  /** A refusal, because the other rooms of the store are not affected. */
-  #lostSnapshot(): SimurghError {
-    const fix = "restore all keys of the store from one backup";
-    return new SimurghError("store_refused", `the store has lost the snapshot of ${this.#topic}: ${fix}`);
   }
 }
 
