@@ -50,3 +50,38 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot use the store, so its rooms wait"
+      - alert: SimurghTasksWait
+        expr: sum(simurgh_rooms_tasks_waiting) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} tasks of rooms are due and have not started"
+          description: >-
+            The nodes have reached rooms.tasksMax, or have no memory for more tasks.
+            Look for tasks that hang. Otherwise add nodes, or raise the limit.
+      - alert: SimurghWorkGivenUp
+        expr: sum(increase(simurgh_rooms_given_up_total[15m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Timers or tasks of rooms kept failing, and were given up"
+          description: >-
+            Find them with `simurgh rooms list --given-up`, and their errors with `simurgh rooms show`.
+            Mend the cause, and run `simurgh rooms retry` within seven days. This alert ends even if you do not.
+      - alert: SimurghTimersLate
+        # The death of one node makes timers late once, which is over before `for` is.
+        expr: sum(increase(simurgh_rooms_late_timers_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Timers of rooms keep firing more than a second late"
+          description: "Look for busy event loops, a slow store, and nodes that keep restarting."
+      - alert: SimurghWorkOverdue
+        expr: max(simurgh_rooms_overdue_seconds) > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "A timer, a task or the end of a room is overdue"
+          description: >-
+            If SimurghTasksWait or SimurghStoreFails fires too, begin there. Otherwise search the log.
+            "timer or task without code" or "room needs a newer release": deploy that code, or erase the room.
+            "another cluster was in this store first": stop that cluster, or give each its own store.

@@ -6,19 +6,21 @@ import type { CountBy } from "../runtime/metrics/count-by.js";
 import type { RoomStats } from "../runtime/rooms/node-rooms.js";
 import {
   type BlockingHandler,
+  type BusyTopic,
   byActivity,
   type NodeDetails,
-  type Room,
   type SlowTopic,
   type Totals,
 } from "./protocol.js";
+import { RoomReporter } from "./room-reporter.js";
 
 /** Topics in one report. */
-const roomsMax = 20;
+const topicsMax = 20;
 
-/** Returns a function that makes the report of a node: counters of `GET /metrics`, and the busiest topics. */
+/** Returns a function that makes the report of a node: counters of `GET /metrics`, the busiest topics, and its rooms. */
 export function nodeReporter(core: EndpointCore): () => Omit<NodeDetails, "canResume"> {
-  const roomsOf = busiestRooms(core);
+  const topicsOf = busiestTopics(core);
+  const roomReporter = core.rooms && new RoomReporter(core.rooms);
   const { name, counters, metrics, guards, outbox } = core;
   const { client, server } = metrics.closes;
 
@@ -41,7 +43,8 @@ export function nodeReporter(core: EndpointCore): () => Omit<NodeDetails, "canRe
         rooms: roomStats && roomTotals(roomStats),
       },
       openRooms: roomStats?.open,
-      rooms: roomsOf(),
+      roomsInUse: roomReporter?.report(),
+      rooms: topicsOf(),
       slowTopics: slowTopics(core),
       blockingHandlers: blockingHandlers(core),
       outbox: outbox?.stats,
@@ -52,7 +55,7 @@ export function nodeReporter(core: EndpointCore): () => Omit<NodeDetails, "canRe
 function slowTopics(core: EndpointCore): readonly SlowTopic[] {
   return [...clientsBehind(core).byTopic]
     .sort(([, a], [, b]) => b.lagMs - a.lagMs)
-    .slice(0, roomsMax)
+    .slice(0, topicsMax)
     .map(([topic, { clients, lagMs }]) => [topic, clients, Math.round(lagMs)]);
 }
 
@@ -65,11 +68,12 @@ function blockingHandlers({ metrics }: EndpointCore): readonly BlockingHandler[]
   );
 }
 
-function roomTotals(stats: RoomStats): Totals {
+function roomTotals(stats: Required<RoomStats>): Totals {
   return {
     commits: stats.commits_total,
     conflicts: stats.conflicts_total,
     late_timers: stats.late_timers_total,
+    given_up: stats.given_up_total,
     store_errors: stats.store_errors_total,
     losses: stats.losses_total,
     crashes: stats.crashes_total,
@@ -77,7 +81,7 @@ function roomTotals(stats: RoomStats): Totals {
 }
 
 /** Returns a function for the topics whose broadcasts reached most clients since its last call, then the largest. */
-function busiestRooms({ mounts }: EndpointCore): () => readonly Room[] {
+function busiestTopics({ mounts }: EndpointCore): () => readonly BusyTopic[] {
   let broadcastsBefore = new Map<string, number>();
   let atMs = Number.NEGATIVE_INFINITY;
   return () => {
@@ -85,17 +89,17 @@ function busiestRooms({ mounts }: EndpointCore): () => readonly Room[] {
     broadcastsBefore = new Map();
     atMs = performance.now();
 
-    const rooms: Room[] = [];
+    const topics: BusyTopic[] = [];
     for (const [topic, clients, broadcasts] of mounts.flatMap(({ feeds }) => [...feeds.sizes()])) {
       if (isReserved(topic)) continue;
       broadcastsBefore.set(topic, broadcasts);
       const newBroadcasts = Math.max(0, broadcasts - (before.get(topic) ?? broadcasts));
-      rooms.push([topic, clients, Math.round((newBroadcasts / seconds) * 10) / 10]);
+      topics.push([topic, clients, Math.round((newBroadcasts / seconds) * 10) / 10]);
 
       // With one topic for each user, a single sort of all would take long.
-      if (rooms.length >= 50 * roomsMax) rooms.sort(byActivity).splice(roomsMax);
+      if (topics.length >= 50 * topicsMax) topics.sort(byActivity).splice(topicsMax);
     }
-    return rooms.sort(byActivity).slice(0, roomsMax);
+    return topics.sort(byActivity).slice(0, topicsMax);
   };
 }
 

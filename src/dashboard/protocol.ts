@@ -24,18 +24,41 @@ export interface Welcome {
 }
 
 /** A topic with the clients of one node in it. */
-export type Room = readonly [topic: string, clients: number, messagesPerS: number];
+export type BusyTopic = readonly [topic: string, clients: number, messagesPerS: number];
 
-const activityOf = ([, clients, messagesPerS]: Room): number => clients * messagesPerS;
+const activityOf = ([, clients, messagesPerS]: BusyTopic): number => clients * messagesPerS;
 
 /** Sorts those first whose broadcasts reach most clients, then the largest. */
-export const byActivity = (a: Room, b: Room): number => activityOf(b) - activityOf(a) || b[1] - a[1];
+export const byActivity = (a: BusyTopic, b: BusyTopic): number =>
+  activityOf(b) - activityOf(a) || b[1] - a[1];
 
 /** A topic with clients that are behind, and the lag of the slowest one. */
 export type SlowTopic = readonly [topic: string, clients: number, lagMs: number];
 
 /** A handler that has blocked its node in the last minute, and its longest call. */
 export type BlockingHandler = readonly [route: string, event: string, longestMs: number];
+
+/** Rooms in each of the two lists. */
+export const LISTED_ROOMS_MAX = 10;
+
+export interface RankedRoom {
+  /** A long one is shortened. */
+  readonly topic: string;
+  /** Of the whole topic. */
+  readonly hash: number;
+  readonly value: number;
+}
+
+/** The rooms that one node has in memory, without those that have ended or never begun. */
+export interface RoomsInUse {
+  readonly count: number;
+  /** The lowest hashes of their topics, in order. They show which rooms other nodes have too, which no single node knows. */
+  readonly hashes: readonly number[];
+  /** By actions per second. */
+  readonly busiest: readonly RankedRoom[];
+  /** By the bytes of the state. */
+  readonly largest: readonly RankedRoom[];
+}
 
 /** Totals since the start of a node, by kind. */
 export type Totals = Readonly<Record<string, number>>;
@@ -51,10 +74,12 @@ export interface NodeDetails {
     /** Undefined: no channel of the node has state. */
     readonly rooms?: Totals | undefined;
   };
-  /** The rooms with state that the node has in memory. Undefined: no channel of the node has state. */
+  /** As `simurgh_rooms_open`. Pages of 0.3.0 show the sum. Undefined: no channel of the node has state. */
   readonly openRooms?: number | undefined;
-  /** The busiest topics, with or without state. */
-  readonly rooms: readonly Room[];
+  /** Undefined also for nodes of 0.3.0. */
+  readonly roomsInUse?: RoomsInUse | undefined;
+  /** The busiest topics, with or without state. Earlier releases send and expect this name. */
+  readonly rooms: readonly BusyTopic[];
   /** Those with the most lag. Undefined for nodes of earlier releases, as is the next one. */
   readonly slowTopics?: readonly SlowTopic[];
   readonly blockingHandlers?: readonly BlockingHandler[];

@@ -2,7 +2,6 @@ import { counter, gauge, type Metric } from "../core/metrics/text.js";
 import { clientsBehind } from "./clients-behind.js";
 import type { EndpointCore } from "./endpoint.js";
 import { fleetMetrics } from "./fleet/fleet-metrics.js";
-import type { RoomStats } from "./rooms/node-rooms.js";
 
 /** The metrics of a node, and the totals of its fleet. docs/metrics.md lists them; a test compares the two. */
 export function listMetrics(core: EndpointCore): readonly Metric[] {
@@ -138,12 +137,28 @@ function presenceMetrics({ presences }: EndpointCore): readonly Metric[] {
 }
 
 function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
-  const stats = rooms?.stats();
-  const samplesOf = (name: keyof RoomStats) => (stats === undefined ? [] : [{ value: stats[name] }]);
+  const stats = rooms && { ...rooms.stats(), ...rooms.backlogStats() };
+  const samplesOf = (name: keyof NonNullable<typeof stats>) =>
+    stats === undefined ? [] : [{ value: stats[name] }];
 
   return [
     gauge("simurgh_rooms_open", "Rooms that this node has in memory.", samplesOf("open")),
     gauge("simurgh_rooms_tasks", "Tasks of rooms that run on this node.", samplesOf("tasks_running")),
+    gauge(
+      "simurgh_rooms_tasks_waiting",
+      "Tasks that are due and have not started, in the rooms that this node owns.",
+      samplesOf("tasks_waiting"),
+    ),
+    gauge(
+      "simurgh_rooms_overdue_seconds",
+      "Age of the oldest timer, task or end of a room that is due in the store.",
+      samplesOf("overdue_seconds"),
+    ),
+    counter(
+      "simurgh_rooms_given_up_total",
+      "Timers and tasks that were given up.",
+      samplesOf("given_up_total"),
+    ),
     counter(
       "simurgh_rooms_commits_total",
       "Writes of rooms that the store has accepted.",

@@ -83,12 +83,14 @@ describe.skipIf(chromium.missing)("the auction on three nodes", () => {
 
     const dashboard = await browser.open(`${url}simurgh/dashboard#token=${dashboardToken}`);
     await until(
-      async () => /Rooms in memory[1-3]/.test(await textOf(dashboard, "#summary")),
+      async () => /Rooms in use1$/.test(await textOf(dashboard, "#summary")),
       "the dashboard has the room",
     );
     expect(await textOf(dashboard, "#totals")).toMatch(
       /Rooms.*conflicts.*late timers|Rooms.*late timers.*conflicts/,
     );
+    expect(await textOf(dashboard, "#largest-rooms")).toMatch(/^auction:1\d+$/);
+    expect(await accessibilityViolations(dashboard.page)).toEqual([]);
     await dashboard.page.close();
 
     await click(first, "Next lot");

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it } from "vitest";
 import { connectChannels } from "../support/channel-client.js";
 import { deployText } from "../support/deployment/files.js";
@@ -20,6 +21,43 @@ describe.skipIf(promtool.missing)("Prometheus", () => {
     const input = await node.metrics();
     const { status, stdout, stderr } = spawnSync(promtool.path, ["check", "metrics"], { input });
     expect([status, String(stdout), String(stderr)]).toEqual([0, "", ""]);
+  });
+
+  // Each series is one node, with a sample every minute. `firing`: the first and the last minute of the alert.
+  it.each([
+    { alert: "TasksWait", metric: "tasks_waiting", series: ["0x30", "0 7x9 0x19"], firing: [6, 10] },
+    { alert: "TasksWait", metric: "tasks_waiting", series: ["0 900x3 0x25"] },
+    { alert: "WorkGivenUp", metric: "given_up_total", series: ["0x30", "0 0 1x28"], firing: [2, 15] },
+    { alert: "WorkGivenUp", metric: "given_up_total", series: ["4x10 0x19"] },
+    { alert: "TimersLate", metric: "late_timers_total", series: ["0x30", "0+1x15 15x14"], firing: [11, 18] },
+    { alert: "TimersLate", metric: "late_timers_total", series: ["0 0 500x28"] },
+    { alert: "WorkOverdue", metric: "overdue_seconds", series: ["0x30", "0+60x10 0x19"], firing: [7, 10] },
+    { alert: "WorkOverdue", metric: "overdue_seconds", series: ["40x30", "40x30", "3600 0x29"] },
+  ])("fires $alert in the minutes $firing of $series", ({ alert, metric, series, firing }) => {
+    const [first = Number.POSITIVE_INFINITY, last = first] = firing ?? [];
+    const sample = { labels: `{alertname="Simurgh${alert}"}`, value: 1 };
+    // Versions of Prometheus differ in whether a range includes its beginning.
+    const minutes = [...Array(30).keys()].filter((minute) => minute !== last + 1);
+
+    const test = {
+      interval: "1m",
+      input_series: series.map((values, n) => ({
+        series: `simurgh_rooms_${metric}{instance="n${n}"}`,
+        values,
+      })),
+      promql_expr_test: minutes.map((minute) => ({
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: `${minute}m`,
+        exp_samples: minute >= first && minute <= last ? [sample] : [],
+      })),
+    };
+    const rules = fileURLToPath(new URL("../../deploy/grafana/alerts.yaml", import.meta.url));
+    const input = JSON.stringify({ rule_files: [rules], tests: [test] });
+
+    const { status, stderr } = spawnSync("sh", ["-c", `cat | ${promtool.path} test rules /dev/stdin`], {
+      input,
+    });
+    expect([status, String(stderr)]).toEqual([0, ""]);
   });
 
   it("accepts the alert rules and the expressions of the Grafana dashboard", () => {

@@ -8,7 +8,7 @@ type Row = readonly [where: string, what: string, upTo: string];
 
 /** The handlers that block a node, then the topics whose clients are furthest behind. */
 export function delayRows(fleet: Fleet): HTMLElement[] {
-  const reports = [...fleet.nodes.keys()].flatMap((name) => fleet.reportOf(name) ?? []);
+  const reports = fleet.reports();
   const rows = [...handlerRows(reports), ...topicRows(reports)];
   if (rows.length === 0) {
     return [make("tr", {}, make("td", { colSpan: 3 }, "No client is behind, and no handler blocks a node."))];

@@ -1,6 +1,8 @@
 import { delayRows } from "./delays.js";
 import { chart, countText, durationText, find, make, update } from "./dom.js";
 import type { Fleet } from "./fleet.js";
+import { type FleetRooms, fleetRoomsOf } from "./fleet-rooms.js";
+import { showRooms } from "./rooms.js";
 
 const closeCodes: Readonly<Record<string, string>> = {
   1000: "normal",
@@ -35,10 +37,12 @@ const conditionClass = {
 const megabytes = (bytes: number): string => `${countText(bytes / 1e6)} MB`;
 const percent = (share: number): string => `${Math.round(share * 100)} %`;
 
-/** Shows the nodes, their totals and their busiest topics. */
+/** Shows the nodes, their totals, their rooms and their busiest topics. */
 export function showFigures(fleet: Fleet): void {
   const names = fleet.names();
-  update(find("summary", HTMLDListElement), summaryOf(fleet, names));
+  const rooms = fleetRoomsOf(fleet.reports());
+  update(find("summary", HTMLDListElement), summaryOf(fleet, names, rooms));
+  showRooms(rooms);
 
   const highest = (figure: "connections" | "rssBytes") =>
     Math.max(10, ...names.flatMap((name) => fleet.history(name, figure).map((value) => value ?? 0)));
@@ -56,11 +60,11 @@ export function showFigures(fleet: Fleet): void {
     seconds > 58 ? "Last minute" : `Last ${Math.round(seconds)}\u00a0s`;
   const totals = groups.flatMap(([group, title]) => totalRows(fleet, group, title));
   update(find("totals", HTMLTableSectionElement), totals);
-  update(find("room-rows", HTMLTableSectionElement), roomRows(fleet));
+  update(find("topic-rows", HTMLTableSectionElement), topicRows(fleet));
   update(find("delay-rows", HTMLTableSectionElement), delayRows(fleet));
 }
 
-function summaryOf(fleet: Fleet, names: readonly string[]): HTMLElement[] {
+function summaryOf(fleet: Fleet, names: readonly string[], rooms: FleetRooms | undefined): HTMLElement[] {
   const ready = names.filter((name) => /ready|busy/.test(fleet.conditionOf(name))).length;
   const nodes = [...fleet.nodes.values()];
   const busiest = Math.max(0, ...nodes.map(({ values }) => values?.eventLoop ?? 0));
@@ -76,18 +80,17 @@ function summaryOf(fleet: Fleet, names: readonly string[]): HTMLElement[] {
     ["Busiest event loop", percent(busiest), "", busiest > 0.8 ? "bad" : ""],
   ] as const;
 
-  return [...tiles, ...roomsTile(fleet), ...outboxTile(fleet, names)].map(([name, value, unit, className]) =>
+  return [...tiles, ...roomsTile(rooms), ...outboxTile(fleet, names)].map(([name, value, unit, className]) =>
     make("div", {}, make("dt", {}, name), make("dd", { className }, value, make("small", {}, unit))),
   );
 }
 
 /** The rooms that the nodes have in memory, if a channel has state. */
-function roomsTile(fleet: Fleet): [string, string, string, string][] {
-  const counts = [...fleet.nodes.keys()].flatMap((name) => fleet.reportOf(name)?.openRooms ?? []);
-  if (counts.length === 0) return [];
+function roomsTile(rooms: FleetRooms | undefined): [string, string, string, string][] {
+  if (rooms === undefined) return [];
 
-  const total = counts.reduce((sum, count) => sum + count, 0);
-  return [["Rooms in memory", countText(total), "", ""]];
+  const count = `${rooms.isEstimate ? "≈" : ""}${countText(rooms.count)}`;
+  return [["Rooms in use", count, rooms.isPartial ? " or more" : "", ""]];
 }
 
 /** The messages that wait in a database, if the nodes have one. */
@@ -171,8 +174,8 @@ function totalRows(fleet: Fleet, group: (typeof groups)[number][0], title: strin
   return [make("tr", {}, head), ...lines];
 }
 
-function roomRows(fleet: Fleet): HTMLElement[] {
-  const rows = fleet.rooms().map(([topic, clients, messagesPerS]) => {
+function topicRows(fleet: Fleet): HTMLElement[] {
+  const rows = fleet.topics().map(([topic, clients, messagesPerS]) => {
     const head = make("th", { scope: "row" }, topic);
     const follow = { type: "button", name: "Follow", value: topic, className: "link" } as const;
     const button = make("button", { ...follow, ariaLabel: `Follow ${topic}` }, "Follow");

@@ -1,5 +1,5 @@
 import type { NodeReport } from "../../core/cluster/node-report.js";
-import { byActivity, type FleetFigures, type NodeDetails, type Room } from "../protocol.js";
+import { type BusyTopic, byActivity, type FleetFigures, type NodeDetails } from "../protocol.js";
 
 const samplePeriodMs = 5_000;
 const samplesMax = 60;
@@ -75,6 +75,11 @@ export class Fleet {
     return last.findLast((report) => report?.name === name);
   }
 
+  /** The last report of each node that is there. */
+  reports(): readonly NodeDetails[] {
+    return [...this.nodes.keys()].flatMap((name) => this.reportOf(name) ?? []);
+  }
+
   /** Nodes of the last minutes, those first that need attention. */
   names(): readonly string[] {
     const names = new Set([...this.#samples.values(), this.nodes].flatMap((nodes) => [...nodes.keys()]));
@@ -142,15 +147,15 @@ export class Fleet {
   }
 
   /** The topics of all nodes that are there, the busiest first. */
-  rooms(): readonly Room[] {
-    const rooms = new Map<string, Room>();
+  topics(): readonly BusyTopic[] {
+    const topics = new Map<string, BusyTopic>();
     for (const name of this.nodes.keys()) {
       for (const [topic, clients, messagesPerS] of this.reportOf(name)?.rooms ?? []) {
-        const [, others, most] = rooms.get(topic) ?? [topic, 0, 0];
+        const [, others, most] = topics.get(topic) ?? [topic, 0, 0];
         // Each node with clients in the topic gets every broadcast.
-        rooms.set(topic, [topic, others + clients, Math.max(most, messagesPerS)]);
+        topics.set(topic, [topic, others + clients, Math.max(most, messagesPerS)]);
       }
     }
-    return [...rooms.values()].sort(byActivity).slice(0, 10);
+    return [...topics.values()].sort(byActivity).slice(0, 10);
   }
 }

@@ -9,6 +9,7 @@ import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import type { AdminHost } from "./admin/admin-host.js";
 import { nodesOf } from "./admin/notes.js";
+import { Backlog } from "./backlog.js";
 import { ClientLimits } from "./client-limits.js";
 import { type Need, Peers } from "./cluster/peers.js";
 import { Uptime } from "./cluster/uptime.js";
@@ -56,7 +57,9 @@ export interface ActionRequest extends Pick<ActionCall, "name" | "epoch" | "memb
 /** An action that is ready to be sent. Its time begins when it is sent. */
 export type EncodedAction = Omit<ActionCall, "deadlineMs" | "from">;
 
-export interface RoomStats extends Readonly<RoomCounters> {
+export interface RoomStats extends Readonly<Omit<RoomCounters, "given_up_total">> {
+  /** Timers and tasks that were given up. An endpoint always sets it. */
+  readonly given_up_total?: number;
   /** Rooms that this node has in memory. */
   readonly open: number;
   readonly tasks_running: number;
@@ -77,6 +80,7 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** Undefined before the start, and after the stop. */
   #host: RoomHost | undefined = undefined;
+  #backlog: Backlog | undefined = undefined;
   #opening: Promise<RoomStore> | undefined = undefined;
   #starting: Promise<void> | undefined = undefined;
   #isStopping = false;
@@ -172,7 +176,8 @@ export class NodeRooms implements Watched, InboxListener {
     for (const begin of this.#earlyFollowers) begin();
     this.#earlyFollowers.clear();
 
-    const watch = new StoreWatch(host, this);
+    this.#backlog = new Backlog(host, this.routes);
+    const watch = new StoreWatch(host, this, this.#backlog);
     const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
       if (host.clusterLease.isGuestIn(this.routes.require(topic).pattern)) return undefined;
 
@@ -205,6 +210,7 @@ export class NodeRooms implements Watched, InboxListener {
     await this.#lastCommits(host);
 
     this.#host = undefined;
+    this.#backlog = undefined;
     host.peers.close();
     host.inbox.close();
     host.storeHealth.close();
@@ -251,11 +257,19 @@ export class NodeRooms implements Watched, InboxListener {
     return this.context.taskBudget.count > 0;
   }
 
-  stats(): RoomStats {
+  stats(): Required<RoomStats> {
     let tasks = 0;
     for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
 
     return { ...this.context.counters, open: this.#rooms.size, tasks_running: tasks };
+  }
+
+  /** The work that is due and has not begun. */
+  backlogStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
+    return {
+      tasks_waiting: this.#backlog?.countWaitingTasks(this.#rooms.values()) ?? 0,
+      overdue_seconds: Math.round(this.#backlog?.overdueMs ?? 0) / 1_000,
+    };
   }
 
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */

@@ -3,6 +3,7 @@ import { dueAtOf } from "../../core/rooms/record.js";
 import type { PubSub } from "../delivery/pubsub.js";
 import { isStoreRefusal } from "../errors.js";
 import { Notes } from "./admin/notes.js";
+import type { Backlog } from "./backlog.js";
 import type { Peers } from "./cluster/peers.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { horizonMsOf } from "./due-work.js";
@@ -57,6 +58,7 @@ export class StoreWatch {
   readonly #leases: ProcessLeases;
   readonly #endedRooms: EndedRooms;
   readonly #notes: Notes;
+  readonly #backlog: Backlog;
   /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
   #searchFromMs: number | undefined = undefined;
   #commitsAtRefresh: number | undefined = undefined;
@@ -69,7 +71,7 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor(host: RoomHost, node: Watched) {
+  constructor(host: RoomHost, node: Watched, backlog: Backlog) {
     const { store, storeHealth, context, pubsub, peers, format, leases, endedRooms } = host;
 
     this.#notes = new Notes(host);
@@ -82,6 +84,7 @@ export class StoreWatch {
     this.#leases = leases;
     this.#endedRooms = endedRooms;
     this.#node = node;
+    this.#backlog = backlog;
   }
 
   /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
@@ -101,6 +104,7 @@ export class StoreWatch {
     this.#restUntilMs = clock.monotonic() + idlePeriodMs;
     try {
       if (needsTime) await this.#refreshClock();
+      const fromMs = this.#dueFromMs;
       const due = await this.#findDueRooms(idlePeriodMs);
       this.#notes.actOn(due);
       await this.#findLostTasks(due);
@@ -108,6 +112,7 @@ export class StoreWatch {
       await this.#compareQuietRooms();
       await this.#refreshFormat();
       this.#health.answered();
+      await this.#backlog.review({ rooms: due, fromMs, nextMs: this.#dueFromMs });
       await this.#endedRooms.removeExpired(due);
     } catch (cause) {
       this.#health.failed(cause);

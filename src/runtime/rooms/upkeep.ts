@@ -18,7 +18,7 @@ const UNUSED_MS = 10_000;
 const STANDBY_FROM_REPLIES = 10_000;
 
 /** A timer or task that no node has run for this time is reported. */
-const OVERDUE_MS = 10_000;
+export const OVERDUE_MS = 10_000;
 
 /** The memory of an open room without its state. */
 const ROOM_BYTES = 8_000;
@@ -30,6 +30,8 @@ export class Upkeep {
   readonly attendance: Attendance | undefined;
   /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
   checkedAtMs: number;
+  /** Actions and other operations that any node has committed since the room was opened here. */
+  operations = 0;
 
   readonly #host: RoomHost;
   readonly #alarm: Alarm;
@@ -46,7 +48,9 @@ export class Upkeep {
     this.checkedAtMs = this.#usedAtMs;
     memory.hold(ROOM_BYTES);
 
-    this.room = new OpenRoom(topic, route, host, ({ record }) => {
+    this.room = new OpenRoom(topic, route, host, ({ record, commits }) => {
+      for (const { replies, repeated } of commits)
+        this.operations += replies.length - (repeated?.length ?? 0);
       this.checkedAtMs = clock.monotonic();
       this.attendance?.follow(record);
       if (record?.status !== "open") this.#keepForClients();

@@ -1,0 +1,154 @@
+import type { Clock } from "../contracts/clock.js";
+import { endedTopicOf } from "../core/rooms/last-task-names.js";
+import type { RoomRecord } from "../core/rooms/record.js";
+import { textHash } from "../core/shared/text-hash.js";
+import { heapBytes, jsonBytes } from "../runtime/rooms/commit/state-size.js";
+import type { NodeRooms } from "../runtime/rooms/node-rooms.js";
+import type { Upkeep } from "../runtime/rooms/upkeep.js";
+import { LISTED_ROOMS_MAX, type RankedRoom, type RoomsInUse } from "./protocol.js";
+
+const HASHES_MAX = 500;
+const TOPIC_LENGTH_MAX = 120;
+
+/** A rate covers the present period and the one before. */
+const PERIOD_MS = 5_000;
+
+/** One report measures states for this long. If a large state takes longer, a pause keeps the measuring to this share of the time. */
+const MEASURE_MS = 3;
+const MEASURE_SHARE = 0.005;
+
+/** What is remembered of a room from one report to the next. */
+interface Figures {
+  readonly topic: string;
+  readonly hash: number;
+  /** The operations of the room when the two periods began. */
+  beforeLastPeriod: number;
+  beforeThisPeriod: number;
+  perSecond: number;
+  /** The record that was measured last, and two sizes of its state. */
+  tag: string;
+  bytes: number;
+  weight: number;
+}
+
+interface ChangedRoom {
+  readonly figures: Figures;
+  readonly record: RoomRecord;
+  /** By how much the state has grown or shrunk in memory since it was measured. */
+  readonly drift: number;
+}
+
+/** Tells the dashboard of the rooms that are open on this node. It works only when it is asked. */
+export class RoomReporter {
+  readonly #rooms: NodeRooms;
+  readonly #clock: Pick<Clock, "monotonic">;
+  readonly #figures = new WeakMap<Upkeep, Figures>();
+  #lastPeriodFromMs = Number.NEGATIVE_INFINITY;
+  #thisPeriodFromMs = Number.NEGATIVE_INFINITY;
+  #measuresFromMs = 0;
+
+  constructor(rooms: NodeRooms) {
+    this.#rooms = rooms;
+    this.#clock = rooms.context.clock;
+  }
+
+  report(): RoomsInUse {
+    const nowMs = this.#clock.monotonic();
+    if (nowMs - this.#thisPeriodFromMs >= PERIOD_MS) this.#beginPeriod(nowMs);
+
+    const seconds = Math.max(1, (nowMs - this.#lastPeriodFromMs) / 1_000);
+    const all: Figures[] = [];
+    const changed: ChangedRoom[] = [];
+
+    for (const upkeep of this.#rooms.openRooms()) {
+      const { topic, record } = upkeep.room;
+      if (record?.status !== "open" || endedTopicOf(topic) !== undefined) continue;
+
+      const figures = this.#figuresOf(upkeep);
+      figures.perSecond = (upkeep.operations - figures.beforeLastPeriod) / seconds;
+      all.push(figures);
+
+      if (figures.tag !== record.tag)
+        changed.push({ figures, record, drift: Math.abs(heapBytes.of(record.state) - figures.weight) });
+    }
+    this.#measure(changed);
+
+    const hashes = new Uint32Array(all.map(({ hash }) => hash)).sort();
+    return {
+      count: all.length,
+      hashes: [...hashes.subarray(0, HASHES_MAX)],
+      busiest: highest(all, ({ perSecond }) => Math.round(perSecond * 10) / 10),
+      largest: highest(all, ({ bytes }) => bytes),
+    };
+  }
+
+  #beginPeriod(nowMs: number): void {
+    // What has happened while no dashboard was open does not count.
+    const hasPaused = nowMs - this.#thisPeriodFromMs > 2 * PERIOD_MS;
+    this.#lastPeriodFromMs = hasPaused ? nowMs : this.#thisPeriodFromMs;
+    this.#thisPeriodFromMs = nowMs;
+
+    for (const upkeep of this.#rooms.openRooms()) {
+      const figures = this.#figuresOf(upkeep);
+      figures.beforeLastPeriod = hasPaused ? upkeep.operations : figures.beforeThisPeriod;
+      figures.beforeThisPeriod = upkeep.operations;
+    }
+  }
+
+  #figuresOf(upkeep: Upkeep): Figures {
+    const known = this.#figures.get(upkeep);
+    if (known !== undefined) return known;
+
+    const { topic } = upkeep.room;
+    const figures = {
+      topic,
+      hash: textHash(topic),
+      beforeLastPeriod: 0,
+      beforeThisPeriod: 0,
+      perSecond: 0,
+      tag: "",
+      bytes: 0,
+      weight: 0,
+    };
+    this.#figures.set(upkeep, figures);
+    return figures;
+  }
+
+  /** Every node knows the memory of a state, but only its writer knows its bytes. The others must encode the state. */
+  #measure(changed: ChangedRoom[]): void {
+    const clock = this.#clock;
+    if (clock.monotonic() < this.#measuresFromMs) return;
+
+    changed.sort((a, b) => b.drift - a.drift);
+    const beganAtMs = clock.monotonic();
+
+    for (const { figures, record } of changed) {
+      figures.tag = record.tag;
+      figures.bytes = jsonBytes.of(record.state);
+      figures.weight = heapBytes.of(record.state);
+      if (clock.monotonic() - beganAtMs >= MEASURE_MS) break;
+    }
+    this.#measuresFromMs = beganAtMs + (clock.monotonic() - beganAtMs) / MEASURE_SHARE;
+  }
+}
+
+/** The rooms with the highest values above 0, without a sort of all. */
+function highest(all: readonly Figures[], figureOf: (figures: Figures) => number): RankedRoom[] {
+  const listed: RankedRoom[] = [];
+
+  for (const figures of all) {
+    const value = figureOf(figures);
+    if (value <= (listed[LISTED_ROOMS_MAX - 1]?.value ?? 0)) continue;
+
+    const place = listed.findLastIndex((other) => other.value >= value) + 1;
+    listed.splice(place, 0, { topic: shortened(figures.topic), hash: figures.hash, value });
+    listed.splice(LISTED_ROOMS_MAX);
+  }
+  return listed;
+}
+
+/** Keeps the end too, where topics mostly differ. */
+function shortened(topic: string): string {
+  const half = TOPIC_LENGTH_MAX / 2;
+  return topic.length > TOPIC_LENGTH_MAX ? `${topic.slice(0, half)}…${topic.slice(-half)}` : topic;
+}
