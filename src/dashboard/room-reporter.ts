@@ -16,6 +16,7 @@ const PERIOD_MS = 5_000;
 /** One report measures states for this long. If a large state takes longer, a pause keeps the measuring to this share of the time. */
 const MEASURE_MS = 3;
 const MEASURE_SHARE = 0.005;
+const PAUSE_MS_MAX = 10_000;
 
 /** What is remembered of a room from one report to the next. */
 interface Figures {
@@ -24,7 +25,7 @@ interface Figures {
   /** The operations of the room when the two periods began. */
   beforeLastPeriod: number;
   beforeThisPeriod: number;
-  perSecond: number;
+  inBothPeriods: number;
   /** The record that was measured last, and two sizes of its state. */
   tag: string;
   bytes: number;
@@ -65,7 +66,7 @@ export class RoomReporter {
       if (record?.status !== "open" || endedTopicOf(topic) !== undefined) continue;
 
       const figures = this.#figuresOf(upkeep);
-      figures.perSecond = (upkeep.operations - figures.beforeLastPeriod) / seconds;
+      figures.inBothPeriods = upkeep.operations - figures.beforeLastPeriod;
       all.push(figures);
 
       if (figures.tag !== record.tag)
@@ -77,7 +78,7 @@ export class RoomReporter {
     return {
       count: all.length,
       hashes: [...hashes.subarray(0, HASHES_MAX)],
-      busiest: highest(all, ({ perSecond }) => Math.round(perSecond * 10) / 10),
+      busiest: highest(all, ({ inBothPeriods }) => Math.round((inBothPeriods / seconds) * 10) / 10),
       largest: highest(all, ({ bytes }) => bytes),
     };
   }
@@ -105,7 +106,7 @@ export class RoomReporter {
       hash: textHash(topic),
       beforeLastPeriod: 0,
       beforeThisPeriod: 0,
-      perSecond: 0,
+      inBothPeriods: 0,
       tag: "",
       bytes: 0,
       weight: 0,
@@ -128,7 +129,9 @@ export class RoomReporter {
       figures.weight = heapBytes.of(record.state);
       if (clock.monotonic() - beganAtMs >= MEASURE_MS) break;
     }
-    this.#measuresFromMs = beganAtMs + (clock.monotonic() - beganAtMs) / MEASURE_SHARE;
+
+    const pauseMs = (clock.monotonic() - beganAtMs) / MEASURE_SHARE;
+    this.#measuresFromMs = beganAtMs + Math.min(pauseMs, PAUSE_MS_MAX);
   }
 }
 
