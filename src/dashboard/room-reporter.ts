@@ -13,10 +13,12 @@ const TOPIC_LENGTH_MAX = 120;
 /** A rate covers the present period and the one before. */
 const PERIOD_MS = 5_000;
 
-/** One report measures states for this long. If a large state takes longer, a pause keeps the measuring to this share of the time. */
+/** One report measures states for this long. */
 const MEASURE_MS = 3;
-const MEASURE_SHARE = 0.005;
-const PAUSE_MS_MAX = 10_000;
+
+/** A report that took long is repeated, so that reports take no more than this share of the time. */
+const TIME_SHARE = 0.005;
+const REPEAT_MS_MAX = 3_500;
 
 /** What is remembered of a room from one report to the next. */
 interface Figures {
@@ -46,7 +48,7 @@ export class RoomReporter {
   readonly #figures = new WeakMap<Upkeep, Figures>();
   #lastPeriodFromMs = Number.NEGATIVE_INFINITY;
   #thisPeriodFromMs = Number.NEGATIVE_INFINITY;
-  #measuresFromMs = 0;
+  #last: { readonly report: RoomsInUse; readonly untilMs: number } | undefined = undefined;
 
   constructor(rooms: NodeRooms) {
     this.#rooms = rooms;
@@ -55,6 +57,15 @@ export class RoomReporter {
 
   report(): RoomsInUse {
     const nowMs = this.#clock.monotonic();
+    if (this.#last !== undefined && nowMs < this.#last.untilMs) return this.#last.report;
+
+    const report = this.#survey(nowMs);
+    const repeatMs = (this.#clock.monotonic() - nowMs) / TIME_SHARE;
+    this.#last = { report, untilMs: nowMs + Math.min(repeatMs, REPEAT_MS_MAX) };
+    return report;
+  }
+
+  #survey(nowMs: number): RoomsInUse {
     if (nowMs - this.#thisPeriodFromMs >= PERIOD_MS) this.#beginPeriod(nowMs);
 
     const seconds = Math.max(1, (nowMs - this.#lastPeriodFromMs) / 1_000);
@@ -118,8 +129,6 @@ export class RoomReporter {
   /** Every node knows the memory of a state, but only its writer knows its bytes. The others must encode the state. */
   #measure(changed: ChangedRoom[]): void {
     const clock = this.#clock;
-    if (clock.monotonic() < this.#measuresFromMs) return;
-
     changed.sort((a, b) => b.drift - a.drift);
     const beganAtMs = clock.monotonic();
 
@@ -129,9 +138,6 @@ export class RoomReporter {
       figures.weight = heapBytes.of(record.state);
       if (clock.monotonic() - beganAtMs >= MEASURE_MS) break;
     }
-
-    const pauseMs = (clock.monotonic() - beganAtMs) / MEASURE_SHARE;
-    this.#measuresFromMs = beganAtMs + Math.min(pauseMs, PAUSE_MS_MAX);
   }
 }
 

@@ -79,17 +79,17 @@ describe("the rooms of the dashboard", () => {
   });
 
   it("fit a small report if they are many and have long topics", async () => {
-    const [a] = await cluster().startThree(notes);
+    const a = await cluster().start(notes);
+    await cluster().start(notes);
     const { reports, rooms } = openDashboard();
     rooms();
     const long = "x".repeat(100);
-    await settled(
-      Promise.all(Array.from({ length: 800 }, (_, n) => write(a, `room:${long}${n}${long}`, "a".repeat(n)))),
-    );
+    // One by one, because thousands of pending fake timers are slow.
+    for (let n = 0; n < 600; n++) await settled(write(a, `room:${long}${n}${long}`, "a".repeat(n)));
 
     expect(rooms()?.isEstimate).toBe(true);
-    expect(rooms()?.count).toBeCloseTo(800, -2);
-    expect(rooms()?.largest.map(({ value }) => value)).toEqual(Array.from({ length: 10 }, (_, n) => 810 - n));
+    expect(rooms()?.count).toBeCloseTo(600, -2);
+    expect(rooms()?.largest.map(({ value }) => value)).toEqual(Array.from({ length: 10 }, (_, n) => 610 - n));
     for (const { roomsInUse } of reports()) expect(JSON.stringify(roomsInUse).length).toBeLessThan(9_000);
   });
 

@@ -33,7 +33,7 @@ describe.skipIf(promtool.missing)("Prometheus", () => {
     { alert: "TimersLate", metric: "late_timers_total", series: ["0 0 500x28"] },
     { alert: "WorkOverdue", metric: "overdue_seconds", series: ["0x30", "0+60x10 0x19"], firing: [7, 10] },
     { alert: "WorkOverdue", metric: "overdue_seconds", series: ["40x30", "40x30", "3600 0x29"] },
-  ])("fires $alert in the minutes $firing of $series", ({ alert, metric, series, firing }) => {
+  ])("fires $alert only in time, if at all, for $series", ({ alert, metric, series, firing }) => {
     const [first = Number.POSITIVE_INFINITY, last = first] = firing ?? [];
     const sample = { labels: `{alertname="Simurgh${alert}"}`, value: 1 };
     // Versions of Prometheus differ in whether a range includes its beginning.
