@@ -220,6 +220,48 @@ describe("a room whose record is cut", () => {
   });
 });
 
+describe("last tasks that a frozen node has not handed over yet", () => {
+  async function freezeAtTheEnd() {
+    const saved: string[] = [];
+    const app = notes({ save: async (text) => saved.push(text) });
+    const frozen = await cluster().start(app);
+    await call(frozen, "say", "secret");
+
+    let thaw = () => {};
+    frozen.writeFault = async ({ room }, passOn) => {
+      if (room.startsWith("phx_last:")) {
+        frozen.writeFault = undefined;
+        await new Promise<void>((resolve) => {
+          thaw = resolve;
+        });
+      }
+      return passOn();
+    };
+    await call(frozen, "finish");
+    return { saved, frozen, other: await cluster().start(app), thaw: () => thaw() };
+  }
+
+  it("are exported, and outlive an import that replaces their room", async () => {
+    const { saved, frozen, other } = await freezeAtTheEnd();
+    expect(await on(other, exported)).toEqual([expect.stringMatching(/"ended".*"save".*secret/)]);
+
+    await on(other, (rooms) => rooms.import(line("room:1"), { replace: true }));
+    frozen.kill();
+    await pass(3_000);
+    expect(saved).toEqual(["secret"]);
+  });
+
+  it("stay erased when the node wakes", async () => {
+    const { saved, other, thaw } = await freezeAtTheEnd();
+
+    await on(other, (rooms) => rooms.erase("room:1"));
+    thaw();
+    await pass(3_000);
+    expect(saved).toEqual([]);
+    expect(await contentOfStore()).not.toContain("secret");
+  });
+});
+
 describe("erase", () => {
   it("leaves nothing of a room and its predecessor, and closes its channels without a state", async () => {
     const signals: AbortSignal[] = [];
