@@ -3,6 +3,7 @@
 #   docker build -f deploy/Dockerfile --build-arg APP=. -t my-app .
 #
 # The first argument of the container is the module of the application. Default: "./dist/server.js".
+# For SIMURGH_STORE=postgres, the application needs "pg" in its dependencies.
 ARG NODE_VERSION=24
 
 FROM node:${NODE_VERSION}-bookworm-slim AS build

@@ -1,6 +1,7 @@
-# HAProxy with three nodes of the chat on one machine.
+# HAProxy with three nodes of the chat and PostgreSQL on one machine. Create deploy/.env once, and keep it.
 #
-#   export SIMURGH_SECRET=$(openssl rand -base64 32)
+#   echo "SIMURGH_SECRET=$(openssl rand -base64 32)" >> deploy/.env
+#   echo "POSTGRES_PASSWORD=$(openssl rand -base64 32)" >> deploy/.env
 #   docker compose -f deploy/docker-compose.yml up --build --wait
 #   docker compose -f deploy/docker-compose.yml up --scale node=5 --no-recreate --detach
 name: simurgh-chat
@@ -41,7 +42,15 @@ services:
     environment:
       PORT: 4000
       SIMURGH_SECRET: ${SIMURGH_SECRET:?it joins the nodes; make one with "openssl rand -base64 32"}
+      # A variable instead of --store, so that `simurgh rooms` finds the store in this container, too.
+      SIMURGH_STORE: postgres
+      DATABASE_URL: postgresql://simurgh@store:5432/simurgh
+      # Not in the URL, where some characters would need escaping.
+      PGPASSWORD: &password ${POSTGRES_PASSWORD:?it protects the store; make one with "openssl rand -base64 32", and keep it}
     networks: [nodes]
+    depends_on:
+      store:
+        condition: service_healthy
     deploy:
       replicas: 3
       resources:
@@ -56,8 +65,38 @@ services:
     # --drain-timeout, 8 s to stop, and a reserve of 5 s.
     stop_grace_period: 45s
 
+  # Keeps rooms and history.
+  store:
+    # Another major version cannot open the volume.
+    image: postgres:17-bookworm
+    user: postgres
+    environment:
+      POSTGRES_USER: simurgh
+      # Applies only when the database is created.
+      POSTGRES_PASSWORD: *password
+    volumes:
+      - store:/var/lib/postgresql/data
+    tmpfs:
+      - /var/run/postgresql:mode=1777
+      - /tmp:mode=1777
+    networks: [nodes]
+    healthcheck:
+      # By TCP, because the Unix socket already answers while the database is created.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=simurgh]
+      interval: 2s
+      timeout: 5s
+      start_period: 60s
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    stop_grace_period: 30s
+
+volumes:
+  store:
+
 networks:
   front:
-  # Only HAProxy and the nodes are in this network. It has no access to the internet.
+  # Only HAProxy, the nodes and the store are in this network. It has no access to the internet.
   nodes:
     internal: true

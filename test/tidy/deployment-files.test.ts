@@ -9,9 +9,10 @@ import { pools } from "../../src/cli/balancer/haproxy/config.js";
 import { addNode } from "../../src/cli/commands/node.js";
 import { variables } from "../../src/cli/fleet/messages.js";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
+import { DATABASE_VARIABLE } from "../../src/cli/store.js";
 import { drainDefaults } from "../../src/runtime/options/option-groups.js";
 import { imageStages, lastOf } from "../support/deployment/dockerfile.js";
-import { deployText, manifest, readYaml } from "../support/deployment/files.js";
+import { compose, deployText, manifest } from "../support/deployment/files.js";
 import { readText } from "./repository.js";
 
 /** Time between the expected end of a node and its SIGKILL. */
@@ -21,25 +22,6 @@ const { noticeMs, timeoutMs } = drainDefaults;
 const drainS = Math.ceil((noticeMs + timeoutMs) / 1_000);
 const endS = drainS + stopMsMax / 1_000 + spareS;
 
-/** The checked part of docker-compose.yml. Another test checks its schema. */
-interface Compose {
-  readonly services: Readonly<
-    Record<
-      string,
-      {
-        readonly command?: readonly string[];
-        readonly environment?: Readonly<Record<string, string | number>>;
-        readonly ports?: readonly string[];
-        readonly stop_grace_period?: string;
-        readonly ulimits?: { readonly nofile: number };
-        readonly build?: { readonly context: string; readonly dockerfile: string };
-      }
-    >
-  >;
-}
-
-const [composeFile] = readYaml(deployText("docker-compose.yml"));
-const compose = composeFile as Compose;
 const service = compose.services.node;
 
 const deployment = manifest<IDeployment>("Deployment", "chat", "base/deployment.yaml");
@@ -183,12 +165,13 @@ describe("the paths of the health probes", () => {
 
 describe("the names in deployment files", () => {
   it("of environment variables are the ones that a node reads", () => {
-    expect(Object.keys(service?.environment ?? {})).toEqual(["PORT", variables.secret]);
+    const ofNode = [variables.secret, "SIMURGH_STORE", DATABASE_VARIABLE, "PGPASSWORD"];
+    expect(Object.keys(service?.environment ?? {})).toEqual(["PORT", ...ofNode]);
     const given = (container?.env ?? []).map(({ name }) => name);
     const used = container?.args?.flatMap((word) =>
       [...word.matchAll(/\$\((\w+)\)/g)].map(([, name]) => name),
     );
-    expect(given).toEqual([...(used ?? []), variables.secret]);
+    expect(given).toEqual([...(used ?? []), ...ofNode]);
   });
 
   it("of labels are the same in all selectors", () => {

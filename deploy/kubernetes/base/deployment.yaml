@@ -73,6 +73,17 @@ spec:
                 secretKeyRef:
                   name: chat
                   key: SIMURGH_SECRET
+            # A variable instead of --store, so that `simurgh rooms` finds the store in this container, too.
+            - name: SIMURGH_STORE
+              value: postgres
+            - name: DATABASE_URL
+              value: postgresql://simurgh@chat-store:5432/simurgh
+            # Not in the URL, where some characters would need escaping.
+            - name: PGPASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: chat-store
+                  key: password
           ports:
             - name: http
               containerPort: 4000

@@ -11,6 +11,7 @@ resources:
   - namespace.yaml
   - discovery.yaml
   - service.yaml
+  - store.yaml
   - deployment.yaml
   - disruption-budget.yaml
   - network-policy.yaml

@@ -1,5 +1,4 @@
-# The allowed connections of the nodes. Add those of your application under egress, for example to a database, NATS or
-# Redis.
+# The allowed connections of the nodes. Add those of your application under egress, for example to an API, NATS or Redis.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -40,6 +39,13 @@ spec:
       ports:
         - port: mesh
         - port: health
+    # The store. For a database outside of the cluster, replace podSelector with an ipBlock.
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: chat-store
+      ports:
+        - port: 5432
     - to:
         - namespaceSelector:
             matchLabels:

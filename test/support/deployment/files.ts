@@ -24,6 +24,28 @@ export function readYaml(text: string): unknown[] {
   });
 }
 
+/** The checked part of docker-compose.yml. */
+interface Compose {
+  readonly services: Readonly<
+    Record<
+      string,
+      {
+        readonly command?: readonly string[];
+        readonly environment?: Readonly<Record<string, string | number>>;
+        readonly networks?: readonly string[];
+        readonly ports?: readonly string[];
+        readonly stop_grace_period?: string;
+        readonly ulimits?: { readonly nofile: number };
+        readonly build?: { readonly context: string; readonly dockerfile: string };
+      }
+    >
+  >;
+}
+
+const [composeFile] = readYaml(deployText("docker-compose.yml"));
+// test/tidy/deployment-schemas.test.ts checks the file with its schema.
+export const compose = composeFile as Compose;
+
 /** A Kubernetes object. */
 export interface Manifest extends TypeMeta {
   readonly metadata: { readonly name: string; readonly namespace?: string };
