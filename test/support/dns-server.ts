@@ -20,7 +20,7 @@ export type DnsReply =
   | "malformed"
   | { readonly truncated: readonly string[] };
 
-/** A DNS server on the loopback interface, with UDP and TCP on one port. The test sets its responses. */
+/** A DNS server on the loopback interface by default, with UDP and TCP on one port. The test sets its responses. */
 export class DnsServer {
   readonly #udp: Socket = createSocket("udp4");
   readonly #tcp: Server = createServer((socket) => this.#onTcp(socket));
@@ -32,17 +32,18 @@ export class DnsServer {
   /** If set, the response to all questions. */
   override: DnsReply | undefined;
 
-  /** `127.0.0.1:port` */
+  /** `host:port` */
   get address(): string {
-    return `127.0.0.1:${this.#udp.address().port}`;
+    const { address, port } = this.#udp.address();
+    return `${address}:${port}`;
   }
 
-  async open(): Promise<void> {
-    this.#tcp.listen(0, "127.0.0.1");
+  async open(host = "127.0.0.1", port = 0): Promise<void> {
+    this.#tcp.listen(port, host);
     await once(this.#tcp, "listening");
     const address = this.#tcp.address();
     if (address === null || typeof address === "string") throw new Error("no TCP port");
-    this.#udp.bind(address.port, "127.0.0.1");
+    this.#udp.bind(address.port, host);
     await once(this.#udp, "listening");
     this.#udp.on("message", (query, from) => {
       const answer = this.#answer(query, false);

@@ -9,7 +9,7 @@ import { postgresUser } from "./postgres-user.js";
 import { until } from "./wait.js";
 
 /** The programs of the newest version. `SIMURGH_POSTGRES_BIN` selects another one. */
-function binFolder(): string {
+export function binFolder(): string {
   const all = "/usr/lib/postgresql";
   const [newest = ""] = existsSync(all) ? readdirSync(all).sort((a, b) => Number(b) - Number(a)) : [];
   return process.env.SIMURGH_POSTGRES_BIN ?? join(all, newest, "bin");

@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
+import { type Host, HostNetwork } from "../hosts/host-network.js";
 import { descendants, type Ended, isRunning, type Program, startProgram } from "../program.js";
 import { until } from "../wait.js";
 import { type Image, path } from "./image.js";
 
 /** Folders that can be separate mounts. Each must become read-only. */
-const folders = "/ /srv /tmp /var/tmp /dev/shm /run";
+const folders = ["/", "/srv", "/tmp", "/var/tmp", "/dev/shm", "/run"];
 
 /** The command that runs others as a user without capabilities, and without ways to regain them. */
 const asUser = (user: string) => {
@@ -13,7 +14,7 @@ const asUser = (user: string) => {
   return ["setpriv", `--reuid=${uid}`, `--regid=${gid}`, "--clear-groups", ...noPrivileges];
 };
 
-/** A container with its own process and mount namespaces. It uses the network of this machine. */
+/** A container with its own process and mount namespaces. */
 export interface Container {
   readonly program: Program;
   /** The id of the first process, outside of the container. */
@@ -23,27 +24,40 @@ export interface Container {
   kill(): Promise<void>;
 }
 
+interface Surroundings {
+  /** The host whose network the container uses. Default: this machine. */
+  readonly host?: Host;
+  /** Writable files and folders of this machine, by their path in the container. They are mounted in this order. */
+  readonly mounts?: Readonly<Record<string, string>>;
+}
+
 /** Starts a container of an image; `command` replaces the command of the image. */
 export async function startContainer(
   image: Image,
   given: Readonly<Record<string, string>>,
   command: readonly string[] = image.command,
+  { host, mounts = {} }: Surroundings = {},
 ): Promise<Container> {
   const env = Object.entries({ PATH: path(), ...image.env, ...given }).map(
     ([name, value]) => `${name}=${value}`,
   );
+  const readOnly = folders.filter((folder) => !(folder in mounts));
   const script = [
     'mount --bind "$1" /srv',
-    `for folder in ${folders}; do mount -o remount,bind,ro "$folder" 2>/dev/null || true; done`,
+    ...Object.entries(mounts).map(([target, source]) => `mount --bind '${source}' '${target}'`),
+    `for folder in ${readOnly.join(" ")}; do mount -o remount,bind,ro "$folder" 2>/dev/null || true; done`,
     'cd "$2"; shift 2; exec "$@"',
   ].join("\n");
   const namespaces = ["--mount", "--pid", "--fork", "--mount-proc"];
   const shell = ["sh", "-ec", script, "sh", image.folder, image.workdir];
   const inside = ["env", "-i", ...env, ...asUser(image.user), ...image.entrypoint, ...command];
-  const program = startProgram("unshare", [...namespaces, ...shell, ...inside]);
+  const args = [...namespaces, ...shell, ...inside];
+  const program = host
+    ? startProgram(...HostNetwork.within(host, "unshare", args))
+    : startProgram("unshare", args);
   const pid = await until(() => descendants(program.pid)[0], "the first process of the container");
   const exec = async (words: readonly string[]) => {
-    const place = ["--target", `${pid}`, "--mount", "--pid"];
+    const place = ["--target", `${pid}`, "--mount", "--pid", "--net"];
     const one = startProgram("nsenter", [...place, "env", "-i", ...env, ...asUser(image.user), ...words]);
     const ended = await one.ended;
     return { ...ended, output: one.stdout + one.stderr };

@@ -35,14 +35,25 @@ interface Stage {
 /**
  * Builds the Dockerfile without containers. Each stage has a folder, which is mounted at `/srv` while its commands run.
  * All other files are those of this machine. Instead of `npm ci`, the packages of this repository are linked, unless
- * `install` is true.
+ * `install` is true. `args` are the values of `--build-arg`.
  */
-export async function buildImage(folder: string, install: boolean): Promise<Image> {
+export async function buildImage(
+  folder: string,
+  install: boolean,
+  args: Readonly<Record<string, string>> = {},
+): Promise<Image> {
   const stages: Stage[] = [];
   const steps = imageStages();
   for (const [index, instructions] of steps.entries()) {
     const [, name = `${index}`] = / AS (\w+)$/i.exec(instructions[0]?.text ?? "") ?? [];
-    const stage: Stage = { name, folder: join(folder, name), env: {}, args: {}, workdir: "/", user: "0:0" };
+    const stage: Stage = {
+      name,
+      folder: join(folder, name),
+      env: {},
+      args: { ...args },
+      workdir: "/",
+      user: "0:0",
+    };
     mkdirSync(stage.folder, { recursive: true });
     stages.push(stage);
     for (const step of instructions) await perform(step, stage, stages, install);
@@ -70,7 +81,7 @@ async function perform(step: Step, stage: Stage, stages: readonly Stage[], insta
     case "ENV":
       return void Object.assign(stage.env, assignments(step.text));
     case "ARG":
-      return void Object.assign(stage.args, assignments(step.text));
+      return void Object.assign(stage.args, { ...assignments(step.text), ...stage.args });
     case "WORKDIR":
       stage.workdir = step.text.replace(/\$\{(\w+)\}/g, (_whole, name: string) => stage.args[name] ?? "");
       return void mkdirSync(inside(stage, stage.workdir), { recursive: true });
