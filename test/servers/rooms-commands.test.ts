@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, truncateSync } from "node:fs";
+import { chownSync, readdirSync, readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -176,3 +176,17 @@ it.each([0, 30])("exports the other rooms, and fails, if a file is cut to %i byt
     stderr: expect.stringContaining("the export lacks 1 of the rooms"),
   });
 });
+
+it.runIf(process.geteuid?.() === 0)(
+  "refuses to leave files of root in the store of another user",
+  async () => {
+    const { run, tryRun, address } = await startStore(available[0] ?? expect.fail("no store"));
+    await run("import -", '{"topic":"notes:1","state":{}}');
+    chownSync(join(address, "store"), 1_000, 1_000);
+
+    expect(await tryRun("set notes:1 -", "{}")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("as that user"),
+    });
+  },
+);

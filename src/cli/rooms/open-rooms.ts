@@ -1,6 +1,6 @@
 /** Opens the store of the nodes for one command. */
 
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { RoomStore, Store } from "../../contracts/store.js";
 import { reasonOf } from "../../edges/servers/connect-error.js";
@@ -45,6 +45,8 @@ export function withAnyStore(options: StoreOptions, work: Work): Promise<void> {
 }
 
 async function withStore(whole: Store, work: Work): Promise<void> {
+  if (whole.name === "files") requireOwnFolder();
+
   const { clock } = hostWithoutNode;
   const store = await whole.rooms(hostWithoutNode);
 
@@ -71,6 +73,15 @@ async function withStore(whole: Store, work: Work): Promise<void> {
   } finally {
     await store.close();
   }
+}
+
+/** The nodes could not change the files that root would leave. */
+function requireOwnFolder(): void {
+  const owner = statSync(join(storeFolder(), "store"), { throwIfNoEntry: false })?.uid ?? 0;
+  if (process.geteuid?.() !== 0 || owner === 0) return;
+
+  const fix = `run the command as that user, for example with sudo -u '#${owner}'`;
+  throw new SimurghError("store_unusable", `${storeFolder()} belongs to the user ${owner}: ${fix}`);
 }
 
 async function waitForNode({ store, clock }: AdminHost, note: string): Promise<void> {
