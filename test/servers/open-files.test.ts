@@ -11,7 +11,8 @@ import { until } from "../support/wait.js";
 
 const namespaces = requireNamespace();
 
-const openFiles = 100;
+/** Node opens about 100 modules at once while it loads the package. */
+const openFiles = 256;
 
 /** Runs `simurgh …` with a low limit of open files. */
 const start = (args: readonly string[], env: NodeJS.ProcessEnv = {}): Program =>
@@ -50,7 +51,7 @@ describe("a node at the limit of open files", () => {
     programs.push(node);
     await node.line("n1@");
     const client = await joinRoom(port);
-    const release = await occupy(port, 150);
+    const release = await occupy(port, openFiles + 50);
     await until(() => node.stderr.includes("open files"), "the limit is logged");
     await expectServed(client, "hello");
     expect(node.stderr.match(/limit="open files"/g)).toHaveLength(1);

@@ -85,10 +85,18 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     const client = (await connect(endpoint)).channel("notes:1");
     await client.join();
 
+    /** The node commits without a pause until the command has changed the room. */
     async function whileBusy(command: Promise<unknown>) {
+      const read = async () => JSON.stringify((await room.call("read")).response);
+      const before = await read();
       let isBusy = true;
+
       const readers = Array.from({ length: 5 }, async () => {
-        while (isBusy) expect((await room.call("read")).status).toBe("ok");
+        while (isBusy) {
+          const response = await read();
+          expect(response).toContain("beginning");
+          if (response !== before) return;
+        }
       });
 
       await command.finally(() => {

@@ -56,7 +56,9 @@ export function psql(url: string, sql: string): Promise<void> {
 
 /** What `pg_dump` prints, without the commands that only its own version of `psql` knows. */
 export async function pgDump(url: string, ...options: readonly string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)(join(binFolder(), "pg_dump"), [...options, url]);
+  const { stdout } = await promisify(execFile)(join(binFolder(), "pg_dump"), [...options, url], {
+    maxBuffer: 256_000_000,
+  });
   return stdout.replaceAll(/^\\(un)?restrict.*/gm, "");
 }
 
