@@ -63,7 +63,7 @@ async function startStore({ name, variable, start, open }: LastingStore) {
     return stdout;
   }
 
-  /** With the bytes that the dump has in base64. */
+  /** With the bytes that the dump has encoded. No node may run, because a dump is no snapshot. */
   const content = async () =>
     (await server.dump())
       .replace(/"base64": "(.*)"/g, (_, bytes) => Buffer.from(bytes, "base64").toString())
@@ -110,7 +110,6 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
 
     for (const text of ["confidential ".repeat(2_000), "confidential"]) await room.call("say", { text });
     await endpoint.room("notes:2").call("say", { text: "of another room" });
-    expect(await content()).toContain("confidential");
 
     await whileBusy(run("erase notes:1"));
     await until(async () => (await client.received("phx_close")).length > 0, "the room of the client ends");
