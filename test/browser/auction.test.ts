@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { Socket } from "phoenix";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
@@ -6,7 +8,7 @@ import { type Browser, startBrowser, type Tab } from "../support/browser.js";
 import { pidOf } from "../support/chat-nodes.js";
 import { type ExampleFleet, startExample } from "../support/example-fleet.js";
 import { collect, disconnect, joinTopic, outcome } from "../support/phoenix-clients.js";
-import { isRunning } from "../support/program.js";
+import { isRunning, runSimurgh } from "../support/program.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -99,5 +101,24 @@ describe.skipIf(chromium.missing)("the auction on three nodes", () => {
       async () => (await textOf(first, "#leader")) === "Highest bid by you",
       "the next lot has a bid",
     );
+  });
+
+  test("shows what an operator sets, and nothing of a lot that was erased", async () => {
+    const tab = await browser.open(`http://localhost:${fleet.port}/#9`);
+    const shows = (text: string) => until(async () => (await textOf(tab, "#leader")) === text, text);
+    const rooms = (...args: string[]) =>
+      runSimurgh(["rooms", ...args, "--store", "files"], { SIMURGH_STORE_FOLDER: fleet.storeFolder });
+    await shows("No bids yet");
+
+    const file = join(fleet.storeFolder, "state.json");
+    writeFileSync(
+      file,
+      JSON.stringify({ bids: [{ amount: 77, by: "Ada" }], closesAtMs: null, isSold: false }),
+    );
+    expect(await rooms("set", "auction:9", file)).toMatchObject({ code: 0 });
+    await shows("Highest bid by Ada");
+
+    expect(await rooms("erase", "auction:9")).toMatchObject({ code: 0 });
+    await shows("No bids yet");
   });
 });

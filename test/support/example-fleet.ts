@@ -6,6 +6,7 @@ import { freePort } from "./http.js";
 
 export interface ExampleFleet extends Fleet {
   readonly healthPort: number;
+  readonly storeFolder: string;
 }
 
 /** Starts an application of `examples` with an empty store, which `end` removes. Does not wait until it is ready. */
@@ -25,5 +26,5 @@ export async function startExample(
     await fleet.end();
     rmSync(storeFolder, { recursive: true, force: true });
   }
-  return { ...fleet, healthPort, end };
+  return { ...fleet, healthPort, storeFolder, end };
 }

@@ -112,6 +112,10 @@ nextButton.addEventListener("click", () => {
 addEventListener("hashchange", () => location.reload());
 
 auction.onStatus(showConnection);
+auction.onStatus(() => {
+  // An operator has erased the lot.
+  if (auction.hasEnded) auction.rejoin().catch(showProblem);
+});
 auction.onState(showLot);
 setInterval(showTime, 100);
 auction.join({ name }).catch(showProblem);
