@@ -5,11 +5,13 @@ import { variables } from "./fleet/messages.js";
 
 export type EngineChoice = "mesh" | BrokerChoice;
 
-export type BrokerChoice = "nats" | "redis";
+export type BrokerChoice = "nats" | "postgres" | "redis";
 
 /** For each broker: the variable with its URL, and the default URL. */
 export const brokerNeeds = {
   nats: { variable: "NATS_URL", url: "nats://127.0.0.1:4222" },
+  // Without a URL, `pg` reads PGHOST, PGUSER and so on.
+  postgres: { variable: "DATABASE_URL", url: "" },
   redis: { variable: "REDIS_URL", url: "redis://127.0.0.1:6379" },
 } as const satisfies Record<BrokerChoice, object>;
 
@@ -27,6 +29,8 @@ export async function describeEngine(choice: EngineChoice): Promise<string> {
   const create = await loadEngine(choice);
   create(brokerUrl(choice), {});
 
+  // PostgreSQL's address is checked only when a node connects, and can have its password among the parameters.
+  if (choice === "postgres") return choice;
   return `${choice} at ${withoutCredentials(brokerUrl(choice))}`;
 }
 
@@ -42,6 +46,13 @@ export async function loadEngine(choice: BrokerChoice): Promise<CreateEngine> {
     const { nats } = await import("../edges/nats/nats-engine.js");
     await loadNats();
     return (url, options) => nats({ servers: splitAddresses(url), ...options });
+  }
+
+  if (choice === "postgres") {
+    const { loadPg } = await import("../edges/postgres/connection/client.js");
+    const { postgresEngine } = await import("../edges/postgres/postgres-engine.js");
+    await loadPg();
+    return (url, options) => postgresEngine({ url, createTables: true, ...options });
   }
 
   const { loadRedis } = await import("../edges/redis/connection/redis-package.js");

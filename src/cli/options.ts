@@ -20,7 +20,7 @@ import { SimurghError } from "../runtime/errors.js";
 import { nodesMax } from "./control/messages.js";
 import { brokerNeeds, type EngineChoice } from "./engine.js";
 import { variables } from "./fleet/messages.js";
-import { DATABASE_VARIABLE, type StoreChoice, storeChoices } from "./store.js";
+import { type StoreChoice, storeChoices } from "./store.js";
 import { loopback } from "./support/ports.js";
 
 /** The options that `simurgh up` and `simurgh node` share. */
@@ -46,7 +46,7 @@ Environment:
   ${variables.secret}           the secret of the cluster, at least 16 bytes
   ${brokerNeeds.nats.variable}                 the server for --engine nats and --store nats (default: ${brokerNeeds.nats.url})
   ${brokerNeeds.redis.variable}                the server for --engine redis and --store redis (default: ${brokerNeeds.redis.url})
-  ${DATABASE_VARIABLE}             the database for --store postgres (default: PGHOST, PGUSER and so on)
+  ${brokerNeeds.postgres.variable}             the database for --engine postgres and --store postgres (default: PGHOST, PGUSER and so on)
   ${variables.redisVerify}     false: accept any certificate of Redis
   ${MEMORY_VARIABLE}        the memory that the default limits count on (default: that of the container)
   ${variables.storeFolder}     the folder for --store files (default: ${DEFAULT_STORE_FOLDER})
@@ -65,6 +65,7 @@ export function addServerOptions(command: Command, defaultStore: StoreChoice = "
   const engine = choiceOption("--engine <engine>", "PubSub engine between the nodes", [
     "mesh",
     "nats",
+    "postgres",
     "redis",
   ]);
   const store = choiceOption("--store <store>", "where rooms are kept", storeChoices, defaultStore);

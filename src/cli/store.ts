@@ -16,9 +16,6 @@ export const storeChoices = ["memory", "files", "postgres", "redis", "nats"] as 
 
 export type StoreChoice = (typeof storeChoices)[number];
 
-/** The variable with the address for `--store postgres`. */
-export const DATABASE_VARIABLE = "DATABASE_URL";
-
 interface StoreSettings {
   readonly prefix: string;
   readonly idlePeriodMs?: number;
@@ -46,7 +43,7 @@ export function createStore(choice: StoreChoice, settings: StoreSettings): Store
       return fileStore({ folder: storeFolder() });
     case "postgres":
       return postgresStore({
-        url: process.env[DATABASE_VARIABLE] || undefined,
+        url: brokerUrl("postgres") || undefined,
         prefix,
         schema,
         createTables,

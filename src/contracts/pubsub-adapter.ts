@@ -39,7 +39,7 @@ export type PubSubEvent =
  * unavailable are dropped.
  */
 export interface PubSubAdapter {
-  /** The name of the engine, for logs and health: "local", "mesh", "nats" or "redis". */
+  /** The name of the engine, for logs and health: "local", "mesh", "nats", "postgres" or "redis". */
   readonly engine: string;
   /**
    * Resolves when messages can reach every node that is available now. Rejects with a `SimurghError` if that is

@@ -4,6 +4,7 @@ import { redis } from "../../src/edges/redis/redis-engine.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../src/testing/index.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { storesOf } from "../support/history-stores.js";
+import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { requireServer } from "../support/servers.js";
 
 const server = requireServer("redis-server");
@@ -47,3 +48,22 @@ describe.skipIf(natsServer.missing)("the history store of NATS", () => {
 
   it.each(historyStoreCases(createStores))("$name", ({ run }) => run());
 });
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)(
+  "the history of the postgres engine, without a store",
+  () => {
+    let broker: Broker;
+    let clusters = 0;
+    beforeAll(async () => {
+      broker = await startPostgresBroker();
+    });
+    afterAll(() => broker.end());
+
+    const createStores: CreateHistoryStores = (listeners, limits) => {
+      const prefix = `c${++clusters}`;
+      return storesOf(() => engineAt(broker.port, { prefix, timing }))(listeners, limits);
+    };
+
+    it.each(historyStoreCases(createStores))("$name", ({ run }) => run());
+  },
+);

@@ -5,46 +5,84 @@ import { redis } from "../../src/edges/redis/redis-engine.js";
 import type { BrokerOptions } from "../../src/edges/servers/broker-options.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { pubSubContract } from "../support/contract/pubsub-contract.js";
+import { startPgBouncer } from "../support/pgbouncer.js";
+import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { requireServer } from "../support/servers.js";
 
-const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };
+const servers = {
+  nats: requireServer("nats-server"),
+  redis: requireServer("redis-server"),
+  postgres: requireServer("pg_ctlcluster"),
+};
+const pgbouncer = requireServer("pgbouncer");
 const mebibyte = 1_048_576;
+
+type Running = Pick<Broker, "port" | "end">;
+
+async function startBehindPgBouncer(): Promise<Running> {
+  const server = await startPostgresBroker();
+  const { port, end } = await startPgBouncer(pgbouncer, server);
+  return { port, end: () => end().then(server.end) };
+}
 
 interface Engine {
   readonly name: string;
   readonly engine: keyof typeof servers;
   readonly payloadTooLargeBytes: number;
-  create(address: string, options: BrokerOptions): PubSubAdapter;
+  readonly missing: boolean;
+  start(): Promise<Running>;
+  create(port: number, options: BrokerOptions): PubSubAdapter;
 }
 
 const engines: readonly Engine[] = [
   {
     name: "nats",
     engine: "nats",
+    missing: servers.nats.missing,
+    start: () => startNats(servers.nats),
     payloadTooLargeBytes: mebibyte + 1,
-    create: (address, options) => nats({ servers: address, ...options }),
+    create: (port, options) => nats({ servers: `127.0.0.1:${port}`, ...options }),
   },
   {
     name: "redis over RESP 3",
     engine: "redis",
+    missing: servers.redis.missing,
+    start: () => startRedis(servers.redis),
     payloadTooLargeBytes: 4 * mebibyte + 1,
-    create: (address, options) => redis({ url: `redis://${address}`, ...options }),
+    create: (port, options) => redis({ url: `redis://127.0.0.1:${port}`, ...options }),
   },
   {
     name: "redis over RESP 2",
     engine: "redis",
+    missing: servers.redis.missing,
+    start: () => startRedis(servers.redis),
     payloadTooLargeBytes: 4 * mebibyte + 1,
-    create: (address, options) => redis({ url: `redis://${address}`, client: { RESP: 2 }, ...options }),
+    create: (port, options) => redis({ url: `redis://127.0.0.1:${port}`, client: { RESP: 2 }, ...options }),
+  },
+  {
+    name: "postgres",
+    engine: "postgres",
+    missing: servers.postgres.missing,
+    start: startPostgresBroker,
+    payloadTooLargeBytes: 4 * mebibyte + 1,
+    create: engineAt,
+  },
+  {
+    name: "postgres behind PgBouncer",
+    engine: "postgres",
+    missing: servers.postgres.missing || pgbouncer.missing,
+    start: startBehindPgBouncer,
+    payloadTooLargeBytes: 4 * mebibyte + 1,
+    create: engineAt,
   },
 ];
 
-describe.each(engines)("the engine $name", ({ engine, payloadTooLargeBytes, create }) => {
-  const server = servers[engine];
-  let broker: Broker | undefined;
+describe.each(engines)("the engine $name", ({ engine, missing, start, payloadTooLargeBytes, create }) => {
+  let broker: Running | undefined;
   let clusters = 0;
   beforeAll(async () => {
-    if (!server.missing) broker = await (engine === "nats" ? startNats(server) : startRedis(server));
+    if (!missing) broker = await start();
   });
   afterAll(() => broker?.end());
 
@@ -59,14 +97,14 @@ describe.each(engines)("the engine $name", ({ engine, payloadTooLargeBytes, crea
       // A new node knows the others after their next announcements, so each test would wait for seconds.
       const timing = { announcePeriodMs: 50 };
       return {
-        createAdapter: () => create(`127.0.0.1:${broker?.port}`, { prefix, timing }),
+        createAdapter: () => create(broker?.port ?? 0, { prefix, timing }),
         connect: async () => {},
         dispose: async () => {},
       };
     },
   });
 
-  it.skipIf(server.missing).each(cases)("$name", (one) => one.run());
+  it.skipIf(missing).each(cases)("$name", (one) => one.run());
 
   it("skips no case of the contract", () => {
     expect(skipped).toEqual([]);

@@ -1,15 +1,14 @@
-import { spawn } from "node:child_process";
-import { chownSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { channel, socket } from "simurgh";
 import { broadcast, postgres } from "simurgh/postgres";
 import { afterEach, describe, expect, it } from "vitest";
-import { findProgram } from "../../scripts/lib/servers.mjs";
 import { useOfficialClients } from "../support/chat-client.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { startFleet } from "../support/fleet.js";
 import { Follower } from "../support/follower.js";
+import { startPgBouncer } from "../support/pgbouncer.js";
 import {
   copyServer,
   createDatabase,
@@ -18,7 +17,6 @@ import {
   type TestDatabase,
   urlOf,
 } from "../support/postgres.js";
-import { postgresUser } from "../support/postgres-user.js";
 import { isRunning } from "../support/program.js";
 import { ResumingClient } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";
@@ -32,6 +30,8 @@ const app = socket().channel("room:*", room);
 const { missing } = requireServer("pg_ctlcluster");
 /** All tests take about a minute: `SIMURGH_POSTGRES=long`. */
 const isLong = process.env.SIMURGH_POSTGRES === "long";
+
+const pgbouncer = requireServer("pgbouncer");
 
 describe.skipIf(missing)("broadcasts from PostgreSQL during failures", () => {
   const start = useEndpoints();
@@ -175,42 +175,24 @@ describe.skipIf(missing)("broadcasts from PostgreSQL during failures", () => {
     expect(client.numbersOf("w")).toEqual(Array.from({ length: n }, (_, at) => at + 1));
   });
 
-  it.skipIf(findProgram("pgbouncer") === undefined)(
-    "works through PgBouncer in transaction mode",
-    async () => {
-      const server = await startServer();
-      const database = await createDatabase(server);
-      const folder = server.folder;
-      writeFileSync(join(folder, "users"), '"postgres" ""\n');
-      const ini = `[databases]\n* = host=${folder}\n[pgbouncer]\nunix_socket_dir = ${folder}\nlisten_port = 6432
-auth_type = trust\nauth_file = ${folder}/users\npool_mode = transaction\ndefault_pool_size = 2\n`;
-      writeFileSync(join(folder, "bouncer.ini"), ini);
-      if (postgresUser !== undefined)
-        chownSync(join(folder, "bouncer.ini"), postgresUser.uid, postgresUser.gid);
-      const program = findProgram("pgbouncer") ?? "";
-      const bouncer = spawn(program, [join(folder, "bouncer.ini")], {
-        ...postgresUser,
-        cwd: "/",
-        stdio: "ignore",
-      });
-      ends.push(() => bouncer.kill());
-      const url = `${database.url}&port=6432`;
-      const { default: pg } = await import("pg");
-      const client = await until(async () => {
-        const client = new pg.Client(url);
-        await client.connect();
-        return client;
-      }, "PgBouncer is ready");
-      const { received } = await serve(url);
-      for (let n = 0; n < 50; n++) {
-        await client.query("begin");
-        await send({ client }, n);
-        await client.query(n % 2 === 0 ? "commit" : "rollback");
-      }
-      await until(() => received.length === 25, "the committed messages");
-      expect(received).toEqual(Array.from({ length: 25 }, (_, at) => 2 * at));
-      await client.end();
-      await database.client.end();
-    },
-  );
+  it.skipIf(pgbouncer.missing)("works through PgBouncer in transaction mode", async () => {
+    const server = await startServer();
+    const database = await createDatabase(server);
+    const { port, end } = await startPgBouncer(pgbouncer, server);
+    ends.push(end);
+    const url = `${database.url}&port=${port}`;
+    const { default: pg } = await import("pg");
+    const client = new pg.Client(url);
+    await client.connect();
+    const { received } = await serve(url);
+    for (let n = 0; n < 50; n++) {
+      await client.query("begin");
+      await send({ client }, n);
+      await client.query(n % 2 === 0 ? "commit" : "rollback");
+    }
+    await until(() => received.length === 25, "the committed messages");
+    expect(received).toEqual(Array.from({ length: 25 }, (_, at) => 2 * at));
+    await client.end();
+    await database.client.end();
+  });
 });

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nats } from "../../src/edges/nats/nats-engine.js";
 import { redis } from "../../src/edges/redis/redis-engine.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
+import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { usePresenceWorlds } from "../support/presence-cases.js";
 import { show } from "../support/report.js";
 import { requireServer } from "../support/servers.js";
@@ -76,6 +77,10 @@ describe.skipIf(natsServer.missing)("presence across nodes with NATS", () =>
     () => startNats(natsServer),
     (port, prefix) => nats({ servers: `127.0.0.1:${port}`, prefix }),
   ),
+);
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)("presence across nodes with PostgreSQL", () =>
+  brokerCases(startPostgresBroker, (port, prefix) => engineAt(port, { prefix })),
 );
 
 describe.skipIf(redisServer.missing)("presence across nodes with Redis", () =>

@@ -1,11 +1,9 @@
-import { spawn } from "node:child_process";
-import { writeFileSync } from "node:fs";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits } from "../../src/core/history/limits.js";
+import { startPgBouncer } from "../support/pgbouncer.js";
 import { copyServer, createDatabase, startPostgres, type TestDatabase, urlOf } from "../support/postgres.js";
-import { postgresUser } from "../support/postgres-user.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
@@ -145,19 +143,11 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
       onTestFinished(() => server.end());
       const { folder } = server;
 
-      const settings = `unix_socket_dir = ${folder}\nauth_type = trust\nauth_file = ${folder}/users\npool_mode = transaction\ndefault_pool_size = 2`;
-      writeFileSync(`${folder}/users`, '"postgres" ""\n');
-      writeFileSync(`${folder}/bouncer.ini`, `[databases]\n* = host=${folder}\n[pgbouncer]\n${settings}\n`);
-      const bouncer = spawn(pgbouncer.path, [`${folder}/bouncer.ini`], {
-        ...postgresUser,
-        cwd: "/",
-        stdio: "ignore",
-      });
-      onTestFinished(() => void bouncer.kill());
+      const { port, end } = await startPgBouncer(pgbouncer, server);
+      onTestFinished(end);
 
       const storeOf = (prefix: string) =>
-        postgresStore({ url: `${urlOf(folder, "postgres")}&port=6432`, prefix, createTables: true });
-      await until(() => openRooms(storeOf("first")), "PgBouncer is ready");
+        postgresStore({ url: `${urlOf(folder, "postgres")}&port=${port}`, prefix, createTables: true });
 
       for (const { run } of roomStoreCases(openerOf(storeOf))) await run();
       await pushThrough(storeOf("history"), async () => {});

@@ -7,9 +7,9 @@ import type { IServiceAccount } from "kubernetes-models/v1/ServiceAccount";
 import { describe, expect, it } from "vitest";
 import { pools } from "../../src/cli/balancer/haproxy/config.js";
 import { addNode } from "../../src/cli/commands/node.js";
+import { brokerNeeds } from "../../src/cli/engine.js";
 import { variables } from "../../src/cli/fleet/messages.js";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
-import { DATABASE_VARIABLE } from "../../src/cli/store.js";
 import { drainDefaults } from "../../src/runtime/options/option-groups.js";
 import { imageStages, lastOf } from "../support/deployment/dockerfile.js";
 import { compose, deployText, manifest } from "../support/deployment/files.js";
@@ -165,7 +165,7 @@ describe("the paths of the health probes", () => {
 
 describe("the names in deployment files", () => {
   it("of environment variables are the ones that a node reads", () => {
-    const ofNode = [variables.secret, "SIMURGH_STORE", DATABASE_VARIABLE, "PGPASSWORD"];
+    const ofNode = [variables.secret, "SIMURGH_STORE", brokerNeeds.postgres.variable, "PGPASSWORD"];
     expect(Object.keys(service?.environment ?? {})).toEqual(["PORT", ...ofNode]);
     const given = (container?.env ?? []).map(({ name }) => name);
     const used = container?.args?.flatMap((word) =>

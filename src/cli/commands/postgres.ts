@@ -4,9 +4,9 @@ import { defaultSchema, installSql } from "../../edges/postgres/install-sql.js";
 export function addPostgres(program: Command): void {
   program
     .command("postgres")
-    .summary("print the SQL for the outbox and the store in PostgreSQL")
+    .summary("print the SQL for the engine, the store and the outbox in PostgreSQL")
     .description(
-      "Prints the SQL for broadcasts from transactions and for the store. Run it as a migration of your database.",
+      "Prints the SQL for the engine, the store, and broadcasts from transactions. Run it as a migration of your database.",
     )
     .option("--schema <name>", "the schema for the tables and functions", defaultSchema)
     .action(({ schema }: { schema: string }) => void process.stdout.write(installSql({ schema })));

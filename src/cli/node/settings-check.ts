@@ -24,7 +24,7 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
   }
 
   if (platform !== undefined && !hasBroker && !isLinked(options)) {
-    const fix = `before you run a second instance, set ${variables.engine}=redis and REDIS_URL`;
+    const fix = `before you run a second instance, set ${variables.engine}=postgres and DATABASE_URL`;
     logger.warn("this node is not connected to other instances", { platform, fix });
   }
 

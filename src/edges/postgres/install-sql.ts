@@ -1,4 +1,5 @@
 import { invalid } from "../../runtime/options/option-checks.js";
+import { engineStatements } from "./engine/engine-sql.js";
 import { storeStatements } from "./store/store-sql.js";
 
 export const defaultSchema = "simurgh";
@@ -16,8 +17,8 @@ export function requireSchema(name: string): string {
 }
 
 /**
- * SQL that installs the outbox and the store, or updates them. It keeps their data, and can run while nodes and transactions use them.
- * Pass it to your migrations, or run `simurgh postgres`.
+ * SQL that installs the engine, the store and the outbox, or updates them. It keeps their data, and can run while nodes and transactions
+ * use them. Pass it to your migrations, or run `simurgh postgres`.
  *
  * @example
  * ```ts
@@ -30,7 +31,7 @@ export function requireSchema(name: string): string {
 export function installSql({ schema: given = defaultSchema }: { readonly schema?: string } = {}): string {
   const schema = requireSchema(given);
 
-  return `-- The outbox and the store of Simurgh. Run it as the owner of the database. It can be run again.
+  return `-- The engine, the store and the outbox of Simurgh. Run it as the owner of the database. It can be run again.
 -- It is one statement, so that other sessions never see half of an installation.
 do $install$
 declare
@@ -41,6 +42,8 @@ ${begin(schema)}
 ${tables(schema)}
 
 ${storeStatements(schema)}
+
+${engineStatements(schema)}
 
 ${lockOutbox(schema)}
 
@@ -58,6 +61,11 @@ end $install$;
 /** SQL that installs only the store. */
 export function installStoreSql(schema: string): string {
   return `do $install$ begin\n${begin(schema)}\n${storeStatements(schema)}\nend $install$;`;
+}
+
+/** SQL that installs only the engine. */
+export function installEngineSql(schema: string): string {
+  return `do $install$ begin\n${begin(schema)}\n${engineStatements(schema)}\nend $install$;`;
 }
 
 function begin(schema: string): string {

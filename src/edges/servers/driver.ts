@@ -1,5 +1,6 @@
 import type { Clock } from "../../contracts/clock.js";
 import type { HistoryListener, HistoryStore } from "../../contracts/history-store.js";
+import type { Logger } from "../../contracts/logger.js";
 import type { PubSubHost } from "../../contracts/pubsub-adapter.js";
 import type { Random } from "../../contracts/random.js";
 import type { HistoryLimits } from "../../core/history/limits.js";
@@ -60,6 +61,8 @@ export interface BrokerConnect {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly random: Random;
+  /** Only for the link of an engine. It limits the rate of its lines. */
+  readonly logger?: Logger;
 }
 
 /** What a link needs of its node. */

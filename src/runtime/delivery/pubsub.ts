@@ -121,7 +121,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     const store = this.#adapter.history?.(listener, limits);
     if (store !== undefined) return store;
     throw invalid(
-      `the engine ${this.engine} keeps no history: use the mesh, NATS or Redis, or remove .history(…) from the channels`,
+      `the engine ${this.engine} keeps no history: use a built-in engine, or remove .history(…) from the channels`,
     );
   }
 

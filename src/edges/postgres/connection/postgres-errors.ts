@@ -27,15 +27,21 @@ export function hasCode(codes: readonly string[], error: unknown): boolean {
   return codes.includes(Object(error).code);
 }
 
+/** Whether the URL, the login or a permission must change. */
+export function isWrongSetUp(error: unknown): boolean {
+  const { code, syscall, message = "" } = Object(error);
+  if (hasCode(sqlStates.wrongLogin, error) || isWrongLogin.test(message)) return true;
+
+  // The URL is malformed, or names a file that cannot be read.
+  return code === "ERR_INVALID_URL" || syscall === "open";
+}
+
 /** What an error of a login or a statement means. */
 export function meaningOf(error: unknown): Meaning {
-  const { code, severity, syscall, message = "" } = Object(error);
+  const { code, severity, message = "" } = Object(error);
 
   if (hasCode(sqlStates.collision, error) || isPoolBusy.test(message)) return "again";
-  if (hasCode(sqlStates.wrongLogin, error) || isWrongLogin.test(message)) return "refused";
-  // The URL is malformed, or names a file that cannot be read.
-  if (code === "ERR_INVALID_URL" || syscall === "open") return "refused";
-  if (error instanceof RowsHiddenError) return "refused";
+  if (isWrongSetUp(error) || error instanceof RowsHiddenError) return "refused";
 
   // Tables are missing while they are restored. The next link waits until they are complete.
   if (hasCode([...sqlStates.missing, sqlStates.standby], error)) return "away";
@@ -87,4 +93,19 @@ export function faultOf(error: unknown): { readonly reason: string; readonly fix
   const reason = plainReasonOf(error);
   const fix = fixes[Object(unwrapped(error)).code];
   return fix === undefined ? { reason } : { reason, fix };
+}
+
+export function installCommand(schema: string): string {
+  return `npx simurgh postgres --schema ${schema} | psql`;
+}
+
+/** The reason of an error of the store or the engine, and what to change. */
+export function explain(error: unknown, schema: string): string {
+  const { reason, fix } = faultOf(error);
+  const cause = unwrapped(error);
+
+  if (hasCode(sqlStates.missing, cause)) return `${reason}; install the tables: ${installCommand(schema)}`;
+  if (hasCode([sqlStates.notPermitted], cause))
+    return `${reason}; run "${installCommand(schema)}", and connect as the owner of the tables`;
+  return fix === undefined ? reason : `${reason}; ${fix}`;
 }

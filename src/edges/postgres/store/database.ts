@@ -5,9 +5,9 @@ import { cannotOpen } from "../../servers/store-errors.js";
 import type { PostgresAccess } from "../connection/access.js";
 import { limitLockWait } from "../connection/client.js";
 import { Pool } from "../connection/pool.js";
-import { faultOf, meaningOf } from "../connection/postgres-errors.js";
+import { explain, faultOf, meaningOf } from "../connection/postgres-errors.js";
 import { readOnlyColumn } from "../connection/server-check.js";
-import { explain, type Facts, inspect, inspectFirst } from "./inspection.js";
+import { type Facts, inspect, inspectFirst } from "./inspection.js";
 import { ServerRuns } from "./server-runs.js";
 import { newEpochSql, requireKeysSql } from "./store-sql.js";
 

@@ -5,7 +5,14 @@ import { SimurghError } from "../../../runtime/errors.js";
 import { requireKnownFormat, unusable } from "../../servers/store-errors.js";
 import { limitLockWait } from "../connection/client.js";
 import type { Pool } from "../connection/pool.js";
-import { faultOf, hasCode, meaningOf, sqlStates, unwrapped } from "../connection/postgres-errors.js";
+import {
+  explain,
+  faultOf,
+  hasCode,
+  installCommand,
+  meaningOf,
+  sqlStates,
+} from "../connection/postgres-errors.js";
 import { installStoreSql } from "../install-sql.js";
 import { storeKeys } from "./store-sql.js";
 
@@ -33,8 +40,6 @@ interface FactsRow {
   readonly has_keys: string;
   readonly is_up_to_date: string;
 }
-
-const installCommand = (schema: string) => `npx simurgh postgres --schema ${schema} | psql`;
 
 /** The table `store` has no row, as after the restore of a dump without data. */
 class EmptyStoreError extends SimurghError {
@@ -103,17 +108,6 @@ export async function inspectFirst(
     if (meaningOf(cause) === "away") throw cause;
     return keepOld(faultOf(cause).reason);
   });
-}
-
-/** The reason of an error, and what to change. */
-export function explain(error: unknown, schema: string): string {
-  const { reason, fix } = faultOf(error);
-  const cause = unwrapped(error);
-
-  if (hasCode(sqlStates.missing, cause)) return `${reason}; install the tables: ${installCommand(schema)}`;
-  if (hasCode([sqlStates.notPermitted], cause))
-    return `${reason}; run "${installCommand(schema)}", and connect as the owner of the tables`;
-  return fix === undefined ? reason : `${reason}; ${fix}`;
 }
 
 function dataLossRiskOf(row: FactsRow): string | undefined {

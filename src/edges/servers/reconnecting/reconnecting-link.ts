@@ -153,9 +153,9 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
       },
     };
 
-    const { clock, random, nodeName } = this.#host;
+    const { clock, random, nodeName, logger } = this.#host;
     const timeoutMs = this.#timing.connectTimeoutMs;
-    link = await this.#driver.connect({ handler, nodeName, timeoutMs, clock, random });
+    link = await this.#driver.connect({ handler, nodeName, timeoutMs, clock, random, logger });
     return { link, lost: lost.signal };
   }
 
@@ -225,9 +225,12 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
     this.#host.logger.warn(`${this.#driver.engine} does not answer, messages wait`, { broker: link.remote });
 
     while (isStillSilent()) {
+      const beganAtMs = this.#host.clock.monotonic();
       const spare = await this.#dial().catch(() => undefined);
+      const failedForMs = spare === undefined ? this.#host.clock.monotonic() - beganAtMs : 0;
+
       // A broker that has just recovered answers the ping only after the messages before it.
-      await this.#pause(pingPeriodMs);
+      await this.#pause(Math.max(0, pingPeriodMs - failedForMs));
 
       if (spare !== undefined && !spare.lost.aborted && isStillSilent()) this.#drop(link, "silent", spare);
       else spare?.link.destroy();
