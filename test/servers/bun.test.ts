@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { startNats, startRedis } from "../support/brokers.js";
 import { startFleet, untilGone } from "../support/fleet.js";
 import { ask, freePort } from "../support/http.js";
+import { startPostgresBroker, urlAt } from "../support/postgres-broker.js";
 import { fixture, runSimurgh, simurgh, startProgram } from "../support/program.js";
 import { joinRoom, type RoomClient } from "../support/room-client.js";
 import { requireBun, requireServer } from "../support/servers.js";
@@ -59,6 +60,14 @@ describe.skipIf(bun.missing)("a cluster of nodes on Node and on Bun", () => {
     onTestFinished(() => broker.end());
     const env = { NATS_URL: `nats://127.0.0.1:${broker.port}` };
     const args = ["--engine", "nats"];
+    await exchangeMessages(await startNode("bun", args, env), await startNode("node", args, env));
+  });
+
+  test.skipIf(requireServer("pg_ctlcluster").missing)("exchanges messages through PostgreSQL", async () => {
+    const broker = await startPostgresBroker();
+    onTestFinished(() => broker.end());
+    const env = { DATABASE_URL: urlAt(broker.port) };
+    const args = ["--engine", "postgres"];
     await exchangeMessages(await startNode("bun", args, env), await startNode("node", args, env));
   });
 

@@ -5,6 +5,7 @@ import { nats } from "../../src/edges/nats/nats-engine.js";
 import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
 import { redis } from "../../src/edges/redis/redis-engine.js";
 import { startNats, startRedis } from "../support/brokers.js";
+import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { systemParts, testSecret } from "../support/pubsub-engines.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -132,6 +133,12 @@ describe("five nodes receive all messages, each once and in order", () => {
     const broker = await startNats(servers.nats);
     onTestFinished(() => broker.end());
     await countMessages(countOf(40_000), () => nats({ servers: `127.0.0.1:${broker.port}` }));
+  });
+
+  test.skipIf(requireServer("pg_ctlcluster").missing)("with PostgreSQL", timeout, async () => {
+    const broker = await startPostgresBroker();
+    onTestFinished(() => broker.end());
+    await countMessages(countOf(40_000), () => engineAt(broker.port));
   });
 
   test.skipIf(servers.redis.missing)("with Redis", timeout, async () => {

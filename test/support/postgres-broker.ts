@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
@@ -6,6 +5,7 @@ import { type PostgresEngineOptions, postgresEngine } from "../../src/postgres.j
 import type { Broker } from "./brokers.js";
 import { freePort } from "./http.js";
 import { psql, startPostgres } from "./postgres.js";
+import { descendants } from "./program.js";
 
 export function urlAt(port: number | string, login = "postgres"): string {
   return `postgresql://${login}@127.0.0.1:${port}/postgres`;
@@ -41,8 +41,7 @@ export async function startPostgresBroker(settings: readonly string[] = []): Pro
     freeze() {
       // Each session is a process. The suspended parent starts no further one.
       process.kill(pid(), "SIGSTOP");
-      const children = execFileSync("pgrep", ["-P", String(pid())], { encoding: "utf8" });
-      frozen.push(...children.trim().split("\n").map(Number), pid());
+      frozen.push(...descendants(pid()), pid());
       for (const one of frozen) process.kill(one, "SIGSTOP");
     },
     thaw,

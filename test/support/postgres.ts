@@ -124,7 +124,7 @@ export async function startPostgres(more?: readonly string[]): Promise<OwnServer
 
 /** A hot standby that follows a server. */
 export async function copyServer(
-  primary: PostgresServer,
+  primary: Pick<PostgresServer, "folder">,
   more: readonly string[] = [],
   primaryPort = 5_432,
 ): Promise<OwnServer & { promote(): Promise<void> }> {

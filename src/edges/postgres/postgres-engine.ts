@@ -20,7 +20,9 @@ export interface PostgresEngineOptions extends PostgresStoreOptions, BrokerOptio
  * import { postgresEngine, postgresStore } from "simurgh/postgres";
  *
  * const database = { url: process.env.DATABASE_URL, createTables: true };
- * createEndpoint({ sockets: { "/socket": app }, pubsub: postgresEngine(database), store: postgresStore(database) });
+ * const pubsub = postgresEngine({ ...database, secret: process.env.SIMURGH_SECRET });
+ *
+ * createEndpoint({ sockets: { "/socket": app }, pubsub, store: postgresStore(database) });
  * ```
  */
 export function postgresEngine(options: PostgresEngineOptions = {}): PubSubAdapter {

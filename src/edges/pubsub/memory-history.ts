@@ -39,7 +39,7 @@ function keyOf(topic: string, { id }: KeptMessage): string {
   return `${topic}\n${id}`;
 }
 
-/** The history of `local`, the mesh, NATS and Redis Cluster: in memory, with copies on the nodes that this one is linked with. */
+/** The history of all engines but a single Redis server: in memory, with copies on the nodes that this one is linked with. */
 export class MemoryHistory extends TopicCopies implements HistoryStore {
   readonly #clock: Clock;
   readonly #random: Random;

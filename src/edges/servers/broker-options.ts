@@ -50,7 +50,7 @@ export interface BrokerOptions {
    * Separates clusters with the same prefix: nodes exchange messages only with nodes that have the same secret. At
    * least 16 bytes. Messages are not encrypted. Default: none.
    */
-  readonly secret?: string;
+  readonly secret?: string | undefined;
   readonly limits?: Partial<BrokerLimits>;
   readonly timing?: Partial<BrokerTiming>;
 }
