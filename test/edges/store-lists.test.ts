@@ -2,7 +2,6 @@ import { appendFileSync, readdirSync, readFileSync, renameSync, writeFileSync } 
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { allSubjects } from "../../src/edges/nats/store/all-subjects.js";
 import { listAll, newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
 
 function filesWith(text: string, folder: string): string[] {
@@ -46,19 +45,5 @@ describe("the store in files", () => {
     renameSync(folder, `${folder}.away`);
 
     await expect(listAll(rooms)).rejects.toThrow("is gone");
-  });
-});
-
-describe("the subjects of a stream", () => {
-  it.each([0, 10, 3_000])("are complete if %i are removed between two answers", async (removed) => {
-    const all = Array.from({ length: 12_000 }, (_, index) => `room.${index}`).sort();
-    let current = all;
-
-    const found = await allSubjects(async (offset) => {
-      const page = { subjects: current.slice(offset, offset + 5_000), total: current.length };
-      current = all.slice(removed);
-      return page;
-    });
-    expect(found).toEqual(all);
   });
 });

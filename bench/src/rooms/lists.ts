@@ -85,9 +85,19 @@ async function measure(server: BenchStore, count: number): Promise<Record<string
       from.list?.({ prefix: "", cursor, limit: PAGE_NAMES });
     const walkRare = (from: RoomStore) => walk(from, RARE.prefix, 1_000, RARE.rooms);
 
+    /** The page follows the one before, as in an export. */
+    const timePagesAfter = (cursor: string | undefined) =>
+      medianOf(PAGE_ROUNDS, async () => {
+        const before = await page(rooms, cursor);
+        return time(() => page(rooms, before?.cursor));
+      });
+
     return {
       "first page": await medianOf(PAGE_ROUNDS, () => time(() => page(rooms))),
-      "middle page": await medianOf(PAGE_ROUNDS, () => time(() => page(rooms, middle))),
+      "middle page": await timePagesAfter(middle),
+      "second page, just opened": await medianOf(PAGE_ROUNDS, () =>
+        timeAnew((fresh) => page(fresh, cursors[0])),
+      ),
       "middle page, just opened": await medianOf(PAGE_ROUNDS, () => timeAnew((fresh) => page(fresh, middle))),
       "rare prefix": await medianOf(WALK_ROUNDS, () => time(() => walkRare(rooms))),
       "rare prefix, just opened": await medianOf(WALK_ROUNDS, () => timeAnew(walkRare)),

@@ -4,42 +4,63 @@ import type { RoomNames, RoomNamesRequest } from "../../contracts/store.js";
 import { readCursor } from "./cursors.js";
 
 /** The most keys that one page looks at, and that it reads at the same time. */
-const KEYS_PER_PAGE = 10_000;
+export const KEYS_PER_PAGE = 10_000;
 const READS_AT_ONCE = 16;
 
 /** How long keys and names stay in memory after the last page. */
 const KEPT_MS = 60_000;
+const KEPT_NAMES_MAX = 250_000;
+const KEPT_RESTS_MAX = 4;
 
-/** The process, the number of its listing, and the last key of the page. */
-const CURSOR = /^([0-9a-f]{12})\.(\d{1,15})\.([!-~]{1,250})$/;
+/** The phase and the place. After a page of the rest, also the id under which a process keeps that rest, and the last key. */
+const CURSOR = /^(walk|rest),([\w.-]{1,250})(?:,([0-9a-f]{12}),([!-~]{1,250}))?$/;
 
-/** A store that can only tell all of its keys at once. A room always has the same key. */
+export interface StepRequest {
+  /** Undefined: the first step. An invalid one gets a `RangeError`. */
+  readonly place: string | undefined;
+  /** The most keys of the step. */
+  readonly limit: number;
+  isWanted(key: string): boolean;
+}
+
+/** One page of a walk. */
+export interface Step {
+  readonly keys: readonly string[];
+  /** The place for the next step, or for `rest`, in any process. Undefined: the list is complete. */
+  readonly next: { readonly phase: "walk" | "rest"; readonly place: string } | undefined;
+}
+
+/** A store without an index of its keys. A room always has the same key. */
 export interface KeySource {
-  keys(): Promise<string[]>;
+  /** Walks through the keys in the store's own order. */
+  step(request: StepRequest): Promise<Step>;
+  /** All keys that a walk up to this place may have missed. */
+  rest(place: string): Promise<string[]>;
+  /** Frees what is kept for further steps. */
+  release?(): void;
   /** Undefined if the key is a hash. */
   nameIn?(key: string): string | undefined;
   /** Undefined if the key has no record. */
   readName(key: string): Promise<{ readonly name: string | undefined } | undefined>;
 }
 
-/** All keys, sorted. A listing that has begun later has a higher number. */
-interface Listing {
-  readonly number: number;
+interface KeyPage {
   readonly keys: readonly string[];
+  readonly cursor: string | undefined;
 }
 
 /**
- * Lists rooms in the order of their keys, which no write changes. The first page fetches all keys. Later pages reuse them: any listing
- * since the first page has each room that exists all the while.
+ * Lists rooms by a walk, whose steps cost the same with any number of rooms. If writes keep the walk from reaching every room, the rest is
+ * fetched at once, and listed in the order of its keys. No write changes that order, so the list ends.
  */
 export class KeyPages {
   readonly #source: KeySource;
   readonly #clock: Clock;
-  readonly #id = randomBytes(6).toString("hex");
   /** By key. With them, a list skips the rooms of other prefixes without a read. */
   readonly #names = new Map<string, string>();
-  #listings = 0;
-  #listing: Listing | undefined = undefined;
+  /** Sorted keys by id, the oldest first. */
+  readonly #rests = new Map<string, readonly string[]>();
+  #isClosed = false;
   #cancelForgetting: Cancel = () => {};
 
   constructor(source: KeySource, clock: Clock) {
@@ -48,45 +69,64 @@ export class KeyPages {
   }
 
   async page({ prefix, cursor, limit }: RoomNamesRequest): Promise<RoomNames> {
-    const [id, number, lastKey = ""] = cursor === undefined ? [] : readCursor(cursor, CURSOR);
-    this.#cancelForgetting();
-    this.#cancelForgetting = this.#clock.after(KEPT_MS, () => this.forget());
+    const [phase, place, restId, lastKey] = cursor === undefined ? [] : readCursor(cursor, CURSOR);
+    const request = { place, limit, isWanted: (key: string) => this.#mayMatch(key, prefix) };
 
-    const kept = this.#listing;
-    const isRecent = kept !== undefined && id === this.#id && kept.number >= Number(number);
-    const listing = isRecent ? kept : await this.#listKeys();
-
-    let place = placeAfter(listing.keys, lastKey);
-    const candidates: string[] = [];
-
-    for (const key of listing.keys.slice(place, place + KEYS_PER_PAGE)) {
-      const name = this.#source.nameIn?.(key) ?? this.#names.get(key);
-      if (name === undefined || name.startsWith(prefix)) candidates.push(key);
-
-      place++;
-      if (candidates.length === limit) break;
+    try {
+      const page = await (phase === "rest"
+        ? this.#pageOfRest(request, restId, lastKey)
+        : this.#pageOfWalk(request));
+      return { ...(await this.#namesOf(page.keys, prefix)), cursor: page.cursor };
+    } finally {
+      this.#cancelForgetting();
+      if (this.#isClosed) this.#forget();
+      else this.#cancelForgetting = this.#clock.after(KEPT_MS, () => this.#forget());
     }
-
-    const isLast = place === listing.keys.length;
-    const next = isLast ? undefined : `${this.#id}.${listing.number}.${listing.keys[place - 1]}`;
-    return { ...(await this.#namesOf(candidates, prefix)), cursor: next };
   }
 
-  /** Frees the memory and the timer. */
-  forget(): void {
+  close(): void {
+    this.#isClosed = true;
     this.#cancelForgetting();
-    this.#listing = undefined;
-    this.#names.clear();
+    this.#forget();
   }
 
-  async #listKeys(): Promise<Listing> {
-    const number = ++this.#listings;
-    const keys = (await this.#source.keys()).sort();
+  #forget(): void {
+    this.#rests.clear();
+    this.#names.clear();
+    this.#source.release?.();
+  }
 
-    // Otherwise regular lists would keep the names of removed rooms for ever.
-    if (this.#names.size > 2 * keys.length) this.#names.clear();
-    this.#listing = { number, keys };
-    return this.#listing;
+  #mayMatch(key: string, prefix: string): boolean {
+    const name = this.#source.nameIn?.(key) ?? this.#names.get(key);
+    return name === undefined || name.startsWith(prefix);
+  }
+
+  async #pageOfWalk(request: StepRequest): Promise<KeyPage> {
+    const { keys, next } = await this.#source.step(request);
+    return { keys, cursor: next && `${next.phase},${next.place}` };
+  }
+
+  async #pageOfRest(
+    { place = "", limit, isWanted }: StepRequest,
+    id = randomBytes(6).toString("hex"),
+    lastKey = "",
+  ): Promise<KeyPage> {
+    const rest = this.#rests.get(id) ?? (await this.#source.rest(place)).sort();
+    this.#rests.set(id, rest);
+
+    const [oldest = id] = this.#rests.keys();
+    if (this.#rests.size > KEPT_RESTS_MAX) this.#rests.delete(oldest);
+
+    let index = indexAfter(rest, lastKey);
+    const keys: string[] = [];
+
+    for (const key of rest.slice(index, index + KEYS_PER_PAGE)) {
+      if (isWanted(key)) keys.push(key);
+
+      index++;
+      if (keys.length === limit) break;
+    }
+    return { keys, cursor: index === rest.length ? undefined : `rest,${place},${id},${rest[index - 1]}` };
   }
 
   async #namesOf(keys: readonly string[], prefix: string): Promise<Omit<RoomNames, "cursor">> {
@@ -111,13 +151,14 @@ export class KeyPages {
     if (name !== undefined) return { name };
 
     const record = await this.#source.readName(key);
+    if (this.#names.size >= KEPT_NAMES_MAX) this.#names.clear();
     if (record?.name !== undefined) this.#names.set(key, record.name);
     return record;
   }
 }
 
 /** The index of the first of the sorted keys that is greater than `key`. */
-function placeAfter(keys: readonly string[], key: string): number {
+function indexAfter(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
 

@@ -35,7 +35,12 @@ export interface StreamInfo {
   /** The time of the server that answers. Version 2.9 leaves it out. */
   readonly ts?: string;
   /** A single server leaves out the name, or all of it. */
-  readonly cluster?: { readonly name?: string; readonly leader?: string };
+  readonly cluster?: {
+    readonly name?: string;
+    readonly leader?: string;
+    /** Without the leader. */
+    readonly replicas?: readonly { readonly name: string; readonly current: boolean }[];
+  };
 }
 
 /** Throws a `JetStreamError` if the reply is one. */

@@ -7,12 +7,12 @@ import { cannotOpen, noStoreWith, requirePrefix } from "../../servers/store-erro
 import { topicNames } from "../../servers/topic-names.js";
 import { LogHistory } from "../../streams/log-history.js";
 import { type NatsOptions, natsDriver } from "../connection/nats-driver.js";
-import { allSubjects } from "./all-subjects.js";
 import { eraseHistory } from "./erase-history.js";
-
 import { connectJetStream, type NatsSettings } from "./jetstream.js";
 import { JetStreamLog, openHistoryStream } from "./jetstream-log.js";
+import { restOfRecords, stepThroughRecords } from "./record-walk.js";
 import { openRoomStreams, roomIn } from "./room-streams.js";
+import type { ScanRequest } from "./subject-scan.js";
 
 /** Options of {@link natsStore}. They mean the same as for the engine. */
 export type NatsStoreOptions = Pick<NatsOptions, "servers" | "client" | "prefix">;
@@ -74,9 +74,12 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
       throw cannotOpen("nats", cause);
     });
 
+  const scan = (request: ScanRequest) =>
+    connection.use(async ({ rooms, epoch }) => ({ ...(await rooms.scan(request)), epoch }));
   const pages = new KeyPages(
     {
-      keys: () => allSubjects((offset) => connection.use(({ rooms }) => rooms.subjectPage(offset))),
+      step: (request) => stepThroughRecords(scan, request),
+      rest: (place) => restOfRecords(scan, place),
       nameIn: roomIn,
       readName: (subject) => connection.use(({ rooms }) => rooms.readName(subject)),
     },
@@ -99,7 +102,7 @@ async function openRooms(settings: NatsSettings, host: RoomStoreHost): Promise<R
     list: (request) => pages.page(request),
     eraseLog: (room, beforeVersion) => connection.use(({ rooms }) => rooms.eraseLog(room, beforeVersion)),
     async close() {
-      pages.forget();
+      pages.close();
       connection.close();
     },
   };

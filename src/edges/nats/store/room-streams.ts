@@ -2,12 +2,12 @@ import type { Clock } from "../../../contracts/clock.js";
 import type { RoomStoreHost, RoomWrite } from "../../../contracts/store.js";
 import { SNAPSHOTS_DUE_AT_MS } from "../../../core/rooms/snapshots.js";
 import { topicNames, unescapeName } from "../../servers/topic-names.js";
-import type { SubjectPage } from "./all-subjects.js";
 import { CheckedTime } from "./checked-time.js";
 import { ABANDONED_MS, DueIndex, type Marker } from "./due-index.js";
 import type { StreamOpener } from "./jetstream.js";
 import { type EntryHead, eraseEntries, readEntries } from "./room-log.js";
 import { REREAD_BYTES_MAX, type Stream, type StreamMessage } from "./stream.js";
+import type { Scanned, ScanRequest } from "./subject-scan.js";
 
 /** Rooms whose last record a node remembers, so that it can write them without a read. */
 const REMEMBERED_MAX = 10_000;
@@ -159,10 +159,10 @@ class RoomStreams {
     if ((await this.#readHead(room)) === undefined) await this.dueIndex.unmark(record.marker);
   }
 
-  /** Rooms are listed by their subjects. Each write gives a record a new sequence, so a walk through the sequences might never end. */
-  async subjectPage(offset: number): Promise<SubjectPage> {
-    await this.#records.synchronize();
-    return this.#records.subjectPage("room.>", offset);
+  /** The subjects of records, in the order of their last writes. */
+  scan(request: ScanRequest): Promise<Scanned> {
+    const isWanted = (subject: string) => subject.startsWith("room.") && request.isWanted(subject);
+    return this.#records.scan({ ...request, isWanted });
   }
 
   /** Undefined if the subject has no record. */

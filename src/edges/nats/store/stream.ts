@@ -1,20 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Msg } from "@nats-io/transport-node";
 import { Batcher } from "../../servers/batcher.js";
 import { SERVER_TIMEOUT_MS } from "../../servers/server-connection.js";
-import { jetStreamCodes, meaningOf, unlessCode } from "../connection/nats-errors.js";
-import type { SubjectPage } from "./all-subjects.js";
+import { jetStreamCodes, unlessCode } from "../connection/nats-errors.js";
+import { Consumer } from "./consumer.js";
 import { type HeadAndBody, joinHeadAndBody, splitHeadAndBody } from "./head-and-body.js";
-import {
-  answerOf,
-  type Client,
-  callApi,
-  NANOSECONDS_PER_MS,
-  type StreamConfig,
-  type StreamInfo,
-} from "./jetstream-api.js";
+import { answerOf, type Client, callApi, type StreamConfig, type StreamInfo } from "./jetstream-api.js";
 import { RangeSearch } from "./range-search.js";
-import { placeOf } from "./stream-place.js";
+import { type Scanned, type ScanRequest, SubjectScan } from "./subject-scan.js";
 
 /** A few messages are read with a request each. For more, a consumer is worth its cost. */
 const SINGLE_READS_MAX = 16;
@@ -22,24 +14,8 @@ const SINGLE_READS_MAX = 16;
 /** A larger message is not downloaded again only to see whether it is still the last one: two small requests cost less. */
 export const REREAD_BYTES_MAX = 2_048;
 
-/** One request to a consumer. */
-const PULL = { batch: 20_000, max_bytes: 16_000_000, no_wait: true };
-
-/** A server may leave a request to a consumer without an end if its messages are deleted meanwhile. Single reads then go on. */
-const PULL_SILENCE_MS = 500;
-
 /** In a cluster, nobody takes the messages of a stream for a moment after it was created, and after its leader has changed. */
 const NO_LEADER = { attempts: 10, pauseMs: 200 };
-
-/** The most that a subject adds to an answer, beside the part that all subjects share. */
-const SUBJECT_BYTES_MAX = 220;
-
-interface Consumer {
-  readonly name: string;
-  readonly num_pending: number;
-  /** `max_batch` is set if the server limits the messages of one request. */
-  readonly config: { readonly max_batch?: number };
-}
 
 interface Acknowledgement {
   readonly seq: number;
@@ -61,13 +37,6 @@ export interface StoredMessage<Head> extends StreamMessage<Head> {
 function decode<Head>(sequence: number, storedAtMs: number, bytes: Buffer): StoredMessage<Head> {
   const { head, body } = splitHeadAndBody<Head>(bytes);
   return { sequence, storedAtMs, head, body };
-}
-
-/** The subject for acknowledgements is `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.number.time.…`. */
-function decodePulled<Head>({ reply = "", data }: Msg): StoredMessage<Head> {
-  const tokens = reply.split(".");
-  const [sequence, , nanoseconds] = tokens.slice(tokens.length === 9 ? 5 : 7);
-  return decode(Number(sequence), Number(nanoseconds) / NANOSECONDS_PER_MS, Buffer.from(data));
 }
 
 /** One stream, over one connection. Subjects are given without the part that all subjects of the stream share. */
@@ -213,15 +182,14 @@ export class Stream<Head> {
     return Object.keys(state.subjects ?? {}).map((subject) => subject.slice(this.#base.length + 1));
   }
 
-  /** Like `subjects`, for a stream that may have more than one answer holds. */
-  async subjectPage(filter: string, offset: number): Promise<SubjectPage> {
-    await this.#requireSubjectsFit();
+  /** Some subjects from a sequence on, for a stream that has too many for `subjects`. They belong to the epoch of this link. */
+  async scan(request: ScanRequest): Promise<Scanned> {
+    await this.synchronize();
+    const info = await this.#infos.add(null);
 
-    const query = { subjects_filter: `${this.#base}.${filter}`, offset };
-    const { state, total = 0 } = await this.#call<StreamInfo & { total?: number }>("STREAM.INFO", query);
-
-    const subjects = Object.keys(state.subjects ?? {}).map((subject) => subject.slice(this.#base.length + 1));
-    return { subjects, total };
+    const scanned = await new SubjectScan(this.#client, info, this.#base, request).run();
+    await this.requireSameEpoch();
+    return scanned;
   }
 
   /** Does nothing if the message is gone. */
@@ -238,19 +206,6 @@ export class Stream<Head> {
 
   async removeAll(subject: string): Promise<void> {
     await this.#call("STREAM.PURGE", { filter: `${this.#base}.${subject}` });
-  }
-
-  /** An answer above `max_payload` closes a leaf connection for all of its users, and JetStream cannot be asked for fewer subjects. */
-  async #requireSubjectsFit(): Promise<void> {
-    const server = this.#client.connection.info;
-    const info = await this.#call<StreamInfo & { state: { num_subjects?: number } }>("STREAM.INFO", {});
-    if (server === undefined || placeOf(info, server) !== "hub") return;
-
-    const bytes = (info.state.num_subjects ?? 0) * (this.#base.length + SUBJECT_BYTES_MAX);
-    if (bytes <= this.messageBytesMax) return;
-    throw new RangeError(
-      `the stream ${this.#name} is too large to list through a leaf node; connect to the hub`,
-    );
   }
 
   #call<Answer>(name: string, body: object): Promise<Answer> {
@@ -299,79 +254,21 @@ export class Stream<Head> {
     return decode(seq, Date.parse(time), Buffer.from(data, "base64"));
   }
 
-  /** Resolves with undefined if the account allows no further consumer. */
-  async #createConsumer(filter: string, from: number): Promise<Consumer | undefined> {
-    const creating = this.#call<Consumer>("CONSUMER.CREATE", {
-      stream_name: this.#name,
-      config: {
-        filter_subject: filter,
-        deliver_policy: "by_start_sequence",
-        opt_start_seq: from,
-        ack_policy: "none",
-        num_replicas: 1,
-        mem_storage: true,
-        inactive_threshold: SERVER_TIMEOUT_MS * NANOSECONDS_PER_MS,
-      },
-    });
-
-    return creating.catch((cause: unknown) => {
-      if (meaningOf(cause) === "away") throw cause;
-      return undefined;
-    });
-  }
-
   async #consume(filter: string, from: number): Promise<StoredMessage<Head>[]> {
-    const beganAtMs = performance.now();
-    const created = await this.#createConsumer(filter, from);
-    if (created === undefined) return [];
+    const consumer = await Consumer.create(this.#client, this.#name, from, { filter_subject: filter });
+    if (consumer === undefined) return [];
 
-    const roundTripMs = performance.now() - beganAtMs;
-    const { name, num_pending, config } = created;
-    const batchMax = Math.min(PULL.batch, config.max_batch ?? PULL.batch);
-    const consumer = `${this.#name}.${name}`;
+    const { num_pending } = consumer.info;
     const messages: StoredMessage<Head>[] = [];
 
     while (messages.length < num_pending) {
-      const batch = Math.min(batchMax, num_pending - messages.length);
-      const pulled = await this.#pull(consumer, batch, roundTripMs + PULL_SILENCE_MS);
-      messages.push(...pulled.messages);
-      // After a silence, the next pull could skip what was on its way.
-      if (pulled.messages.length === 0 || pulled.wasSilent) break;
+      const pulled = await consumer.pull(num_pending - messages.length);
+      for (const { sequence, storedAtMs, data } of pulled.messages)
+        messages.push(decode(sequence, storedAtMs, Buffer.from(data)));
+      if (pulled.end !== "more") break;
     }
 
-    // If this fails, the server removes the consumer after `inactive_threshold`.
-    callApi(this.#client, `CONSUMER.DELETE.${consumer}`).catch(() => {});
+    consumer.remove();
     return messages;
-  }
-
-  async #pull(
-    consumer: string,
-    batch: number,
-    silenceMs: number,
-  ): Promise<{ messages: StoredMessage<Head>[]; wasSilent: boolean }> {
-    const { connection, createInbox } = this.#client;
-    const reply = createInbox();
-    const subscription = connection.subscribe(reply, { max: batch });
-    connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${consumer}`, JSON.stringify({ ...PULL, batch }), {
-      reply,
-    });
-
-    const messages: StoredMessage<Head>[] = [];
-    let wasSilent = false;
-    const silence = setTimeout(() => {
-      wasSilent = true;
-      subscription.unsubscribe();
-    }, silenceMs);
-
-    for await (const message of subscription) {
-      silence.refresh();
-      // An empty message has a status, such as "no messages".
-      if (message.data.length === 0) break;
-      messages.push(decodePulled(message));
-    }
-
-    clearTimeout(silence);
-    subscription.unsubscribe();
-    return { messages, wasSilent };
   }
 }

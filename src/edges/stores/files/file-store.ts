@@ -15,8 +15,9 @@ import type {
 import { SimurghError, stackOf } from "../../../runtime/errors.js";
 import { invalid } from "../../../runtime/options/option-checks.js";
 import { KeyPages } from "../../servers/key-pages.js";
-import { list, removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
+import { removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
 import { DueIndex } from "./due-index.js";
+import { FolderWalks } from "./folder-walks.js";
 import { Logs } from "./logs.js";
 import { explainPermission, withRefusals } from "./permissions.js";
 import { isObsolete, type RecordName, RoomFolder } from "./records.js";
@@ -118,8 +119,6 @@ function keyOf(room: string): string {
   return createHash("sha256").update(room).digest("hex").slice(0, 32);
 }
 
-const KEY = /^[0-9a-f]{32}$/;
-
 class FileRooms implements RoomStore {
   readonly identity: string;
   readonly isNew: boolean;
@@ -138,8 +137,15 @@ class FileRooms implements RoomStore {
     this.#host = host;
     this.#logs = new Logs(join(root, "logs"), host);
     this.#due = new DueIndex(join(root, "due"));
+
+    const walks = new FolderWalks(join(root, "rooms"));
     this.#pages = new KeyPages(
-      { keys: () => this.#keys(), readName: (key) => this.#readName(key) },
+      {
+        step: (request) => walks.step(request),
+        rest: () => walks.allKeys(),
+        release: () => walks.release(),
+        readName: (key) => this.#readName(key),
+      },
       host.clock,
     );
 
@@ -261,15 +267,11 @@ class FileRooms implements RoomStore {
     return rooms;
   }
 
-  list(request: RoomNamesRequest): Promise<RoomNames> {
-    return this.#pages.page(request);
-  }
+  async list(request: RoomNamesRequest): Promise<RoomNames> {
+    const page = await this.#pages.page(request);
 
-  async #keys(): Promise<string[]> {
-    const keys = (await list(join(this.#root, "rooms"))).filter((name) => KEY.test(name));
-
-    if (keys.length === 0) await this.#requireFolder();
-    return keys;
+    if (page.cursor === undefined) await this.#requireFolder();
+    return page;
   }
 
   async #readName(key: string): Promise<{ name: string | undefined } | undefined> {
@@ -301,7 +303,7 @@ class FileRooms implements RoomStore {
   }
 
   async close(): Promise<void> {
-    this.#pages.forget();
+    this.#pages.close();
     this.#cancelTidying();
     await this.#tidying;
   }
