@@ -61,16 +61,28 @@ if redis.call('HGET', room, 'tag') ~= tag then return 0 end
 redis.call('DEL', room)
 return redis.call('ZREM', due, topic)`),
 
-  /** Returns the era, the next cursor, and the ends of the keys that are hashed or have the wanted beginning. */
+  /**
+   * Returns the era, the next cursor, and the ends of the keys that are hashed or have the wanted beginning. It looks at about 1,000 keys to
+   * fill a page, but asks only for as many at once as the page lacks, because the cursor has to carry any more.
+   */
   scan: script(`
-local cursor, count, base, wanted = unpack(ARGV)
-local page = redis.call('SCAN', cursor, 'MATCH', base .. '*', 'COUNT', count)
-local reply = { redis.call('HGET', KEYS[1], 'era') or '', page[1] }
+local cursor, limit, base, wanted = unpack(ARGV)
+local reply = { redis.call('HGET', KEYS[1], 'era') or '', cursor }
+local lacking, scanned = tonumber(limit), 0
 
-for _, key in ipairs(page[2]) do
-  local rest = key:sub(#base + 1)
-  if rest:sub(1, 2) == 'h:' or rest:sub(1, #wanted) == wanted then reply[#reply + 1] = rest end
-end
+repeat
+  local page = redis.call('SCAN', reply[2], 'MATCH', base .. '*', 'COUNT', lacking)
+  reply[2] = page[1]
+  scanned = scanned + lacking
+
+  for _, key in ipairs(page[2]) do
+    local rest = key:sub(#base + 1)
+    if rest:sub(1, 2) == 'h:' or rest:sub(1, #wanted) == wanted then
+      reply[#reply + 1] = rest
+      lacking = lacking - 1
+    end
+  end
+until reply[2] == '0' or lacking <= 0 or scanned >= 1000
 return reply`),
 
   /** Leaves out rooms without a record. A topic is empty if only release 0.3.0 has written the room. */
