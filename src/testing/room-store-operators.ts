@@ -80,10 +80,13 @@ export const operatorChecks: Readonly<Record<string, Check>> = {
     if (first.list === undefined) return;
 
     let writes = await createAll(first, SOME_ROOMS);
-    const names = await listAll([second], "", 3, async () => {
-      writes = await Promise.all(writes.toReversed().map((write) => commit(first, write)));
-    });
-    assert.deepEqual(names, SOME_ROOMS);
+
+    for (const stores of [[second], [second, first]]) {
+      const names = await listAll(stores, "", 3, async () => {
+        writes = await Promise.all(writes.toReversed().map((write) => commit(first, write)));
+      });
+      assert.deepEqual(names, SOME_ROOMS);
+    }
   },
 
   "skips no room when those of earlier pages are removed, if it has `list`": async (first, second) => {

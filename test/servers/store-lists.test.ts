@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";
 import { loadRelease, type ReleaseWithStores } from "../support/releases.js";
-import { listAll, openRooms, writeAfter } from "../support/room-stores.js";
+import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 
 const installed = lastingStores.filter(
@@ -21,8 +21,8 @@ describe.each(installed)("lists and erasure in $name", ({ name, start, open }) =
     if (name === "postgres") await psql(server.address, postgres.installSql());
 
     const old = await openRooms(open(await loadRelease<ReleaseWithStores>("0.3.0"), server.address));
-    const rooms = await openRooms(open({ ...simurgh, ...nats, ...postgres, ...redis }, server.address));
-    return { server, old, rooms };
+    const openAnew = () => openRooms(open({ ...simurgh, ...nats, ...postgres, ...redis }, server.address));
+    return { server, old, rooms: await openAnew(), openAnew };
   }
 
   it("names or counts the rooms of 0.3.0, which goes on with a room whose name was stored", async () => {
@@ -42,6 +42,46 @@ describe.each(installed)("lists and erasure in $name", ({ name, start, open }) =
     expect(await old.write(writeAfter(second))).toBe(true);
   });
 
+  it("names each room of a store at rest once, also if another process goes on", async () => {
+    const { old, rooms, openAnew } = await setUp();
+    const all = (await createRooms(old, 20)).map(({ room }) => room);
+    const { names, cursor } = await firstPage(rooms, 7);
+
+    for (const next of [rooms, rooms, await openAnew()]) {
+      expect([...names, ...(await listAll(next, 3, cursor)).names].sort()).toEqual(all);
+    }
+  });
+
+  it("ends a list whose rooms are removed and made again after each page", async () => {
+    const { old, openAnew } = await setUp();
+    await createRooms(old, 12);
+    const found = new Set<string>();
+    let cursor: string | undefined;
+
+    for (let pages = 0; pages < 20; pages++) {
+      const page = await (await openAnew()).list?.({ prefix: "", cursor, limit: 3 });
+
+      for (const room of page?.names ?? []) {
+        found.add(room);
+        const [tag = ""] = await old.tags([room]);
+        await old.remove(room, tag);
+        await old.write(writeAfter(undefined, { room }));
+      }
+      cursor = page?.cursor;
+      if (cursor === undefined) break;
+    }
+    expect([found.size, cursor]).toEqual([12, undefined]);
+  });
+
+  it("looks at many rooms for a short page of a rare prefix", async () => {
+    const { rooms } = await setUp();
+    await createRooms(rooms, 100);
+    // The store in files skips only rooms whose names it has read.
+    await listAll(rooms);
+
+    expect(await firstPage(rooms, 1, "rare:")).toMatchObject({ names: [], cursor: undefined });
+  });
+
   it("has room for the largest record beside a long name", async () => {
     const { rooms } = await setUp();
     const record = "1".repeat(rooms.recordBytesMax ?? 1);
@@ -59,7 +99,10 @@ describe.each(installed)("lists and erasure in $name", ({ name, start, open }) =
     });
 
     try {
-      for (let round = 0; round < 100; round++) expect(new Set((await listAll(rooms)).names).size).toBe(10);
+      for (let round = 0; round < 100; round++) {
+        const { names } = await listAll(rooms, round % 4 === 0 ? 3 : 1_000);
+        expect(new Set(names).size).toBe(10);
+      }
     } finally {
       isListing = false;
       await Promise.all(writers);

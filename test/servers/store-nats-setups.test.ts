@@ -7,7 +7,7 @@ import { askJetStream, startJetStreamCluster } from "../support/jetstream.js";
 import { hostedAccount } from "../support/nats-accounts.js";
 import { lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { Relay } from "../support/relay.js";
-import { listAll, openRooms, writeAfter } from "../support/room-stores.js";
+import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -154,7 +154,7 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
   });
 
-  it("refuses a list behind a leaf node if it would close the leaf connection", async () => {
+  it("lists more names behind a leaf node than fit into one message", async () => {
     const config = 'default_js_domain: { "$G": "" }\nmax_payload: 20000';
     const leaf = await startLeaf(`${jetStream}\n${config}`, config);
     const rooms = await openRooms(storeAt(leaf));
@@ -164,8 +164,44 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     const names = Array.from({ length: 100 }, (_, index) => String(index).padEnd(200, "x"));
     await Promise.all(names.map((room) => rooms.write(writeAfter(undefined, { room }))));
 
-    await expect(listAll(rooms)).rejects.toThrow("connect to the hub");
+    expect((await listAll(rooms)).names).toEqual([...names, "room:1"].sort());
     expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
+  });
+
+  it("downloads neither all names nor the records for a page", async () => {
+    const server = await start(jetStream);
+    const relay = await Relay.start(`127.0.0.1:${server.port}`);
+    const rooms = await openRooms(natsStore({ servers: relay.address }));
+    await rooms.write(writeAfter(undefined, { room: "large", record: "1".repeat(100_000) }));
+    await createRooms(rooms, 2_000);
+
+    const bytesBefore = relay.answeredBytes;
+    expect((await firstPage(rooms, 10)).names).toContain("large");
+    expect(relay.answeredBytes - bytesBefore).toBeLessThan(60_000);
+  });
+
+  it("lists rooms, also rewritten ones, although the account allows no further consumer", async () => {
+    const server = await startWithAccount("max_consumers: 1");
+    const rooms = await openRooms(storeAt(server));
+    const writes = await createRooms(rooms, 30);
+    await askJetStream(server, "CONSUMER.DURABLE.CREATE.simurgh_rooms.other", {
+      stream_name: "simurgh_rooms",
+      config: { durable_name: "other", ack_policy: "explicit" },
+    });
+
+    const { cursor } = await firstPage(rooms, 7);
+    await Promise.all(writes.map((write) => rooms.write(writeAfter(write))));
+    expect((await listAll(rooms, 7, cursor)).names).toEqual(writes.map(({ room }) => room));
+  });
+
+  it("refuses a cursor from before a restore", async () => {
+    const store = storeAt(await start(jetStream));
+    const rooms = await openRooms(store);
+    await createRooms(rooms, 5);
+    const { cursor } = await firstPage(rooms, 2);
+
+    await store.markRestored?.();
+    await expect(listAll(await openRooms(store), 2, cursor)).rejects.toThrow("begin the list again");
   });
 
   it("compares large quiet rooms and topics without downloading them, and sees each change", async () => {

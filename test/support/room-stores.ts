@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { RoomStore, RoomWrite, Store } from "simurgh";
+import type { RoomNames, RoomStore, RoomWrite, Store } from "simurgh";
 import type { OpenRoomStores } from "simurgh/testing";
 import { onTestFinished } from "vitest";
 import type { Clock } from "../../src/contracts/clock.js";
@@ -63,14 +63,32 @@ export function writeAfter(previous?: RoomWrite, changes: Partial<RoomWrite> = {
   };
 }
 
-/** All pages of a list, sorted. */
-export async function listAll(rooms: RoomStore): Promise<{ names: string[]; unnamed: number }> {
+/** Creates `room:0` and so on. Resolves with the writes, sorted by room. */
+export async function createRooms(rooms: RoomStore, count: number): Promise<RoomWrite[]> {
+  const names = Array.from({ length: count }, (_, index) => `room:${index}`).sort();
+  const writes = names.map((room) => writeAfter(undefined, { room }));
+
+  await Promise.all(writes.map((write) => rooms.write(write)));
+  return writes;
+}
+
+export async function firstPage(rooms: RoomStore, limit: number, prefix = ""): Promise<RoomNames> {
+  if (rooms.list === undefined) throw new Error("the store has no list");
+  return rooms.list({ prefix, cursor: undefined, limit });
+}
+
+/** All pages of a list from a cursor on, sorted. */
+export async function listAll(
+  rooms: RoomStore,
+  limit = 1_000,
+  start?: string,
+): Promise<{ names: string[]; unnamed: number }> {
   const names: string[] = [];
   let unnamed = 0;
-  let cursor: string | undefined;
+  let cursor = start;
 
   do {
-    const page = await rooms.list?.({ prefix: "", cursor, limit: 1_000 });
+    const page = await rooms.list?.({ prefix: "", cursor, limit });
     if (page === undefined) throw new Error("the store has no list");
 
     names.push(...page.names);
