@@ -129,6 +129,7 @@ export const parts = {
       "servers/store-connections",
       "servers/store-faults",
       "servers/store-history",
+      "servers/store-lists",
       "servers/store-nats",
       "servers/store-nats-setups",
       "servers/store-nats-writers",
