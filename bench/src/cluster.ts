@@ -1,4 +1,6 @@
-import { ENGINES, type Engine, missingProgram, Nodes } from "./cluster/nodes.js";
+import { ENGINES, type Engine, Nodes, obstacleOf } from "./cluster/nodes.js";
+import { benchCapacity } from "./cluster/postgres/capacity.js";
+import { benchComparison } from "./cluster/postgres/comparison.js";
 import { benchStores } from "./cluster/stores.js";
 import { show } from "./figures.js";
 import { figure, median, table } from "./stats.js";
@@ -104,18 +106,27 @@ async function bytesPerMessage(
   return Math.max(0, bytes / WIRE_MESSAGES);
 }
 
-/** Compares the engines, and the history in the stores. The word `engines` or `stores` selects one of the two. */
+const PARTS = ["engines", "postgres", "capacity", "stores"] as const;
+
+/** Runs the parts that the words name, or all. Further words are for `capacity`. */
 export async function benchCluster(words: readonly string[]): Promise<void> {
-  if (!words.includes("stores")) await benchEngines();
-  if (!words.includes("engines")) await benchStores();
+  const named = PARTS.filter((part) => words.includes(part));
+  const parts = named.length > 0 ? named : PARTS;
+
+  if (parts.includes("engines")) await benchEngines();
+  if (parts.includes("postgres") && isAvailable("postgres")) await benchComparison();
+  if (parts.includes("capacity") && isAvailable("postgres")) await benchCapacity(words);
+  if (parts.includes("stores")) await benchStores();
+}
+
+function isAvailable(engine: Engine): boolean {
+  const obstacle = obstacleOf(engine);
+  if (obstacle !== undefined) console.log(`skipped ${engine}: ${obstacle}`);
+  return obstacle === undefined;
 }
 
 async function benchEngines(): Promise<void> {
-  const engines = ENGINES.filter((engine) => {
-    const missing = missingProgram(engine);
-    if (missing !== undefined) console.log(`skipped ${engine}: ${missing} is not installed`);
-    return missing === undefined;
-  });
+  const engines = ENGINES.filter(isAvailable);
   const rounds = new Map<Engine, Round[]>(engines.map((engine) => [engine, []]));
   for (let round = 1; round <= ROUNDS; round++) {
     for (const engine of engines) {

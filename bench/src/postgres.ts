@@ -4,6 +4,7 @@ import { broadcast, installSql } from "simurgh/postgres";
 import { WebSocket } from "ws";
 import { show } from "./figures.js";
 import type { App } from "./postgres/node.js";
+import { CREATE_MESSAGES, notify, payload, rateOf, type Write } from "./postgres/writers.js";
 import { BenchProcess } from "./process.js";
 import { figure, median, table } from "./stats.js";
 
@@ -12,18 +13,11 @@ const ROUND_MS = 2_000;
 const WRITERS = [1, 10, 50] as const;
 const LATENCIES = 500;
 
-type Write = (client: pg.Client) => Promise<unknown>;
-
-const payload = { body: "Hello, this is a message of usual length." };
-const insert: Write = (client) =>
-  client.query("insert into bench_messages (body) values ($1)", [payload.body]);
-
 /** What a transaction does in addition to its insert. */
 const ways: Readonly<Record<string, Write>> = {
   "without a broadcast": async () => {},
   broadcast: (client) => broadcast(client, "bench", "new_msg", payload),
-  "NOTIFY, for comparison": (client) =>
-    client.query("select pg_notify('bench', $1)", [JSON.stringify(payload)]),
+  "NOTIFY, for comparison": notify,
 };
 
 /** Measures transactions that broadcast, and the time until a client has the message. Needs a database of its own. */
@@ -33,9 +27,7 @@ export async function benchPostgres(): Promise<void> {
   const admin = new pg.Client(url);
   await admin.connect();
   await admin.query(installSql());
-  await admin.query(
-    "create table if not exists bench_messages (id bigint generated always as identity, body text)",
-  );
+  await admin.query(CREATE_MESSAGES);
   const node = new BenchProcess("./postgres/node.js");
   try {
     await measureLatency(admin, await node.ask<number>({}));
@@ -80,7 +72,7 @@ async function measureWriters(url: string, writers: number): Promise<void> {
   const rates = new Map(Object.keys(ways).map((name) => [name, [] as number[]]));
   for (let round = 0; round <= ROUNDS; round++) {
     for (const [name, write] of Object.entries(ways)) {
-      const rate = await rateOf(clients, write);
+      const rate = await rateOf(clients, write, ROUND_MS);
       if (round > 0) rates.get(name)?.push(rate); // The first round warms up.
     }
   }
@@ -91,20 +83,4 @@ async function measureWriters(url: string, writers: number): Promise<void> {
     return [name, figure(median(all)), figure(median(ratios))];
   });
   show(table([`${writers} writers`, "transactions/s", "ratio"], rows));
-}
-
-async function rateOf(clients: readonly pg.Client[], write: Write): Promise<number> {
-  const startMs = performance.now();
-  let count = 0;
-  const run = async (client: pg.Client) => {
-    while (performance.now() < startMs + ROUND_MS) {
-      await client.query("begin");
-      await insert(client);
-      await write(client);
-      await client.query("commit");
-      count++;
-    }
-  };
-  await Promise.all(clients.map(run));
-  return count / ((performance.now() - startMs) / 1_000);
 }

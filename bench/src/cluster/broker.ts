@@ -1,19 +1,17 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { processStat } from "./process-stat.js";
 
 /** A broker process. */
 export interface Broker {
   readonly url: string;
   /** CPU time so far, in seconds. */
-  cpuS(): number;
+  cpuS(): Promise<number>;
   stop(): Promise<void>;
 }
-
-/** Clock ticks per second in `/proc`. The same on all current Linux systems. */
-const TICKS_PER_S = 100;
 
 /** Finds a program in PATH or the system folders. */
 export function findProgram(name: string): string | undefined {
@@ -42,13 +40,6 @@ function acceptsConnections(port: number): Promise<boolean> {
   });
 }
 
-function cpuOf({ pid }: ChildProcess): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  // The name of the program is in parentheses and can contain spaces.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_S;
-}
-
 /** Starts a broker on a free port: NATS with JetStream, and Redis without persistence. */
 export async function startBroker(kind: "nats" | "redis", program: string): Promise<Broker> {
   const port = await freePort();
@@ -65,7 +56,7 @@ export async function startBroker(kind: "nats" | "redis", program: string): Prom
   }
   return {
     url: `${kind}://127.0.0.1:${port}`,
-    cpuS: () => cpuOf(child),
+    cpuS: async () => processStat(child.pid)?.cpuS ?? Number.NaN,
     stop: async () => {
       child.kill("SIGKILL");
       await exited;

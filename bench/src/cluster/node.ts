@@ -1,5 +1,6 @@
 import { type MeshAdapter, mesh, type PubSubAdapter } from "simurgh";
 import { nats } from "simurgh/nats";
+import { postgresEngine } from "simurgh/postgres";
 import { redis } from "simurgh/redis";
 import { serve } from "../process.js";
 import { benchHost } from "./host.js";
@@ -53,6 +54,7 @@ async function start(request: Record<string, unknown>): Promise<string> {
   messageBytes = Number(request.messageBytes);
   const url = String(request.url);
   if (request.engine === "mesh") adapter = meshed = mesh({ secret: "the secret of a bench" });
+  else if (request.engine === "postgres") adapter = postgresEngine({ url, createTables: true });
   else adapter = request.engine === "nats" ? nats({ servers: url }) : redis({ url });
   await adapter.start(benchHost(name, onMessage));
   return meshed?.address === undefined ? "" : `${meshed.address.host}:${meshed.address.port}`;

@@ -1,17 +1,29 @@
 import { BenchProcess } from "../process.js";
 import { type Broker, findProgram, startBroker } from "./broker.js";
+import { openDatabase } from "./database.js";
 import type { WireBytes } from "./wire.js";
 
 /** The compared engines. */
-export const ENGINES = ["mesh", "nats", "redis"] as const;
+export const ENGINES = ["mesh", "nats", "redis", "postgres"] as const;
 
 export type Engine = (typeof ENGINES)[number];
 
-/** The program that an engine needs, if it is missing. */
-export function missingProgram(engine: Engine): string | undefined {
+/** Why an engine cannot be measured, if so. */
+export function obstacleOf(engine: Engine): string | undefined {
   if (engine === "mesh") return undefined;
+  if (engine === "postgres")
+    return process.env.DATABASE_URL ? undefined : "set DATABASE_URL to an empty database";
+
   const program = `${engine}-server`;
-  return findProgram(program) === undefined ? program : undefined;
+  return findProgram(program) === undefined ? `${program} is not installed` : undefined;
+}
+
+export async function startBrokerOf(engine: Engine): Promise<Broker | undefined> {
+  if (engine === "mesh") return undefined;
+  if (engine === "postgres") return openDatabase();
+
+  const program = findProgram(`${engine}-server`);
+  return program === undefined ? undefined : startBroker(engine, program);
 }
 
 /** Several node processes and their broker. The first node publishes. */
@@ -28,9 +40,7 @@ export class Nodes {
 
   /** Starts the nodes, and waits until all are connected. */
   static async start(engine: Engine, size: number, messageBytes: number): Promise<Nodes> {
-    const program = engine === "mesh" ? undefined : findProgram(`${engine}-server`);
-    const broker =
-      engine === "mesh" || program === undefined ? undefined : await startBroker(engine, program);
+    const broker = await startBrokerOf(engine);
     const all = Array.from({ length: size }, () => new BenchProcess("./cluster/node.js"));
     const nodes = new Nodes(engine, all, broker);
     const addresses: string[] = [];
@@ -57,7 +67,7 @@ export class Nodes {
 
   /** CPU time of all nodes and the broker, in seconds. */
   async cpuS(): Promise<number> {
-    let sum = this.#broker?.cpuS() ?? 0;
+    let sum = (await this.#broker?.cpuS()) ?? 0;
     for (const node of this.all) sum += await node.ask<number>({ ask: "cpu" });
     return sum;
   }
