@@ -1,5 +1,5 @@
 import { subscribe } from "node:diagnostics_channel";
-import type { Socket } from "node:net";
+import { Socket } from "node:net";
 
 /** Bytes that this process has sent and received by TCP. */
 export interface WireBytes {
@@ -11,11 +11,19 @@ export interface WireBytes {
 export function watchWire(): () => WireBytes {
   const sockets: Socket[] = [];
   const keep = (message: unknown): void => {
-    // The documented message of these channels.
+    // The documented message of this channel.
     sockets.push((message as { readonly socket: Socket }).socket);
   };
-  subscribe("net.client.socket", keep);
   subscribe("net.server.socket", keep);
+
+  // On Node 20, the channel `net.client.socket` misses `new Socket().connect()`, which `pg` uses.
+  Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
+    apply(connect, socket: Socket, args) {
+      sockets.push(socket);
+      return Reflect.apply(connect, socket, args);
+    },
+  });
+
   return () => ({
     sent: sockets.reduce((sum, socket) => sum + socket.bytesWritten, 0),
     received: sockets.reduce((sum, socket) => sum + socket.bytesRead, 0),

@@ -64,7 +64,7 @@ function measureSize(database: Database, size: number, rates: readonly number[])
   return withTraffic(
     { carrier: "postgres engine", url: database.url, size, direction: "all to all" },
     async (traffic) => {
-      await measureRound(database, traffic, Math.max(...rates)); // Warms up the compiler.
+      await measureRound(database, traffic, median(rates)); // Warms up the compiler.
 
       const byRate = new Map<number, Round[]>(rates.map((rate) => [rate, []]));
       for (let round = 1; round <= ROUNDS; round++) {
