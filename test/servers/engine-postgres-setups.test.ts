@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { installSql } from "../../src/postgres.js";
+import { installSql, postgresStore } from "../../src/postgres.js";
 import { freePort } from "../support/http.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { copyServer, pgDump, psql } from "../support/postgres.js";
 import { urlAt } from "../support/postgres-broker.js";
 import { allSent, atRest, send, startCluster, TOPIC } from "../support/postgres-cluster.js";
 import { Relay } from "../support/relay.js";
+import { openRooms } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -162,6 +163,21 @@ describe.skipIf(missing)("the postgres engine", () => {
       );
     }
     expect(nodes.flatMap(({ lines }) => lines)).toEqual([]);
+  });
+
+  it("gets a connection from the pool of the store if the database allows no further one", async () => {
+    const { server, admin, startNode, select } = await startCluster();
+    await admin.query("create role app login connection limit 3 in role postgres");
+    const url = urlAt(server.port, "app");
+
+    const rooms = await openRooms(postgresStore({ url, createTables: true }));
+    const keepBusy = () => Promise.all(Array.from({ length: 20 }, () => rooms.due(0, 1, 10)));
+    await keepBusy();
+    expect(await select("select count(*) from pg_stat_activity where usename = 'app'")).toBe(3);
+
+    const [a] = await Promise.all([startNode({ url }), keepBusy()]);
+    const [b] = await Promise.all([startNode({ url }), keepBusy()]);
+    await send(a, b, "hello");
   });
 
   it("says what is missing, and keeps running during a migration", async () => {

@@ -3,6 +3,8 @@ import { SimurghError } from "../../../runtime/errors.js";
 import { loadPackage } from "../../../runtime/load-package.js";
 import { withoutQuotes } from "../../servers/address-list.js";
 import type { PostgresAccess, PostgresClientOptions } from "./access.js";
+import { hasCode, sqlStates } from "./postgres-errors.js";
+import { reportShortage } from "./shortage.js";
 
 /** How long an attempt to connect, or a statement, may take. */
 export const POSTGRES_TIMEOUT_MS = 10_000;
@@ -26,13 +28,14 @@ export async function loadPg(): Promise<typeof import("pg").default> {
  * `engine_not_installed`, or with `engine_refused` for an invalid URL.
  */
 export async function clientClass(
-  { url, client: options = {} }: PostgresAccess,
+  access: PostgresAccess,
   nodeName: string,
   dropped: AbortSignal,
 ): Promise<new () => Client> {
   const pg = await loadPg();
   dropped.throwIfAborted();
 
+  const { url, client: options = {} } = access;
   const connectionString = connectionStringOf(url, options);
   const config: ClientConfig = {
     ...(connectionString === undefined ? {} : { connectionString }),
@@ -58,6 +61,9 @@ export async function clientClass(
       clients.set(this, false);
       this.on("connect", () => clients.set(this, true));
       this.on("end", () => clients.delete(this));
+      this.connection.once("errorMessage", (error: unknown) => {
+        if (hasCode([sqlStates.tooManyConnections], error)) reportShortage(access);
+      });
       // The next query fails, too.
       this.on("error", () => {});
     }

@@ -5,11 +5,12 @@ import { clientClass, loadPg, POSTGRES_TIMEOUT_MS } from "./client.js";
 import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
 import { ServerCheck } from "./server-check.js";
 import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
+import { watchShortages } from "./shortage.js";
 
 /** Enough for a batch of writes, a batch of reads, and a slow statement beside them. */
 const CONNECTIONS_MAX = 3;
 
-/** An unused connection is closed after this time. In a full database, another pool may be waiting for it. */
+/** An unused connection is closed after this time. In a full database, another node may be waiting for it. */
 const IDLE_MS = 30_000;
 
 /** For this time, a node takes it for granted that the database is still full. */
@@ -23,6 +24,8 @@ export class Pool implements Session {
   readonly #pool: PgPool;
   readonly #clock: Clock;
   readonly #check: ServerCheck;
+  /** Unlike the count of `pg`, without attempts that the database may still refuse. */
+  readonly #open = new Set<PoolClient>();
   readonly #checked = new WeakSet<PoolClient>();
   /** Fail the queries that wait for a connection. An ended pool of `pg` leaves them waiting. */
   readonly #waiting = new Set<(cause: Error) => void>();
@@ -52,6 +55,7 @@ export class Pool implements Session {
     const pool = new Pool(pgPool, check, clock);
 
     dropped.addEventListener("abort", () => pool.#end());
+    watchShortages(access, () => pool.#shrink(), dropped);
     return pool;
   }
 
@@ -59,6 +63,8 @@ export class Pool implements Session {
     this.#pool = pool;
     this.#check = check;
     this.#clock = clock;
+    pool.on("connect", (client) => this.#open.add(client));
+    pool.on("remove", (client) => this.#open.delete(client));
     // An idle connection has failed. The pool has removed it.
     pool.on("error", () => {});
   }
@@ -85,17 +91,17 @@ export class Pool implements Session {
       this.#checked.add(client);
 
       const results = await resultsOf(client, text, values);
-      client.release();
+      this.#release(client);
       return results;
     } catch (cause) {
       // Missing tables may be installed next, and the database may allow no other connection for that.
-      client.release(meaningOf(cause) === "away" && !hasCode(sqlStates.missing, cause));
+      this.#release(client, meaningOf(cause) === "away" && !hasCode(sqlStates.missing, cause));
       if (hasCode([sqlStates.readOnly], cause)) await this.#check.onWriteRefused();
       throw cause;
     }
   }
 
-  /** If the database allows no further connection, the queries share those that are open. */
+  /** If the database allows no further connection, the queries share one that is open. */
   async #acquire(): Promise<PoolClient> {
     const pool = this.#pool;
 
@@ -106,11 +112,29 @@ export class Pool implements Session {
         return await this.#connect();
       } catch (cause) {
         if (!hasCode([sqlStates.tooManyConnections], cause) || pool.totalCount === 0) throw cause;
-
-        pool.options.max = Math.max(1, Math.min(pool.totalCount, pool.options.max - 1));
-        this.#isFullUntilMs = this.#clock.monotonic() + RECHECK_MS;
       }
     }
+  }
+
+  /** Keeps only one connection for a while. Busy ones are closed when their queries have ended. */
+  #shrink(): void {
+    const pool = this.#pool;
+    pool.options.max = 1;
+    this.#isFullUntilMs = this.#clock.monotonic() + RECHECK_MS;
+
+    // `pg` closes an idle connection only if it is taken and given back. If it has failed meanwhile, it is gone, too.
+    for (let idle = pool.idleCount; idle > 0; idle--)
+      this.#connect().then(
+        (client) => this.#release(client),
+        () => {},
+      );
+  }
+
+  #release(client: PoolClient, isBroken = false): void {
+    const closes = isBroken || this.#open.size > this.#pool.options.max;
+
+    if (closes) this.#open.delete(client);
+    client.release(closes);
   }
 
   #connect(): Promise<PoolClient> {
