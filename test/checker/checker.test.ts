@@ -72,6 +72,21 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
+  test("finds no loss and no warning on PostgreSQL alone when it restarts cleanly", async () => {
+    const line = "--seeds 1 --engine postgres --workload outbox --nodes 2 --faults restart-broker";
+    const { output } = await check(line);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
+  test("finds no broken promise of rooms on PostgreSQL alone when it fails over", async () => {
+    const line = "--seeds 1 --engine postgres --workload rooms --nodes 2 --faults failover";
+    const { output } = await check(line);
+
+    expect(output).toContain("with postgres and store postgres; failover;");
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
   test("fails with rooms in a split if the store does not check the version", async () => {
     const line =
       "--seeds 1 --engine mesh --workload rooms --store files --nodes 2 --faults split --no-version-check";

@@ -22,6 +22,9 @@ export interface SlowPeriod extends Period {
 
 const criticalMs = 300;
 
+/** A shorter absence of the store can fall between two requests of a node. */
+const outageMsMin = 2_000;
+
 /** What was done to the cluster, and when. Times are those of `Date.now()`, which all processes and their logs share. */
 export class Journal {
   readonly startedAtMs = Date.now();
@@ -43,6 +46,11 @@ export class Journal {
   /** Whether something had just been done to the cluster. Workloads send most then, because that is when messages get lost. */
   isCriticalAt(timeMs: number): boolean {
     return this.notes.some(({ atMs }) => atMs <= timeMs && timeMs < atMs + criticalMs);
+  }
+
+  /** Records that the server of the store is about to stop for at least this time. */
+  storeStopsFor(downMs: number): void {
+    if (downMs >= outageMsMin) this.outageEndsMs.push(Date.now() + downMs);
   }
 
   /** Records that a fault, which began at `fromMs` and has just ended, may have destroyed messages. */

@@ -1,19 +1,20 @@
 import { Prng } from "../support/prng.js";
 import { releasesWithStores } from "../support/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
-import { cutClients, cutLinks, loseAnswers } from "./faults/connections.js";
+import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
 import { canary, rollback, upgrade } from "./faults/migration.js";
 import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
-import { restartOf } from "./faults/services.js";
+import { failover, restartOf } from "./faults/services.js";
 import { slowStore, slowTakeover } from "./faults/slow-store.js";
 import { currentRelease } from "./releases.js";
 import type { Fault, Setup, Workload } from "./scene.js";
 import { mesh } from "./setups/mesh.js";
 import { nats } from "./setups/nats.js";
+import { postgresEngine } from "./setups/postgres-engine.js";
 import { redis } from "./setups/redis.js";
-import { stores } from "./setups/stores.js";
+import { postgresStore, stores } from "./setups/stores.js";
 import { chat } from "./workloads/chat.js";
 import { lives } from "./workloads/lives.js";
 import { members } from "./workloads/members.js";
@@ -21,7 +22,9 @@ import { migration } from "./workloads/migration.js";
 import { outbox } from "./workloads/outbox.js";
 import { rooms } from "./workloads/rooms.js";
 
-export const engines: readonly Setup[] = [mesh, nats, redis];
+const enginesOfAllReleases: readonly Setup[] = [mesh, nats, redis];
+
+export const engines: readonly Setup[] = [...enginesOfAllReleases, postgresEngine];
 
 /** A workload that is listed more often is chosen more often. */
 export const workloads: readonly Workload[] = [
@@ -50,6 +53,8 @@ export const faults: readonly Fault[] = [
   restartOf("broker"),
   restartOf("database"),
   restartOf("store"),
+  failover,
+  cutDatabase,
   freezeOwner,
   split,
   wrongClock,
@@ -105,6 +110,7 @@ function pickFrom<Item>(items: readonly Item[], random: Prng): Item {
 
 function chooseFaults(
   seed: number,
+  engine: Setup,
   workload: Workload,
   setups: readonly Setup[],
   choices: Choices,
@@ -115,7 +121,10 @@ function chooseFaults(
   const hasSetup = ({ needs, needsServer }: Fault) =>
     needs === undefined ||
     setups.some(({ role, isServerless }) => role === needs && !(needsServer && isServerless));
-  const isPossible = (fault: Fault) => hasSetup(fault) && (fault.workloads?.includes(workload.name) ?? true);
+  const isPossible = (fault: Fault) =>
+    hasSetup(fault) &&
+    (fault.engines?.includes(engine.name) ?? true) &&
+    (fault.workloads?.includes(workload.name) ?? true);
 
   const fixed = choices.faults ?? workload.faults;
   if (fixed !== undefined) return fixed.filter(isPossible);
@@ -143,14 +152,32 @@ function chooseWorkload(seed: number, { workload, release, clientRelease, deploy
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }
 
+/** Whether some nodes are of an earlier release, which lacks the engine on PostgreSQL. */
+export function hasEarlierNodes({ release, deployFrom }: Choices): boolean {
+  return [release, deployFrom].some((name) => name !== undefined && name !== currentRelease);
+}
+
+/** Every fifth seed has PostgreSQL alone. The others take turns with three engines and four stores, so 24 seeds in a row have each pair. */
+function chooseEngine(seed: number, choices: Choices): Setup {
+  const allowsPostgres = !hasEarlierNodes(choices);
+  if (allowsPostgres && seed % 5 === 0) return postgresEngine;
+
+  return enginesOfAllReleases[seed % enginesOfAllReleases.length] ?? mesh;
+}
+
+function chooseStore(seed: number, engine: Setup, workload: Workload): Setup | undefined {
+  if (engine === postgresEngine) return postgresStore;
+
+  return workload.needsStore ? stores[seed % stores.length] : undefined;
+}
+
 /** Each choice has its own random numbers, so that fixing one does not change the others. */
 export function planOf(seed: number, choices: Choices): Plan {
-  const engine = choices.engine ?? engines[seed % engines.length] ?? mesh;
+  const engine = choices.engine ?? chooseEngine(seed, choices);
   const workload = chooseWorkload(seed, choices);
-  // There are three engines and four stores, so twelve seeds in a row have each pair.
-  const store = choices.store ?? (workload.needsStore ? stores[seed % stores.length] : undefined);
+  const store = choices.store ?? chooseStore(seed, engine, workload);
   const setups = [engine, ...workload.setups, ...(store === undefined ? [] : [store])];
-  const chosenFaults = chooseFaults(seed, workload, setups, choices);
+  const chosenFaults = chooseFaults(seed, engine, workload, setups, choices);
   const nodesOfFault = chosenFaults.find(({ nodes }) => nodes !== undefined)?.nodes;
   const release = choices.release ?? currentRelease;
 

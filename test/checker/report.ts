@@ -29,7 +29,7 @@ export function wasOverloaded({ stalls }: Journal): boolean {
 export function headlineOf({ plan, journal, violations, summary }: Outcome): string {
   const verdict = verdictOf(violations, journal.stalls);
   const setups = plan.setups
-    .map(({ name, role }) => (role === "store" ? `store ${name}` : name))
+    .map(({ name, role }) => (role === "store" || role === "database" ? `${role} ${name}` : name))
     .join(" and ");
   const faults = plan.faults.map(({ name }) => name).join(", ") || "no faults";
   const longestStallMs = Math.max(0, ...journal.stalls.map(({ durationMs }) => durationMs));

@@ -50,6 +50,8 @@ export interface Service {
   partsFor(node: string, peers: readonly string[]): Promise<NodeParts>;
   /** Stops the server, and starts it again after `downMs`. */
   restart?(downMs: number): Promise<void>;
+  /** Crashes the server, and promotes a standby after `downMs`. */
+  failOver?(downMs: number): Promise<void>;
   /** Installs the schema of a release, as the migrations of a deploy do. */
   migrate?(release: string): Promise<void>;
 }
@@ -111,6 +113,8 @@ export interface Fault {
   readonly usesStoreNetwork?: boolean;
   /** The names of the workloads whose promises cover the fault. Default: all. */
   readonly workloads?: readonly string[];
+  /** The names of the engines that can have the fault. Default: all. */
+  readonly engines?: readonly string[];
   /** Resolves when the fault is over. */
   inject(scene: Scene): Promise<void>;
 }

@@ -163,16 +163,27 @@ describe("the verdict of the checker", () => {
 });
 
 describe("the plans of the checker", () => {
-  const plans = Array.from({ length: 200 }, (_, index) => planOf(index + 1, {}));
+  const plans = Array.from({ length: 300 }, (_, index) => planOf(index + 1, {}));
 
   it("are determined by the seed", () => {
     expect(planOf(7, {})).toEqual(plans[6]);
   });
 
-  it.each(engines)("have each possible fault with $name within 200 seeds", (engine) => {
+  it.each(engines)("have each possible fault with $name within 300 seeds", (engine) => {
     const chosen = plans.filter(({ setups }) => setups.includes(engine)).flatMap((plan) => plan.faults);
-    const possible = faults.filter(({ needs }) => needs !== "broker" || engine.role === "broker");
+    const possible = faults
+      .filter(({ needs }) => needs !== "broker" || engine.role === "broker")
+      .filter((fault) => fault.engines?.includes(engine.name) ?? true);
     expect(new Set(chosen)).toEqual(new Set(possible));
+  });
+
+  it("have PostgreSQL alone in every fifth seed, unless nodes are of an earlier release", () => {
+    const namesOf = (...args: string[]) =>
+      planOf(5, readCommand(["--workload", "chat", ...args]).choices).setups.map(({ name }) => name);
+
+    expect(namesOf()).toEqual(["postgres", "postgres"]);
+    expect(namesOf("--from", "0.3.0")).toEqual(["redis"]);
+    expect(namesOf("--release", "0.3.0")).toEqual(["redis"]);
   });
 
   it("have no other fault in a deploy from an earlier release", () => {
@@ -183,6 +194,7 @@ describe("the plans of the checker", () => {
   it.each([
     ["--seeds 5-3", "--seeds needs a whole number from 5"],
     ["--engine kafka", "choose from mesh, nats, redis"],
+    ["--from 0.3.0 --engine postgres", "earlier releases have no --engine postgres"],
     ["--release 9.9.9", 'no release "9.9.9"'],
     ["--from 0.2.0 --faults kill", "--from allows no --faults"],
   ])("are refused for %s", (line, error) => {

@@ -109,7 +109,8 @@ interface OwnServer extends PostgresServer {
 
 function withEnd(server: PostgresServer): OwnServer {
   const end = async () => {
-    await server.stop().catch(() => {});
+    // `pg_ctl` complains about a server that has stopped already.
+    if (existsSync(join(server.folder, "data/postmaster.pid"))) await server.stop().catch(() => {});
     rmSync(server.folder, { recursive: true, force: true });
   };
   return { ...server, end };

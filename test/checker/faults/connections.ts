@@ -54,3 +54,23 @@ export const cutLinks: Fault = {
     journal.note(`cut ${count} connections of ${node.name}`);
   },
 };
+
+/** A node loses its engine and its store together. Some hangs end before its heartbeat notices them, and some after. */
+export const cutDatabase: Fault = {
+  name: "cut-database",
+  engines: ["postgres"],
+  usesNetwork: true,
+  usesStoreNetwork: true,
+
+  async inject({ cluster, network, storeNetwork, journal, random }) {
+    const { name } = cluster.pick();
+    const hangMs = random.between(500, 7_000);
+
+    journal.note(`cut ${name} off from the database for ${hangMs} ms`);
+    const heals = [network, storeNetwork].map((one) => one.block(({ from }) => from === name));
+    await lasting(hangMs);
+
+    for (const heal of heals) heal();
+    journal.note(`${name} reaches the database again`);
+  },
+};

@@ -1,7 +1,6 @@
 import type { Fault, Role } from "../scene.js";
 
-/** A shorter absence of the store can fall between two requests of a node. */
-const outageMsMin = 2_000;
+const downMsMax = 4_000;
 
 /** The restart of a server that the nodes depend on. Its set-up knows what the restart may destroy. */
 export function restartOf(role: Role): Fault {
@@ -10,13 +9,23 @@ export function restartOf(role: Role): Fault {
     needs: role,
     needsServer: true,
 
-    async inject({ services, journal, random }) {
+    async inject({ services, random }) {
       const service = services.get(role);
       if (service?.restart === undefined) throw new Error(`the ${role} cannot restart`);
 
-      const downMs = random.between(0, 4_000);
-      if (role === "store" && downMs >= outageMsMin) journal.outageEndsMs.push(Date.now() + downMs);
-      await service.restart(downMs);
+      await service.restart(random.between(0, downMsMax));
     },
   };
 }
+
+export const failover: Fault = {
+  name: "failover",
+  engines: ["postgres"],
+
+  async inject({ services, random }) {
+    const service = services.get("broker");
+    if (service?.failOver === undefined) throw new Error("the broker has no standby");
+
+    await service.failOver(random.between(0, downMsMax));
+  },
+};

@@ -1,8 +1,7 @@
-import { lasting } from "../../support/lasting.js";
-import { startPostgres, urlOf } from "../../support/postgres.js";
 import { startProgram } from "../../support/program.js";
 import { outboxSqlOf } from "../releases.js";
 import type { Setup } from "../scene.js";
+import { postgresOf } from "./postgres-server.js";
 import { installed } from "./programs.js";
 
 /** PostgreSQL with the outbox. */
@@ -10,11 +9,9 @@ export const postgres: Setup = {
   name: "postgres",
   role: "database",
 
-  async start({ plan, journal, atEnd }) {
-    // An acknowledged commit must survive the crash of the server.
-    const server = await startPostgres(["synchronous_commit=on"]);
-    atEnd(() => server.end());
-    const url = urlOf(server.folder, "postgres");
+  async start(stage) {
+    const { plan } = stage;
+    const { url, crash } = await postgresOf(stage);
 
     /** As the guide does it: `simurgh postgres | psql`. */
     async function migrate(release: string): Promise<void> {
@@ -31,13 +28,7 @@ export const postgres: Setup = {
       url,
       migrate,
       partsFor: async () => ({ outbox: { url } }),
-
-      async restart(downMs) {
-        journal.note(`crash PostgreSQL for ${downMs} ms`);
-        await server.stop("immediate");
-        await lasting(downMs);
-        await server.start();
-      },
+      restart: crash,
     };
   },
 };

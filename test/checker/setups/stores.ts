@@ -1,13 +1,13 @@
-/** The stores. Each has a server of its own, which answers a write only when it would survive its death. No split separates a node from it. */
+/** The stores. Their servers answer a write only when it would survive their death. No split separates a node from them. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Broker, startNats, startRedis } from "../../support/brokers.js";
 import { lasting } from "../../support/lasting.js";
-import { startPostgres, urlOf } from "../../support/postgres.js";
 import type { Journal } from "../journal.js";
 import type { Setup } from "../scene.js";
+import { postgresOf } from "./postgres-server.js";
 import { installed } from "./programs.js";
 
 /** Nodes cannot know that a crash has lost nothing, so they tell the clients of a history. */
@@ -16,6 +16,7 @@ const CRASHED = "the store crashed";
 async function restartBroker(broker: Broker, journal: Journal, downMs: number): Promise<void> {
   const killedAtMs = Date.now();
   journal.note(`kill the store for ${downMs} ms`);
+  journal.storeStopsFor(downMs);
   await broker.kill();
   await lasting(downMs);
   await broker.restart();
@@ -35,34 +36,19 @@ const files: Setup = {
   },
 };
 
-const postgres: Setup = {
+export const postgresStore: Setup = {
   name: "postgres",
   role: "store",
 
-  async start({ storeNetwork, journal, atEnd }) {
-    const server = await startPostgres(["fsync=on", "synchronous_commit=on"]);
-    atEnd(() => server.end());
-
-    async function urlFor(node: string): Promise<string> {
-      if (!storeNetwork.isRelayed) return urlOf(server.folder, "postgres");
-
-      const path = join(server.folder, ".s.PGSQL.5432");
-      const port = await storeNetwork.relay({ from: node, to: "store" }, { path });
-      return `postgresql://postgres@127.0.0.1:${port}/postgres`;
-    }
+  async start(stage) {
+    const server = await postgresOf(stage);
 
     return {
       storesHistory: true,
-      partsFor: async (node) => ({ "postgres-store": { url: await urlFor(node) } }),
-
-      async restart(downMs) {
-        const crashedAtMs = Date.now();
-        journal.note(`crash the store for ${downMs} ms`);
-        await server.stop("immediate");
-        await lasting(downMs);
-        await server.start();
-        journal.excuse(CRASHED, crashedAtMs);
-      },
+      partsFor: async (node) => ({
+        "postgres-store": { url: await server.urlThrough(stage.storeNetwork, { from: node, to: "store" }) },
+      }),
+      restart: server.crash,
     };
   },
 };
@@ -108,4 +94,4 @@ const nats: Setup = {
   },
 };
 
-export const stores: readonly Setup[] = [files, postgres, redis, nats];
+export const stores: readonly Setup[] = [files, postgresStore, redis, nats];
