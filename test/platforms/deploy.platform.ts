@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findProgram } from "../../scripts/lib/servers.mjs";
@@ -8,8 +7,8 @@ import { createProject } from "../support/installed-package.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 import { type OnTestFinished, startInstance, stopInstance } from "./instance.js";
-import { ipv6Host, type Platform, platforms } from "./platforms.js";
-import { buildProject, startCommand } from "./project.js";
+import { ipv6Host, type Platform, platforms, strictestPlatforms } from "./platforms.js";
+import { buildProject, releaseOn } from "./project.js";
 import { caddy, emulatedRouter, type StartRouter, traefik } from "./routers.js";
 import { joinChat, openSilent } from "./users.js";
 
@@ -21,18 +20,6 @@ beforeAll(async () => {
   folder = await buildProject(home);
 });
 afterAll(() => rmSync(home, { recursive: true }));
-
-/** The project as a platform runs it, with the variables that the guide names. */
-function releaseOn(platform: Platform, env: NodeJS.ProcessEnv = {}) {
-  const secret = randomBytes(32).toString("base64");
-  const command = startCommand(folder, platform.start);
-  return {
-    command,
-    folder,
-    memoryMb: platform.memoryMb,
-    env: { [platform.variable]: "1", SIMURGH_SECRET: secret, ...env },
-  };
-}
 
 async function expectPage(port: number): Promise<void> {
   const page = await ask(port, "/");
@@ -47,7 +34,7 @@ async function deploy(platform: Platform, startRouter: StartRouter, onTestFinish
   const redis = await startRedis(requireServer("redis-server"), redisConfig);
   onTestFinished(() => redis.end());
   const redisHost = platform.hasOnlyIPv6 ? `[${ipv6Host}]` : "127.0.0.1";
-  const release = releaseOn(platform, {
+  const release = releaseOn(platform, folder, {
     SIMURGH_ENGINE: "redis",
     REDIS_URL: `redis://${redisHost}:${redis.port}`,
   });
@@ -107,7 +94,7 @@ async function deploy(platform: Platform, startRouter: StartRouter, onTestFinish
   }
 }
 
-describe("a deploy of two instances loses no message", () => {
+describe("a deploy of two instances with Redis loses no message", () => {
   test.concurrent.for(platforms)("on $name", (platform, { onTestFinished }) =>
     deploy(platform, emulatedRouter(platform), onTestFinished),
   );
@@ -130,12 +117,9 @@ describe("a deploy of two instances loses no message", () => {
   });
 });
 
-describe("a single instance without Redis serves its users, and ends before it is killed", () => {
-  // The platform with the least time, and the one that signals every process.
-  const strictest = platforms.filter(({ name }) => name === "Fly.io" || name === "Heroku");
-
-  test.for(strictest)("on $name", async (platform, { onTestFinished }) => {
-    const instance = await startInstance(releaseOn(platform), onTestFinished);
+describe("a single instance without an engine serves its users, and ends before it is killed", () => {
+  test.for(strictestPlatforms)("on $name", async (platform, { onTestFinished }) => {
+    const instance = await startInstance(releaseOn(platform, folder), onTestFinished);
     const { port } = await emulatedRouter(platform)([instance.port], onTestFinished);
     await expectPage(port);
 

@@ -81,3 +81,6 @@ export const platforms: readonly Platform[] = [
     memoryMb: 512,
   },
 ];
+
+/** The platform with the least time and memory, and the one that signals every process. */
+export const strictestPlatforms = platforms.filter(({ name }) => name === "Fly.io" || name === "Heroku");

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { install, root, runIn } from "../support/installed-package.js";
@@ -9,7 +10,7 @@ async function run(folder: string, command: string, ...args: string[]): Promise<
 }
 
 /** Creates and builds the project of `npm create simurgh` in a folder below `home`. Returns that folder. */
-export async function buildProject(home: string): Promise<string> {
+export async function buildProject(home: string, editServer = (source: string) => source): Promise<string> {
   // Outside of the repository, the program only needs the name of an archive.
   for (const part of ["package.json", "dist", "template"])
     cpSync(join(root, "create-simurgh", part), join(home, "create-simurgh", part), { recursive: true });
@@ -21,12 +22,27 @@ export async function buildProject(home: string): Promise<string> {
   const packages = Object.keys({ ...dependencies, ...devDependencies }).filter((name) => name !== "simurgh");
   install(folder, [...packages, ".bin"]);
 
+  const server = join(folder, "src/server.ts");
+  writeFileSync(server, editServer(readFileSync(server, "utf8")));
+
   await run(folder, "npm", "run", "build");
   return folder;
 }
 
+/** The project as a platform runs it, with the variables that the guide names. */
+export function releaseOn(platform: Platform, folder: string, env: NodeJS.ProcessEnv = {}) {
+  const secret = randomBytes(32).toString("base64");
+  const command = startCommand(folder, platform.start);
+  return {
+    command,
+    folder,
+    memoryMb: platform.memoryMb,
+    env: { [platform.variable]: "1", SIMURGH_SECRET: secret, ...env },
+  };
+}
+
 /** The command that a platform reads from a file of the project. */
-export function startCommand(folder: string, file: Platform["start"]): string[] {
+function startCommand(folder: string, file: Platform["start"]): string[] {
   const text = readFileSync(join(folder, file), "utf8");
   if (file === "Procfile") return text.replace(/^web:/, "").trim().split(" ");
 

@@ -22,7 +22,7 @@ export async function joinChat(port: number, name: string, onTestFinished: OnTes
   room.on("new_msg", (message) => received.push(Object(message).body));
   await room.join();
 
-  return { received, people, say: (body: string) => room.push("new_msg", { body }) };
+  return { client, received, people, say: (body: string) => room.push("new_msg", { body }) };
 }
 
 /** A connection that only answers pings. `closeCode` is undefined while it is open. */

@@ -1,0 +1,162 @@
+import { appendFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ask, freePort } from "../support/http.js";
+import { createProject } from "../support/installed-package.js";
+import { psql, startPostgres } from "../support/postgres.js";
+import { urlAt } from "../support/postgres-broker.js";
+import { until } from "../support/wait.js";
+import { type OnTestFinished, startInstance, stopInstance } from "./instance.js";
+import { ipv6Host, type Platform, strictestPlatforms } from "./platforms.js";
+import { buildProject, releaseOn } from "./project.js";
+import { emulatedRouter } from "./routers.js";
+import { joinChat } from "./users.js";
+
+const USERS = 12;
+
+/** The reply to `where` tells a user which instance it is connected to. */
+const listChannel = `channel()
+  .state((): { items: string[] } => ({ items: [] }))
+  .join(() => {})
+  .action("add", z.object({ item: z.string() }), (list, { item }) => {
+    list.state.items.push(item);
+    return {};
+  })
+  .on("where", () => ({ port: Number(process.env.PORT) }))`;
+
+const home = createProject();
+let folder = "";
+beforeAll(async () => {
+  const route = '.channel("room:*", room)';
+  folder = await buildProject(home, (server) =>
+    server.replace(route, `${route}.channel("list:*", ${listChannel})`),
+  );
+});
+afterAll(() => rmSync(home, { recursive: true }));
+
+/** As a provider hands it over: an empty database, whose owner has a password and is no superuser. */
+async function startDatabase(platform: Platform, onTestFinished: OnTestFinished) {
+  const port = await freePort();
+  const server = await startPostgres([
+    `port=${port}`,
+    `listen_addresses=127.0.0.1,${ipv6Host}`,
+    "fsync=on",
+    "synchronous_commit=on",
+  ]);
+  onTestFinished(() => server.end());
+
+  appendFileSync(join(server.folder, "data/pg_hba.conf"), `host chat ada ${ipv6Host}/128 md5\n`);
+  await psql(
+    urlAt(port),
+    "select pg_reload_conf(); create role ada login password 'lovelace'; create database chat owner ada;",
+  );
+
+  const host = platform.hasOnlyIPv6 ? `[${ipv6Host}]` : "127.0.0.1";
+  return { ...server, url: `postgres://ada:lovelace@${host}:${port}/chat` };
+}
+
+async function joinChatAndList(port: number, name: string, onTestFinished: OnTestFinished) {
+  const chat = await joinChat(port, name, onTestFinished);
+  const list = chat.client.channel("list:1");
+  await list.join();
+
+  return {
+    ...chat,
+    items: (): string[] => Object(list.state).items,
+    where: async (): Promise<number> => Object(await list.push("where", {})).port,
+    write: (text: string) => Promise.all([chat.say(text), list.push("add", { item: text })]),
+  };
+}
+
+type User = Awaited<ReturnType<typeof joinChatAndList>>;
+
+/** The users take turns to write a text to the chat and to the list. */
+function startWriting(users: readonly User[], onTestFinished: OnTestFinished) {
+  const sent: string[] = [];
+  const replies: unknown[] = [];
+
+  const timer = setInterval(() => {
+    const text = `text ${sent.length}`;
+    const user = users[sent.length % users.length];
+    sent.push(text);
+    replies.push(user?.write(text).then(() => "ok", String));
+  }, 100);
+  const stop = () => clearInterval(timer);
+  onTestFinished(stop);
+
+  async function oneRound(): Promise<void> {
+    const count = sent.length + users.length;
+    await until(() => sent.length >= count, "each user has written once more");
+  }
+
+  return { sent, replies, oneRound, stop };
+}
+
+async function instancesOf(users: readonly User[]): Promise<Set<number>> {
+  return new Set(await Promise.all(users.map((user) => user.where())));
+}
+
+async function untilAllAnswer(ports: readonly number[], status: number): Promise<void> {
+  for (const port of ports)
+    await until(async () => (await ask(port, "/ready")).status === status, `/ready answers ${status}`);
+}
+
+describe("with PostgreSQL and a secret alone, two instances share a room and a chat through a deploy and a restart of the database", () => {
+  test.for(strictestPlatforms)("on $name", async (platform, { onTestFinished }) => {
+    const database = await startDatabase(platform, onTestFinished);
+    const release = releaseOn(platform, folder, {
+      DATABASE_URL: database.url,
+      SIMURGH_ENGINE: "postgres",
+      SIMURGH_STORE: "postgres",
+    });
+
+    // Both instances find the database empty.
+    const slots = await Promise.all(
+      [1, 2].map(async () => ({
+        old: await startInstance(release, onTestFinished),
+        newPort: await freePort(),
+      })),
+    );
+    for (const { old } of slots) {
+      expect(old.program.stderr).toContain("engine=postgres store=postgres");
+      expect(old.program.stderr).not.toContain("WARN");
+    }
+
+    const allPorts = slots.flatMap(({ old, newPort }) => [old.port, newPort]);
+    const router = await emulatedRouter(platform)(allPorts, onTestFinished);
+    const users = await Promise.all(
+      Array.from({ length: USERS }, (_, i) => joinChatAndList(router.port, `user${i}`, onTestFinished)),
+    );
+    expect(await instancesOf(users)).toEqual(new Set(slots.map(({ old }) => old.port)));
+    const writing = startWriting(users, onTestFinished);
+
+    for (const { old, newPort } of slots) {
+      await writing.oneRound();
+      await startInstance(release, onTestFinished, newPort);
+      expect(await stopInstance(old, platform)).toEqual({ code: 0, signal: null });
+    }
+    const newPorts = slots.map(({ newPort }) => newPort);
+    expect(await instancesOf(users)).toEqual(new Set(newPorts));
+
+    await database.stop("fast");
+    await untilAllAnswer(newPorts, 503);
+    await writing.oneRound();
+    await database.start();
+    await untilAllAnswer(newPorts, 200);
+    await writing.oneRound();
+    writing.stop();
+
+    const { sent, replies } = writing;
+    expect(new Set(await Promise.all(replies))).toEqual(new Set(["ok"]));
+
+    for (const { received, items, people } of users) {
+      await until(() => Math.min(received.length, items().length) >= sent.length, "the user has all texts");
+      expect(received.toSorted()).toEqual(sent.toSorted());
+      expect(items().toSorted()).toEqual(sent.toSorted());
+
+      expect(received).toEqual(users[0]?.received);
+      expect(items()).toEqual(users[0]?.items());
+      await until(() => people.count === USERS, "the user sees all others");
+    }
+  });
+});
