@@ -32,7 +32,7 @@ async function followGuide() {
   };
 
   const ports = new Map<string, number>();
-  for (const port of ["4000", "4001", "4002", "7101"]) ports.set(port, await freePort());
+  for (const port of ["4000", "4001", "4002"]) ports.set(port, await freePort());
   const commands = blocks.flatMap(({ language, text }) => (language === "sh" ? text.trim().split("\n") : []));
 
   function startNext() {
@@ -89,8 +89,8 @@ it.skipIf(requireServer("pg_ctlcluster").missing)(
 
     const instances = [startNext(), startNext()];
     expect(commands).toEqual([]);
-    for (const [index, instance] of instances.entries())
-      await instance.line(`n${index + 1}@127.0.0.1 listens`);
+    for (const instance of instances)
+      await until(() => instance.stdout.includes(" listens at "), "the instance listens", 60_000);
     const [one, other] = [(await joinAt("4001")).ticket, (await joinAt("4002")).ticket];
     expect([one.state, other.state]).toMatchObject([{ holds: 1 }, { holds: 1 }]);
 
