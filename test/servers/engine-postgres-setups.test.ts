@@ -113,15 +113,20 @@ describe.skipIf(missing)("the postgres engine", () => {
     await until(() => c.texts(TOPIC).length === 2, "both messages");
   });
 
-  it("replaces a connection that dies without an error", async () => {
+  it("replaces a connection that dies without an error, and those of the store with it", async () => {
     const { server, startNode } = await startCluster();
     const [relay, path] = [await Relay.start(""), await Relay.start(`127.0.0.1:${server.port}`)];
     relay.target = path.address;
-    const a = await startNode({ url: `postgresql://postgres@${relay.address}/postgres` });
+    const url = `postgresql://postgres@${relay.address}/postgres`;
+    const rooms = await openRooms(postgresStore({ url, createTables: true, client: { query_timeout: 0 } }));
+    const a = await startNode({ url });
     const b = await startNode();
 
     path.silence();
     relay.target = path.target;
+    await expect(rooms.read(TOPIC)).rejects.toThrow("Connection terminated");
+    expect((await rooms.read(TOPIC)).record).toBeUndefined();
+
     await until(() => a.happened.includes("engine_up"), "a new link");
     expect(a.events).toContainEqual({ type: "engine_down", reason: "silent" });
     await send(b, a, "after");

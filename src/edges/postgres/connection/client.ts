@@ -3,8 +3,8 @@ import { SimurghError } from "../../../runtime/errors.js";
 import { loadPackage } from "../../../runtime/load-package.js";
 import { withoutQuotes } from "../../servers/address-list.js";
 import type { PostgresAccess, PostgresClientOptions } from "./access.js";
+import { reportFinding } from "./findings.js";
 import { hasCode, sqlStates } from "./postgres-errors.js";
-import { reportShortage } from "./shortage.js";
 
 /** How long an attempt to connect, or a statement, may take. */
 export const POSTGRES_TIMEOUT_MS = 10_000;
@@ -62,7 +62,7 @@ export async function clientClass(
       this.on("connect", () => clients.set(this, true));
       this.on("end", () => clients.delete(this));
       this.connection.once("errorMessage", (error: unknown) => {
-        if (hasCode([sqlStates.tooManyConnections], error)) reportShortage(access);
+        if (hasCode([sqlStates.tooManyConnections], error)) reportFinding(access, "full");
       });
       // The next query fails, too.
       this.on("error", () => {});

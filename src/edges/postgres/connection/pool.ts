@@ -2,10 +2,10 @@ import type { Pool as PgPool, PoolClient, QueryResult } from "pg";
 import type { Clock } from "../../../contracts/clock.js";
 import type { PostgresAccess } from "./access.js";
 import { clientClass, loadPg, POSTGRES_TIMEOUT_MS } from "./client.js";
+import { type Finding, watchFindings } from "./findings.js";
 import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
 import { ServerCheck } from "./server-check.js";
 import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
-import { watchShortages } from "./shortage.js";
 
 /** Enough for a batch of writes, a batch of reads, and a slow statement beside them. */
 const CONNECTIONS_MAX = 3;
@@ -15,6 +15,9 @@ const IDLE_MS = 30_000;
 
 /** For this time, a node takes it for granted that the database is still full. */
 const RECHECK_MS = 10_000;
+
+/** When the database is back, a query that has waited for this time is taken for lost. */
+const HANGS_MS = 1_000;
 
 /**
  * A few connections to one server, which are opened when statements need them. Each query is a transaction of its own and leaves no
@@ -29,10 +32,17 @@ export class Pool implements Session {
   readonly #checked = new WeakSet<PoolClient>();
   /** Fail the queries that wait for a connection. An ended pool of `pg` leaves them waiting. */
   readonly #waiting = new Set<(cause: Error) => void>();
+  /** The oldest first. */
+  readonly #queries = new Set<{ readonly beganAtMs: number }>();
   #isFullUntilMs = Number.NEGATIVE_INFINITY;
 
-  /** The pool ends when `dropped` is aborted. Rejects like `clientClass`. */
-  static async create(access: PostgresAccess, clock: Clock, dropped: AbortSignal): Promise<Pool> {
+  /** The pool ends when `dropped` is aborted, which `onDead` should cause. Rejects like `clientClass`. */
+  static async create(
+    access: PostgresAccess,
+    clock: Clock,
+    dropped: AbortSignal,
+    onDead: (reason: string) => void,
+  ): Promise<Pool> {
     const pg = await loadPg();
     const Client = await clientClass(access, "store", dropped);
     dropped.throwIfAborted();
@@ -55,7 +65,11 @@ export class Pool implements Session {
     const pool = new Pool(pgPool, check, clock);
 
     dropped.addEventListener("abort", () => pool.#end());
-    watchShortages(access, () => pool.#shrink(), dropped);
+    const onFinding = (finding: Finding): void => {
+      if (finding === "full") pool.#shrink();
+      else if (pool.#hangs) onDead("the database answers only on new connections");
+    };
+    watchFindings(access, onFinding, dropped);
     return pool;
   }
 
@@ -84,8 +98,22 @@ export class Pool implements Session {
   }
 
   async #run(text: string, values?: readonly unknown[]): Promise<QueryResult[]> {
-    const client = await this.#acquire();
+    const query = { beganAtMs: this.#clock.monotonic() };
+    this.#queries.add(query);
 
+    try {
+      return await this.#runOn(await this.#acquire(), text, values);
+    } finally {
+      this.#queries.delete(query);
+    }
+  }
+
+  get #hangs(): boolean {
+    const [oldest] = this.#queries;
+    return oldest !== undefined && this.#clock.monotonic() - oldest.beganAtMs >= HANGS_MS;
+  }
+
+  async #runOn(client: PoolClient, text: string, values?: readonly unknown[]): Promise<QueryResult[]> {
     try {
       if (!this.#checked.has(client)) await this.#check.requireSameServer(sessionOf(client));
       this.#checked.add(client);

@@ -8,6 +8,7 @@ import type { BrokerConnect, BrokerDriver } from "../../servers/driver.js";
 import { clusterPrefix } from "../../servers/topic-names.js";
 import type { PostgresAccess } from "../connection/access.js";
 import { clientClass } from "../connection/client.js";
+import { reportFinding } from "../connection/findings.js";
 import { explain, hasCode, isWrongSetUp, sqlStates } from "../connection/postgres-errors.js";
 import { sessionOf } from "../connection/session.js";
 import { installEngineSql } from "../install-sql.js";
@@ -27,8 +28,8 @@ export class PostgresDriver implements BrokerDriver {
   readonly #access: PostgresAccess;
   readonly #sender: Sender;
   readonly #interestTimeoutMs: number;
-  /** Only until the first link. Later, missing tables mean that a restore is running. */
-  #mayInstall: boolean;
+  readonly #createTables: boolean;
+  #hasConnected = false;
 
   constructor({ url, client, schema, createTables }: EngineDatabase, settings: BrokerSettings) {
     // The heartbeat limits the statements. Unlike a timer, it allows for the time in which this process is blocked.
@@ -39,7 +40,7 @@ export class PostgresDriver implements BrokerDriver {
       id: randomBytes(8).toString("hex"),
     };
     this.#interestTimeoutMs = settings.timing.interestTimeoutMs;
-    this.#mayInstall = createTables;
+    this.#createTables = createTables;
   }
 
   async connect(request: BrokerConnect): Promise<PostgresLink> {
@@ -62,7 +63,9 @@ export class PostgresDriver implements BrokerDriver {
 
     const first = await inTime(request, this.#logIn(client));
     const obstacle = await inTime(request, listenIfPossible(client, OwnClient, request.clock));
-    this.#mayInstall = false;
+
+    if (this.#hasConnected) reportFinding(this.#access, "back");
+    this.#hasConnected = true;
 
     const isListening = obstacle === undefined;
     if (!isListening) {
@@ -86,7 +89,9 @@ export class PostgresDriver implements BrokerDriver {
     // The empty batch shows that this server takes writes.
     const greet = () => exchange(sessionOf(client), this.#sender, Buffer.alloc(0), undefined);
     return greet().catch(async (cause: unknown) => {
-      if (!this.#mayInstall || !hasCode(sqlStates.missing, cause)) throw cause;
+      // Later, missing tables mean that a restore is running.
+      const mayInstall = this.#createTables && !this.#hasConnected;
+      if (!mayInstall || !hasCode(sqlStates.missing, cause)) throw cause;
 
       await client.query(
         `set transaction isolation level read committed; ${installEngineSql(this.#sender.schema)}`,

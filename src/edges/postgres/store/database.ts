@@ -78,7 +78,7 @@ export class Database {
     this.#runs = new ServerRuns(settings.schema, host.logger);
     this.#requireKeys = requireKeysSql(settings.schema);
     this.#connection = new ServerConnection(
-      { connect: (_request, dropped) => this.#connect(dropped), meaningOf },
+      { connect: ({ handler }, dropped) => this.#connect(dropped, handler.onLost), meaningOf },
       host.clock,
     );
   }
@@ -127,10 +127,10 @@ export class Database {
   }
 
   /** The connection aborts `dropped` if this rejects, and that ends the pool. */
-  async #connect(dropped: AbortSignal): Promise<Link> {
+  async #connect(dropped: AbortSignal, onLost: (reason: string) => void): Promise<Link> {
     const settings = this.#settings;
     const { clock, logger } = this.#host;
-    const pool = await Pool.create(settings, clock, dropped);
+    const pool = await Pool.create(settings, clock, dropped, onLost);
 
     const isFirst = this.#state === "opening";
     const facts = await (isFirst ? inspectFirst(pool, settings, logger) : inspect(pool, settings.schema));
