@@ -7,7 +7,7 @@ import { obstacleOf, startBrokerOf } from "../nodes.js";
 import type { CarrierName } from "./carriers.js";
 import { type Delivery, type Traffic, withTraffic } from "./traffic.js";
 
-const ROUNDS = 3;
+const ROUNDS = 5;
 const PER_SECOND = 1_000;
 const WRITERS = 10;
 const DURATION_MS = { warmUp: 500, flood: 1_500, notifies: 1_000, latency: 3_000, inserts: 1_500 };
