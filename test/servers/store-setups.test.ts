@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
@@ -135,6 +135,17 @@ it.each([
     await until(() => later.tasks() > 0, "the later cluster has taken over");
   },
 );
+
+it("a cluster runs its tasks at once in a backup that was made while it ran", async () => {
+  const env = { SIMURGH_STORE: "files", SIMURGH_SECRET: "the secret of production" };
+  await (await startNode({ ...env, SIMURGH_STORE_FOLDER: "first" })).kill();
+  cpSync(join(folder, "first"), join(folder, "restored"), { recursive: true });
+
+  const node = await startNode({ ...env, SIMURGH_STORE_FOLDER: "restored" });
+  await node.begin(1);
+  await until(() => node.tasks() > 0, "the task has run");
+  expect(node.output()).not.toContain("another cluster");
+});
 
 it("a node of 0.3.0 goes on serving rooms beside a younger node with another store", async () => {
   const start = async (

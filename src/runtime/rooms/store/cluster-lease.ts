@@ -28,6 +28,8 @@ const FIX =
 interface Lease {
   /** The mark of the node that has renewed the lease. */
   readonly mark: string;
+  /** The identity of the store. In a copy, such as a restored backup, the lease does not count. */
+  readonly store: string;
   readonly node: string;
   /** Of the channels with state. Another application may keep other rooms in the same store. */
   readonly patterns: readonly string[];
@@ -130,6 +132,11 @@ export class ClusterLease {
       return this.#hold(stored, marks.own);
     }
 
+    if (stored.value.store !== this.#store.identity) {
+      if (await this.#write(stored, this.#renewed(marks.own, undefined))) this.#becomeHolder();
+      return;
+    }
+
     const { mark, earlier, isReleased, periodMs } = stored.value;
     const guest = this.#watch(stored.value);
     const isBack = earlier !== undefined && marks.has(earlier.mark) && this.#startedAtMs < earlier.untilMs;
@@ -220,7 +227,8 @@ export class ClusterLease {
   #renewed(mark: string, earlier: Lease["earlier"]): Lease {
     const { node, patterns } = this.#user;
     const periodMs = Math.max(PERIOD_MS, this.#user.idlePeriodMs());
-    return { mark, node, patterns, renewedAtMs: this.#context.clock.now(), periodMs, earlier };
+    const store = this.#store.identity;
+    return { mark, store, node, patterns, renewedAtMs: this.#context.clock.now(), periodMs, earlier };
   }
 
   async #write(base: OwnRecord<Lease> | undefined, value: Lease): Promise<boolean> {
