@@ -84,7 +84,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("what the postgres engin
     );
 
     await sendMebibytes(a, 132);
-    expect(JSON.stringify(a.lines)).toContain("--exclude-table 'simurgh.engine_*'");
+    expect(JSON.stringify(a.lines)).toContain("end the transaction that has read simurgh.engine_*");
     expect(a.stat("links_lost")).toBe(0);
 
     await dump.query("commit");

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { installSql, postgresStore } from "../../src/postgres.js";
 import { freePort } from "../support/http.js";
@@ -203,6 +204,35 @@ describe.skipIf(missing)("the postgres engine", () => {
     await admin.query("update live.engine_a set table_since = now() - interval '1 hour'");
     await send(a, b, "hello");
     expect([...a.lines, ...b.lines]).toEqual([]);
+  });
+
+  it("waits until a restore of a backup is complete, so that no old message is sent again", async () => {
+    const { server, admin, startNode } = await startCluster();
+    const url = urlAt(server.port);
+    const [a, b] = [await startNode(), await startNode()];
+    await send(a, b, "old");
+    const [tables = "", ...rest] = await Promise.all(
+      ["pre-data", "data", "post-data"].map((part) => pgDump(url, "--section", part)),
+    );
+
+    await admin.query("drop schema simurgh cascade");
+    await until(() => !a.adapter.healthy && !b.adapter.healthy, "the nodes have noticed it");
+    await psql(url, tables);
+    await expect(startNode({ createTables: false })).rejects.toThrow("does not exist");
+
+    await psql(url, rest.join(""));
+    await until(() => a.adapter.healthy && b.adapter.healthy, "both nodes are ready");
+    await send(a, b, "new");
+    expect(b.texts(TOPIC)).toEqual(["old", "new"]);
+  });
+
+  it("names the fix if the server takes only TLS", async () => {
+    const { server, startNode } = await startCluster();
+    writeFileSync(`${server.folder}/data/pg_hba.conf`, "hostnossl all all all reject\n");
+    await server.kill();
+    await server.restart();
+
+    await expect(startNode()).rejects.toThrow("?sslmode=");
   });
 
   it.each([[[]], [["--exclude-table", "simurgh.engine_*"]]])(

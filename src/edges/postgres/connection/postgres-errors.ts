@@ -67,6 +67,10 @@ export const rowSecurityFix =
 const unknownAuthority =
   "name the certificate of its authority in the URL, as ?sslmode=verify-full&sslrootcert=FILE, or pass client: { ssl: { ca } }";
 
+/** How PostgreSQL and PgBouncer refuse a connection without TLS. */
+const mayNeedTls = /no encryption|SSL off|SSL required/;
+const useTls = "if the server takes only TLS, add ?sslmode=verify-full to the URL";
+
 /** What to do about errors of PostgreSQL, by their code. */
 const fixes: Readonly<Partial<Record<string, string>>> = {
   "3F000": "install the outbox: npx simurgh postgres | psql",
@@ -91,7 +95,7 @@ export function unwrapped(error: unknown): unknown {
 /** The fields of a log line about an error. */
 export function faultOf(error: unknown): { readonly reason: string; readonly fix?: string } {
   const reason = plainReasonOf(error);
-  const fix = fixes[Object(unwrapped(error)).code];
+  const fix = mayNeedTls.test(reason) ? useTls : fixes[Object(unwrapped(error)).code];
   return fix === undefined ? { reason } : { reason, fix };
 }
 
@@ -106,6 +110,6 @@ export function explain(error: unknown, schema: string): string {
 
   if (hasCode(sqlStates.missing, cause)) return `${reason}; install the tables: ${installCommand(schema)}`;
   if (hasCode([sqlStates.notPermitted], cause))
-    return `${reason}; run "${installCommand(schema)}", and connect as the owner of the tables`;
+    return `${reason}; run "${installCommand(schema)}", and connect as the owner of the tables, or as a role with the grants in the manual`;
   return fix === undefined ? reason : `${reason}; ${fix}`;
 }

@@ -57,7 +57,9 @@ function tables(schema: string): string {
     data bytea not null
   ) with (autovacuum_enabled = false, toast.autovacuum_enabled = false, toast_tuple_target = 8160);
   alter table ${schema}.${table} alter column data set storage external;
-  create index on ${schema}.${table} (n);
+end if;
+if to_regclass('${schema}.${table}_n') is null then
+  create index ${table}_n on ${schema}.${table} (n);
 end if;`;
 
   return `-- Batches of messages between the nodes, for about a minute. No row is ever updated or deleted, so they need no vacuum.
@@ -177,6 +179,7 @@ end $$;`;
 }
 
 function exchangeProcedure(schema: string): string {
+  const indexes = TABLES.map((table) => `'${schema}.${table}_n'::regclass`);
   const mayTruncate = TABLES.map((table) => `has_table_privilege('${schema}.${table}', 'truncate')`);
 
   return `-- Sends a batch, and receives those of the other nodes. Each step commits, so a node that freezes holds no lock.
@@ -193,6 +196,8 @@ begin
   -- The first call of a connection. Its node tries again soon, so its sessions must not pile up.
   if read_until is null then
     set local ${lockTimeout};
+    -- A restore adds the indexes last. Before that, its rows could pass for new ones.
+    perform ${indexes.join(", ")};
     if not (${mayTruncate.join(" and ")}) then
       raise insufficient_privilege using message = 'permission denied to truncate the tables of the engine';
     end if;

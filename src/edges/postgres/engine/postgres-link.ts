@@ -191,7 +191,7 @@ export class PostgresLink implements BrokerLink {
 
     this.#request.logger?.warn("tables of the engine grow, because a transaction keeps them locked", {
       bytes: this.#progress.tableBytes,
-      fix: `run pg_dump with --exclude-table '${tables}', or end the transaction that has read them`,
+      fix: `end the transaction that has read ${tables}; if it is pg_dump, see "PubSub engines" in the manual`,
     });
   }
 }
