@@ -35,7 +35,7 @@ describe("the options of a server", () => {
     [["--port", "example.com:4001"], "a whole number from 0 to 65535"],
     [["--port", ""], "a whole number"],
     [["--drain-timeout", "1:30"], "it can mean 1m30s or 1h30m"],
-    [["--engine", "kafka"], "mesh, nats, redis"],
+    [["--engine", "kafka"], "mesh, nats, postgres, redis"],
   ])("refuse %j with the reason", (args, reason) => {
     expect(() => optionsOf(...args)).toThrow(reason);
   });

@@ -25,7 +25,7 @@ describe("the command line is rejected with the reason", () => {
     ["up --nodes 0", "from 1 to 64"],
     ["up --port 70000", "from 0 to 65535"],
     ["up --balancer nginx", "Allowed choices are auto, embedded, haproxy"],
-    ["up --engine rabbit", "Allowed choices are mesh, nats, redis"],
+    ["up --engine rabbit", "Allowed choices are mesh, nats, postgres, redis"],
     ["up --no-such-option", "unknown option '--no-such-option'"],
     ["up one.js two.js", "too many arguments"],
     ["up --autoscale 6..2", "MIN..MAX"],

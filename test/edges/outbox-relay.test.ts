@@ -27,6 +27,7 @@ vi.mock("pg", () => {
       clients.push(this);
     }
     connection = {
+      once(): void {},
       stream: {
         destroy: () => {
           this.isOpen = false;
