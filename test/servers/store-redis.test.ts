@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { type Broker, startRedis } from "../support/brokers.js";
 import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
-import { listAll, newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
+import { createRooms, listAll, newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -113,11 +113,11 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
   it("refuses a cursor from before a restart, which would skip rooms", async () => {
     const server = await start(synced);
     const rooms = await openRooms(storeAt(server));
-    await Promise.all(
-      Array.from({ length: 50 }, (_, index) => rooms.write(writeAfter(undefined, { room: `room:${index}` }))),
-    );
+    // More keys than one page looks at.
+    await createRooms(rooms, 3_000);
     const request = { prefix: "other", cursor: undefined, limit: 1 };
     const page = await rooms.list?.(request);
+    expect(page?.cursor).toBeDefined();
 
     await server.kill();
     await server.restart();
