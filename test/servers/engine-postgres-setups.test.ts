@@ -206,6 +206,20 @@ describe.skipIf(missing)("the postgres engine", () => {
     expect([...a.lines, ...b.lines]).toEqual([]);
   });
 
+  it("has its tables after a crash that follows their installation, also without synchronous_commit", async () => {
+    const { server, startNode } = await startCluster(["synchronous_commit=off", "wal_writer_delay=10s"]);
+    const [a, b] = [await startNode(), await startNode()];
+
+    await server.kill();
+    await until(() => !a.adapter.healthy && !b.adapter.healthy, "the nodes have noticed it");
+    await server.restart();
+
+    await psql(urlAt(server.port), "select from simurgh.engine_a");
+    await until(() => a.adapter.healthy && b.adapter.healthy, "both nodes are ready");
+    await send(a, b, "after");
+    expect(b.texts(TOPIC)).toEqual(["after"]);
+  });
+
   it("waits until a restore of a backup is complete, so that no old message is sent again", async () => {
     const { server, admin, startNode } = await startCluster();
     const url = urlAt(server.port);
@@ -221,6 +235,23 @@ describe.skipIf(missing)("the postgres engine", () => {
     await expect(startNode({ createTables: false })).rejects.toThrow("does not exist");
 
     await psql(url, rest.join(""));
+    await until(() => a.adapter.healthy && b.adapter.healthy, "both nodes are ready");
+    await send(a, b, "new");
+    expect(b.texts(TOPIC)).toEqual(["old", "new"]);
+  });
+
+  it("goes on after a dump without its tables was restored over them, as the manual says", async () => {
+    const { server, startNode } = await startCluster();
+    const url = urlAt(server.port);
+    const [a, b] = [await startNode(), await startNode()];
+    await send(a, b, "old");
+    const dump = await pgDump(url, "--clean", "--exclude-table", "simurgh.engine_*");
+
+    await psql(url, "drop table simurgh.engine_a, simurgh.engine_b");
+    await psql(url, dump);
+    await until(() => !a.adapter.healthy && !b.adapter.healthy, "the nodes have noticed it");
+    await psql(url, installSql());
+
     await until(() => a.adapter.healthy && b.adapter.healthy, "both nodes are ready");
     await send(a, b, "new");
     expect(b.texts(TOPIC)).toEqual(["old", "new"]);

@@ -72,6 +72,11 @@ function begin(schema: string): string {
   return `-- Installations that start together run one after the other.
 perform pg_advisory_xact_lock(hashtext('install ${schema}'));
 
+-- A crash must not undo it: running nodes take missing tables for a restore, and wait.
+if current_setting('synchronous_commit') = 'off' then
+  set local synchronous_commit = local;
+end if;
+
 -- With "if not exists", the owner of the schema would still need the permission to create one.
 if to_regnamespace('${schema}') is null then
   create schema ${schema};
