@@ -291,7 +291,8 @@ export class OpenRoom {
     if (!peers.haveOtherVersions) return false;
 
     const own = codeOf(this.definition);
-    const known = [...this.#queue.unexpired()].flatMap(codeFor).filter((name) => own.includes(name));
+    const needed = [...this.#queue.unexpired()].flatMap(({ operation }) => codeFor(operation));
+    const known = needed.filter((name) => own.includes(name));
     return !peers.rank(this.need(known)).includes(pubsub.nodeName);
   }
 
@@ -303,8 +304,8 @@ export class OpenRoom {
 
     next.fireDueTimers();
 
-    for (const operation of this.#queue.unexpired()) {
-      if (next.isFull) break;
+    for (const { operation, queuedAtMs } of this.#queue.unexpired()) {
+      if (!next.takes(queuedAtMs)) break;
 
       const earlierReply = this.#replies.get(operation.id);
       if (earlierReply === undefined) next.run(operation);

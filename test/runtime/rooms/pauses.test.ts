@@ -128,3 +128,43 @@ describe("joins of a large room", () => {
     expect(inOneTurnMax).toBe(3);
   });
 });
+
+describe("timers that each take a slice", () => {
+  const ROUNDS_MAX = 300;
+
+  async function startGame(loops: number, onRound: (round: number) => void) {
+    const spendSlice = withSlices();
+    const game = channel()
+      .state(() => ({ rounds: 0, isOver: false }))
+      .join(() => {})
+      .timer("round", (room, key) => {
+        spendSlice();
+        vi.setSystemTime(Date.now() + SLICE_MS);
+        onRound(++room.state.rounds);
+        if (!room.state.isOver && room.state.rounds < ROUNDS_MAX) room.after(1, "round", key);
+      })
+      .action("start", (room) => {
+        for (let loop = 0; loop < loops; loop++) room.after(100, "round", `loop ${loop}`);
+      })
+      .action("stop", ({ state }) => {
+        state.isOver = true;
+        return { rounds: state.rounds };
+      });
+
+    const room = (await cluster().start(game)).endpoint.room("room:1");
+    await settled(room.call("start"));
+    return room;
+  }
+
+  it.each([1, 5])("go before an action only if they were due before it, with %i loops", async (loops) => {
+    let onFirstRound = () => {};
+    const room = await startGame(loops, (round) => round === 1 && onFirstRound());
+    const hasBegun = new Promise<void>((resolve) => {
+      onFirstRound = resolve;
+    });
+
+    const { response } = await settled(hasBegun.then(() => room.call("stop")));
+    expect(Object(response).rounds).toBeGreaterThanOrEqual(loops);
+    expect(Object(response).rounds).toBeLessThanOrEqual(2 * loops + 1);
+  });
+});

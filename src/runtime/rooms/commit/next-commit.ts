@@ -29,8 +29,11 @@ import { jsonBytes } from "./state-size.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
 import { COPIED_STATE_SHARE, type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
 
-/** Maximum operations and timers of one commit. It has fewer if they take a whole slice of time. */
+/** Maximum timers of one commit, and maximum operations. It has fewer of each if they take a whole slice of time. */
 const STEPS_MAX = 200;
+
+/** The time of a commit is rounded down by up to this much. */
+const ROUNDING_MS = 1;
 
 /** A timer that fires later than this counts as late. */
 const LATE_MS = 1_000;
@@ -72,8 +75,8 @@ export interface Proposal {
  * The next commit of a room. It runs the application's callbacks on a copy of the record, and has no other effect. If the store refuses
  * the result, it is thrown away, and a new one runs the same operations on the newer record.
  *
- * Call `fireDueTimers` first: a bid that arrives after the end of an auction must find it closed. Then call `run` for each operation,
- * and `finish`.
+ * Call `fireDueTimers` first: a bid that arrives after the end of an auction must find it closed. Then call `run` for each operation
+ * that it `takes`, and `finish`.
  */
 export class NextCommit {
   /** The replies to joins that could not begin the room. They are not stored, so that such a join leaves no record. */
@@ -90,13 +93,19 @@ export class NextCommit {
   /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
+  /** Monotonic, like the two times below. */
   readonly #beganAtMs: number;
+  /** The timers have one turn, and the operations another. So timers that are always due do not shut the clients out. */
+  #turn: { readonly beganAtMs: number; readonly firstStep: number };
+  /** When the oldest timer was due that is left for the next commit. */
+  #unfiredSinceMs = Number.POSITIVE_INFINITY;
 
   constructor(writer: Writer, context: RoomContext, base: RoomRecord | undefined) {
     this.#writer = writer;
     this.#context = context;
     this.#base = base;
     this.#beganAtMs = context.clock.monotonic();
+    this.#turn = { beganAtMs: this.#beganAtMs, firstStep: 0 };
 
     this.#next = {
       topic: writer.topic,
@@ -114,14 +123,19 @@ export class NextCommit {
     this.#members = new MemberChanges(this.#room, writer, context, this.#next.nowMs);
   }
 
-  /** Whether further operations must wait for the next commit. */
-  get isFull(): boolean {
+  /** Whether an operation that has waited since this monotonic time can run in this commit. */
+  takes(queuedAtMs: number): boolean {
+    return queuedAtMs < this.#unfiredSinceMs && !this.#isFull;
+  }
+
+  get #isFull(): boolean {
     const { status, outputBytes, removed } = this.#room;
     const isLarge = outputBytes > this.#room.outputBytesMax;
-    const isSlow = this.#steps > 0 && this.#context.clock.monotonic() - this.#beganAtMs >= SLICE_MS;
+    const steps = this.#steps - this.#turn.firstStep;
+    const isSlow = steps > 0 && this.#context.clock.monotonic() - this.#turn.beganAtMs >= SLICE_MS;
     // Clients get all broadcasts of the commit that closes their channels, so later actions must not share it.
     const closesChannels = status === "ending" || removed.length > 0;
-    return closesChannels || isLarge || isSlow || this.#steps >= STEPS_MAX;
+    return closesChannels || isLarge || isSlow || steps >= STEPS_MAX;
   }
 
   fireDueTimers(): void {
@@ -130,7 +144,10 @@ export class NextCommit {
     const due = [...jobs.values(), ...leaves].filter((job) => job.dueAtMs <= this.#next.nowMs);
 
     for (const job of due.sort((a, b) => a.dueAtMs - b.dueAtMs)) {
-      if (this.isFull) return;
+      if (this.#isFull) {
+        this.#unfiredSinceMs = this.#beganAtMs - (this.#next.nowMs - job.dueAtMs) - ROUNDING_MS;
+        break;
+      }
 
       if (isMemberJob(job)) {
         this.#steps++;
@@ -144,6 +161,8 @@ export class NextCommit {
       const isStillSet = jobs.get(idOf(job)) === job;
       if (callback !== undefined && isStillSet) this.#fire(job, (room) => callback(room, job.key));
     }
+
+    this.#turn = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
   }
 
   run(operation: Operation): void {

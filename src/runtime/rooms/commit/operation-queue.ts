@@ -1,10 +1,16 @@
 import { heapBytesOf, type Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 
+interface Queued {
+  readonly operation: Operation;
+  /** Monotonic. A repetition keeps it, as it keeps its place. */
+  readonly queuedAtMs: number;
+}
+
 /** The operations that wait for a commit on this node, the oldest first. One stays until a commit has its reply, whoever has made it. */
 export class OperationQueue {
   readonly #context: RoomContext;
-  readonly #byId = new Map<string, Operation>();
+  readonly #byId = new Map<string, Queued>();
 
   constructor(context: RoomContext) {
     this.#context = context;
@@ -15,30 +21,32 @@ export class OperationQueue {
   }
 
   add(operation: Operation): void {
-    const waiting = this.#byId.get(operation.id);
+    const { operation: waiting, queuedAtMs = this.#context.clock.monotonic() } =
+      this.#byId.get(operation.id) ?? {};
     // With the earlier deadline, the operation could expire before those that its client has sent after it.
     if (waiting !== undefined && waiting.deadlineMs >= operation.deadlineMs) return;
 
     this.#context.memory.hold(heapBytesOf(operation) - (waiting === undefined ? 0 : heapBytesOf(waiting)));
-    this.#byId.set(operation.id, operation);
+    this.#byId.set(operation.id, { operation, queuedAtMs });
   }
 
   delete(id: string): void {
     const waiting = this.#byId.get(id);
     if (waiting === undefined) return;
 
-    this.#context.memory.hold(-heapBytesOf(waiting));
+    this.#context.memory.hold(-heapBytesOf(waiting.operation));
     this.#byId.delete(id);
   }
 
-  unexpired(): Iterable<Operation> {
+  unexpired(): Iterable<Queued> {
     this.dropExpired();
     return this.#byId.values();
   }
 
   dropExpired(): void {
     const nowMs = this.#context.clock.now();
-    for (const { id, deadlineMs } of this.#byId.values()) if (deadlineMs < nowMs) this.delete(id);
+    for (const { operation } of this.#byId.values())
+      if (operation.deadlineMs < nowMs) this.delete(operation.id);
   }
 
   clear(): void {
