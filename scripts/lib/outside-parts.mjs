@@ -127,6 +127,7 @@ export const parts = {
       "servers/contract-pubsub",
       "servers/nats-setups",
       "servers/store-connections",
+      "servers/store-distance",
       "servers/store-faults",
       "servers/store-history",
       "servers/store-lists",
