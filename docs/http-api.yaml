@@ -349,7 +349,7 @@ components:
       in: path
       required: true
       description: A proxy may decode a slash in it. Then leave this part of the path out, and pass the query parameter `topic`.
-      schema: { type: string, examples: ["room:lobby"] }
+      schema: { type: string, examples: ["chat:lobby"] }
   responses:
     Accepted: { description: The request was accepted. Delivery is at most once. }
     Error:
@@ -362,7 +362,7 @@ components:
       type: object
       required: [topic, event, payload]
       properties:
-        topic: { type: string, minLength: 1, examples: ["room:lobby"] }
+        topic: { type: string, minLength: 1, examples: ["chat:lobby"] }
         event: { type: string, minLength: 1, not: { pattern: "^phx_" } }
         payload: { type: object }
     Node:

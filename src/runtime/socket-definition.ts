@@ -76,7 +76,7 @@ export interface Socket<Assigns extends object, Channels = Readonly<Record<never
   readonly types?: Channels;
 
   /**
-   * Routes topics to a channel. In `room:*` the `*` matches any rest; it must be the last character. The first pattern that
+   * Routes topics to a channel. In `chat:*` the `*` matches any rest; it must be the last character. The first pattern that
    * matches is used. `assigns` override those of the socket. Throws `endpoint_config_invalid` for an invalid pattern.
    *
    * @example
@@ -101,7 +101,7 @@ export interface Socket<Assigns extends object, Channels = Readonly<Record<never
 }
 
 /**
- * Defines a socket. Add channels with `.channel("room:*", room)`.
+ * Defines a socket. Add channels with `.channel("chat:*", chat)`.
  *
  * @example
  * ```ts

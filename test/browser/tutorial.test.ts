@@ -21,7 +21,7 @@ import { connect } from "simurgh/client";
 import { useChannel } from "simurgh/react";
 
 const client = connect("/socket", { token: async () => (await fetch("/session?name=Hot")).text() });
-const Page = () => useChannel(client, "room:hot").status + " ${version}";
+const Page = () => useChannel(client, "chat:hot").status + " ${version}";
 const { data } = import.meta.hot;
 data.root ??= createRoot(document.body);
 data.root.render(createElement(StrictMode, null, createElement(Page)));

@@ -27,7 +27,7 @@ const listChannel = `channel()
 const home = createProject();
 let folder = "";
 beforeAll(async () => {
-  const route = '.channel("room:*", room)';
+  const route = '.channel("chat:*", chat)';
   folder = await buildProject(home, (server) =>
     server.replace(route, `${route}.channel("list:*", ${listChannel})`),
   );

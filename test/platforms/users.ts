@@ -16,13 +16,13 @@ export async function joinChat(port: number, name: string, onTestFinished: OnTes
   const client = connect(`ws://127.0.0.1:${port}/socket`, { token: () => token });
   onTestFinished(() => client.disconnect());
 
-  const room = client.channel("room:lobby");
-  const people = presenceList(room);
+  const chat = client.channel("chat:lobby");
+  const people = presenceList(chat);
   const received: string[] = [];
-  room.on("new_msg", (message) => received.push(Object(message).body));
-  await room.join();
+  chat.on("new_msg", (message) => received.push(Object(message).body));
+  await chat.join();
 
-  return { client, received, people, say: (body: string) => room.push("new_msg", { body }) };
+  return { client, received, people, say: (body: string) => chat.push("new_msg", { body }) };
 }
 
 /** A connection that only answers pings. `closeCode` is undefined while it is open. */

@@ -7,25 +7,25 @@ const users = socket({
   connect: ({ params }) => (params.name ? { name: String(params.name) } : refuse()),
 });
 
-const room = channel<{ new_msg: { from: string; body: string } }, { name: string }>()
+const chat = channel<{ new_msg: { from: string; body: string } }, { name: string }>()
   .join((ch) => ({ welcome: ch.assigns.name }))
   .on("new_msg", z.object({ body: z.string().min(1) }), (ch, { body }) => {
     ch.broadcastFrom("new_msg", { from: ch.assigns.name, body });
   });
 
-const app = users.channel("room:*", room);
+const app = users.channel("chat:*", chat);
 const endpoint = createEndpoint({ sockets: { "/socket": app } });
 afterAll(() => endpoint.stop());
 
 async function enter(name: string) {
   const client = await connect(endpoint, { params: { name } });
-  const lobby = client.channel("room:lobby");
+  const lobby = client.channel("chat:lobby");
 
   expect(await lobby.join()).toEqual({ welcome: name });
   return lobby;
 }
 
-test("a message reaches the other clients in the room", async () => {
+test("a message reaches the other clients in the topic", async () => {
   const ann = await enter("Ann");
   const bob = await enter("Bob");
 

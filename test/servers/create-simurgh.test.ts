@@ -57,7 +57,7 @@ describe("create-simurgh", () => {
 
   test("creates a project that compiles, passes its tests, and serves its page and official clients", async () => {
     const folder = await createInstalled("chat");
-    expect(pageFiles(folder)).toEqual(["client.ts", "main.tsx", "room.tsx", "style.css"]);
+    expect(pageFiles(folder)).toEqual(["chat.tsx", "client.ts", "main.tsx", "style.css"]);
     await runScript(folder, "build");
     await runScript(folder, "test");
     const { program, port } = await startServer(folder);
@@ -66,11 +66,11 @@ describe("create-simurgh", () => {
 
     const authToken = (await ask(port, "/session?name=Ada")).body;
     const socket = phoenixVariants[0]?.connect(port, { authToken });
-    const room = socket?.channel("room:lobby");
-    if (!socket || !room) throw new Error("no official client");
-    const received = payloadsOf(room, "new_msg");
-    expect(await answerOf(room.join())).toMatchObject({ status: "ok" });
-    room.push("new_msg", { body: "hello" });
+    const chat = socket?.channel("chat:lobby");
+    if (!socket || !chat) throw new Error("no official client");
+    const received = payloadsOf(chat, "new_msg");
+    expect(await answerOf(chat.join())).toMatchObject({ status: "ok" });
+    chat.push("new_msg", { body: "hello" });
     await until(() => received.length > 0, "the message is received");
     expect(received).toMatchObject([{ from: "Ada", body: "hello" }]);
     socket.disconnect();

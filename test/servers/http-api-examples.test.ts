@@ -29,7 +29,7 @@ describe("the example in docs/http-api.md", () => {
     node = await startMeasured({ apiKeys: [key] });
     const { endpoint, healthPort } = node;
     const received: unknown[] = [];
-    endpoint.subscribe("room:lobby", ({ event, payload }) => void received.push([event, payload]));
+    endpoint.subscribe("chat:lobby", ({ event, payload }) => void received.push([event, payload]));
     const code = exampleIn(language).replace("<?php", "").replace("4100", String(healthPort));
     const { ended } = startProgram(program, [flag, code], { SIMURGH_API_KEYS: key });
     expect((await ended).code).toBe(0);

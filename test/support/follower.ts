@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { answerOf } from "./chat-client.js";
 import { until } from "./wait.js";
 
-/** A client of `room:1` that resumes with phoenix.js alone, as docs/history.md shows it. */
+/** A client of `room:1` that resumes with phoenix.js alone, as docs/protocol.md shows it. */
 export class Follower {
   readonly channel: Channel;
   /** Without the event `history`. */

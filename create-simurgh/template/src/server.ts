@@ -9,7 +9,7 @@ const people = presence<{ typing: boolean }>();
 
 type Message = { id: string; from: string; body: string; at: Date };
 
-const room = channel<{ new_msg: Message }, { name: string }>()
+const chat = channel<{ new_msg: Message }, { name: string }>()
   .history("new_msg")
   .join((ch) => {
     ch.afterJoin(() => {
@@ -38,7 +38,7 @@ export default function app({ secretKeyBase }: { secretKeyBase: string }, page =
     connect: ({ token }) => ({ name: token.subject ?? "" }),
   });
   return createEndpoint({
-    sockets: { "/socket": users.channel("room:*", room) },
+    sockets: { "/socket": users.channel("chat:*", chat) },
     presence: people,
     history: { ttlMs: 86_400_000 }, // one day
     http: (request, response) => {

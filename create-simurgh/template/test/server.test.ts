@@ -10,12 +10,12 @@ afterAll(() => endpoint.stop());
 
 async function enter(name: string) {
   const client = await connect(endpoint, { token: tokens.sign(name) });
-  const room = client.channel("room:lobby");
-  await room.join({ since: "-50" });
-  return room;
+  const chat = client.channel("chat:lobby");
+  await chat.join({ since: "-50" });
+  return chat;
 }
 
-test("a message reaches all clients in the room, and those who join later", async () => {
+test("a message reaches all clients in the chat, and those who join later", async () => {
   const [ann, bob] = [await enter("Ann"), await enter("Bob")];
   await ann.push("new_msg", { body: "hello" });
   expect(await bob.received("new_msg")).toMatchObject([{ from: "Ann", body: "hello" }]);

@@ -8,7 +8,7 @@ import { matchesForUser, userPatternFault } from "./user-patterns.js";
 export type Permission = "join" | "push" | `push:${string}` | "presence" | "*";
 
 /**
- * Permissions by topic pattern: `{ "room:*": ["join", "push:new_msg"], "room:42": ["*"] }`. `*` is allowed only at the
+ * Permissions by topic pattern: `{ "chat:*": ["join", "push:new_msg"], "chat:42": ["*"] }`. `*` is allowed only at the
  * end of a pattern; in the subject of the token it is an ordinary character. A topic has the permissions of all patterns
  * that match it. Everything else is denied.
  */

@@ -9,7 +9,7 @@ export interface ApiKey {
   readonly key: string;
   /** Default: all but those that begin with `rooms/`. */
   readonly actions?: readonly ApiAction[];
-  /** Patterns such as `room:*`, for all actions that have a topic. Default: all topics. */
+  /** Patterns such as `chat:*`, for all actions that have a topic. Default: all topics. */
   readonly topics?: readonly string[];
   /** Patterns such as `order_*`, for the events of `broadcast` and the actions of rooms in `call`. Default: all. */
   readonly events?: readonly string[];

@@ -17,7 +17,7 @@ export interface ApiRights {
   readonly token?: VerifiedToken;
   /** Requests of users for `call` and `state` are refused in any case. */
   readonly actions: readonly ApiAction[];
-  /** Patterns such as `room:*`, or a function that decides for each topic. Use a function if topics contain text of users. */
+  /** Patterns such as `chat:*`, or a function that decides for each topic. Use a function if topics contain text of users. */
   readonly topics: readonly string[] | ((topic: string) => boolean);
   /**
    * The events that the user may broadcast: patterns such as `typing*`, or a function. Default: all but those of presence,

@@ -1,6 +1,6 @@
 import { Refusal } from "../delivery/refusal.js";
 
-/** The replies of a room that do not come from the application. docs/rooms.md lists them. */
+/** The replies of a room that do not come from the application. docs/room-limits.md lists them. */
 export const failures = {
   /** The only failure after which the action may still count. */
   timeout: new Refusal("store unavailable"),

@@ -1,6 +1,6 @@
 import type { PatternOf } from "./channel-contract.js";
 
-/** The topics of patterns: `room:${string}` for `room:*`. */
+/** The topics of patterns: `chat:${string}` for `chat:*`. */
 export type TopicsOf<Pattern> = Pattern extends `${infer Start}*` ? `${Start}${string}` : Pattern & string;
 
 /**

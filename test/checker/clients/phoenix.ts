@@ -8,7 +8,7 @@ const transports = {
   longpoll: LongPoll,
 };
 
-/** A user of phoenix.js, with its default settings, who stores the position as docs/history.md shows. */
+/** A user of phoenix.js, with its default settings, who stores the position as docs/protocol.md shows. */
 export function phoenixUser(url: string, transport: Transport, params: Record<string, string> = {}): User {
   const socket = new Socket(url, { transport: transports[transport], params });
   socket.connect();

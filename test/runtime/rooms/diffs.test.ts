@@ -13,7 +13,7 @@ type Change =
   | readonly ["append", Path, string]
   | readonly ["splice", Path, number, number, unknown[]];
 
-/** Follows the table of docs/rooms.md, as the author of another client would. */
+/** Follows the table of docs/protocol.md, as the author of another client would. */
 function apply(holder: { state: unknown }, change: Change): void {
   const path = ["state", ...change[1]];
   const key = path.pop() ?? "";

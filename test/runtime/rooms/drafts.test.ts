@@ -388,7 +388,7 @@ describe("an action", () => {
         expect(text).toContain(`{"players":{"${name}":${value}},`);
       });
 
-      // A plain object ignores a number under `__proto__`, without a trace. rooms.md says so.
+      // A plain object ignores a number under `__proto__`, without a trace. troubleshooting.md says so.
       const noticed = uses.filter(([what]) => name !== "__proto__" || what !== "counts");
 
       it.each(noticed)("%s in a small state, for a name from elsewhere", async (_what, use, value) => {

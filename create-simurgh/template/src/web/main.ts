@@ -16,9 +16,9 @@ function element(name: string, content: string): HTMLElement {
 
 function enter({ client, name }: Session): void {
   find("main", "#sign-in").remove();
-  find("main", "#room").hidden = false;
+  find("main", "#chat").hidden = false;
   const note = find("p", "#note");
-  const room = client.channel("room:lobby");
+  const chat = client.channel("chat:lobby");
 
   const status = find("p", "#status");
   client.onStatus(() => {
@@ -26,7 +26,7 @@ function enter({ client, name }: Session): void {
     status.textContent = client.status === "open" ? "Connected" : "Connecting…";
   });
 
-  const people = presenceList<{ typing: boolean }>(room);
+  const people = presenceList<{ typing: boolean }>(chat);
   people.onChange(() => {
     find("ul").replaceChildren(...people.entries.map(({ key }) => element("li", key)));
     const others = people.entries.filter(
@@ -37,10 +37,10 @@ function enter({ client, name }: Session): void {
 
   const messages = find("ol");
   const showEmpty = () => {
-    find("p", "#empty").hidden = room.status !== "joined" || messages.childElementCount > 0;
+    find("p", "#empty").hidden = chat.status !== "joined" || messages.childElementCount > 0;
   };
-  room.onStatus(showEmpty);
-  room.on("new_msg", ({ from, body, at }) => {
+  chat.onStatus(showEmpty);
+  chat.on("new_msg", ({ from, body, at }) => {
     const time = new Date(at).toLocaleTimeString([], { timeStyle: "short" });
     const item = element("li", "");
     item.append(element("b", from), ` ${body} `, element("time", time));
@@ -48,7 +48,7 @@ function enter({ client, name }: Session): void {
     messages.append(item);
     showEmpty();
   });
-  room.on("history", ({ recovered }) => {
+  chat.on("history", ({ recovered }) => {
     if (!recovered) note.textContent = "Some messages are missing. Reload the page.";
   });
 
@@ -57,20 +57,20 @@ function enter({ client, name }: Session): void {
   const tellTyping = () => {
     if (typing === (input.value !== "")) return;
     typing = !typing;
-    room.push("typing", { typing });
+    chat.push("typing", { typing });
   };
   input.addEventListener("input", tellTyping);
   find("form", "#write").addEventListener("submit", async (event) => {
     event.preventDefault();
     try {
-      await room.push("new_msg", { body: input.value });
+      await chat.push("new_msg", { body: input.value });
       input.value = note.textContent = "";
       tellTyping();
     } catch (error) {
       if (error instanceof ChannelError) note.textContent = `Not sent: ${error.reason ?? error.status}`;
     }
   });
-  room.join({ since: "-50" });
+  chat.join({ since: "-50" });
 }
 
 find("form").addEventListener("submit", (event) => {

@@ -1,11 +1,11 @@
 import { StrictMode, useState } from "react";
 import { createRoot } from "react-dom/client";
+import { Chat } from "./chat.tsx";
 import { restored, signIn } from "./client.ts";
-import { Room } from "./room.tsx";
 
 function App() {
   const [session, setSession] = useState(restored);
-  if (session) return <Room {...session} />;
+  if (session) return <Chat {...session} />;
   return (
     <main className="sign-in">
       <form action={(data) => setSession(signIn(String(data.get("name"))))}>

@@ -3,17 +3,17 @@ import { ChannelError } from "simurgh/client";
 import { useChannel, useConnectionStatus, useEventList, usePresence } from "simurgh/react";
 import type { Client, Session } from "./client.ts";
 
-const useLobby = (client: Client) => useChannel(client, "room:lobby", { since: "-50" });
+const useLobby = (client: Client) => useChannel(client, "chat:lobby", { since: "-50" });
 
-export function Room({ client, name }: Session) {
-  const room = useLobby(client);
-  const messages = useEventList(room, "new_msg");
-  const people = usePresence<{ typing: boolean }>(room);
+export function Chat({ client, name }: Session) {
+  const chat = useLobby(client);
+  const messages = useEventList(chat, "new_msg");
+  const people = usePresence<{ typing: boolean }>(chat);
   const status = useConnectionStatus(client);
   const others = people.filter(({ key, metas }) => key !== name && metas.some(({ typing }) => typing));
 
   return (
-    <main className="room">
+    <main className="chat">
       <header>
         <img src="/icon.svg" alt="" width="32" height="32" />
         <h1>Lobby</h1>
@@ -30,7 +30,7 @@ export function Room({ client, name }: Session) {
         </ul>
       </aside>
       <section>
-        {room.status === "joined" && messages.length === 0 && (
+        {chat.status === "joined" && messages.length === 0 && (
           <p className="empty">
             <strong>It is quiet here.</strong> Say something, or open this page in another tab.
           </p>
@@ -46,23 +46,23 @@ export function Room({ client, name }: Session) {
       </section>
       <footer>
         <p>{others.map(({ key }) => `${key} is typing…`).join(" ")}</p>
-        <Composer room={room} />
+        <Composer chat={chat} />
       </footer>
     </main>
   );
 }
 
-function Composer({ room }: { room: ReturnType<typeof useLobby> }) {
+function Composer({ chat }: { chat: ReturnType<typeof useLobby> }) {
   const [body, setBody] = useState("");
   const [problem, setProblem] = useState("");
   const write = (text: string) => {
-    if ((text === "") !== (body === "")) room.push("typing", { typing: text !== "" });
+    if ((text === "") !== (body === "")) chat.push("typing", { typing: text !== "" });
     setBody(text);
     setProblem("");
   };
   const send = async () => {
     try {
-      await room.push("new_msg", { body });
+      await chat.push("new_msg", { body });
       write("");
     } catch (error) {
       if (error instanceof ChannelError) setProblem(`Not sent: ${error.reason ?? error.status}`);
