@@ -1,5 +1,5 @@
 /**
- * Simurgh does not send with io_uring: it speeds up only bursts, and needs a native package (see docs/performance.md). These names are
+ * Simurgh does not send with io_uring: it speeds up only bursts, and needs a native package (see decision 2 in the manual). These names are
  * accepted for earlier programs, and have no effect.
  */
 

@@ -48,7 +48,7 @@ export async function benchFleet(words: readonly string[]): Promise<void> {
   };
   const folder = mkdtempSync(join(tmpdir(), "simurgh-fleet-"));
   console.log(
-    `${connections} clients in rooms of ${ROOM} publish every ${THINK_TIME_S} s; files: ${folder}\n`,
+    `${connections} clients in topics of ${ROOM} publish every ${THINK_TIME_S} s; files: ${folder}\n`,
   );
   const runs: Run[] = [];
   for (const balancer of chosen(BALANCERS)) {
@@ -66,7 +66,7 @@ export async function benchFleet(words: readonly string[]): Promise<void> {
     }
   }
   show(
-    `${connections} clients in rooms of ${ROOM} behind three nodes; each publishes every ${THINK_TIME_S} s.`,
+    `${connections} clients in topics of ${ROOM} behind three nodes; each publishes every ${THINK_TIME_S} s.`,
   );
   show(summaryOf(runs));
   const file = join(folder, "fleet.json");

@@ -17,10 +17,10 @@ const STATS = ["p50", "p90", "p99"] as const;
 
 /** The compared loads: size of the rooms, and messages a second. */
 const CASES = [
-  { name: "rooms of 10, 100/s", connections: 200, room: 10, rate: 100 },
-  { name: "one room of 50, 50/s", connections: 50, room: 50, rate: 50 },
-  { name: "one room of 200, 20/s", connections: 200, room: 200, rate: 20 },
-  { name: "one room of 1,000, 10/s", connections: 1_000, room: 1_000, rate: 10 },
+  { name: "topics of 10, 100/s", connections: 200, room: 10, rate: 100 },
+  { name: "one topic of 50, 50/s", connections: 50, room: 50, rate: 50 },
+  { name: "one topic of 200, 20/s", connections: 200, room: 200, rate: 20 },
+  { name: "one topic of 1,000, 10/s", connections: 1_000, room: 1_000, rate: 10 },
 ] as const;
 type Case = (typeof CASES)[number];
 

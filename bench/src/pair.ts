@@ -17,7 +17,7 @@ const NEW_ROUNDS = 3;
 
 /** The conditions of the measurements, for the output. */
 export const SIZES =
-  `${ROOM_SIZE} connections in one room, 120-byte messages; servers are measured in turn. connect+join: ${JOINS} clients per slice. ` +
+  `${ROOM_SIZE} connections in one topic, 120-byte messages; servers are measured in turn. connect+join: ${JOINS} clients per slice. ` +
   `first joins: the first ${FIRST_JOINS} clients of a new process, ${NEW_ROUNDS} rounds. ` +
   `ping+reply: ${PING_CLIENTS} clients with ${PINGS} pings each. ` +
   `idle bytes: resident memory for each of ${IDLE_CONNECTIONS} additional joined connections; idle heap: the part in V8's heap.`;

@@ -168,8 +168,8 @@ export async function benchPresence(): Promise<void> {
     }
   }
   show(
-    `${JOINS} clients on ${NODES} nodes join one room, ${JOINS_PER_SECOND} a second; medians of ${ROUNDS} rounds. ` +
-      `frames, bytes: those of one of ${OBSERVERS * NODES} clients that observe the room. agree: time after the last join. ` +
+    `${JOINS} clients on ${NODES} nodes join one topic, ${JOINS_PER_SECOND} a second; medians of ${ROUNDS} rounds. ` +
+      `frames, bytes: those of one of ${OBSERVERS * NODES} clients that observe the topic. agree: time after the last join. ` +
       "CPU: all nodes, for one join. heap: one presence on one node.",
   );
   const titles = COLUMNS.map(([title]) => title);
@@ -179,7 +179,7 @@ export async function benchPresence(): Promise<void> {
       NAMES.flatMap((mode) => rowsOf(mode, rounds)),
     ),
   );
-  show("Reading a room on one node, CPU microseconds per call. page: 100 keys.");
+  show("Reading a topic on one node, CPU microseconds per call. page: 100 keys.");
   const reading = await measureReading();
   const calls = Object.keys(reading[0]?.us ?? {});
   show(

@@ -174,7 +174,7 @@ async function measureClients(count: number, version: Version): Promise<Record<s
 
     return {
       clients: total,
-      "clients that connect and join two rooms, a second": perSecond,
+      "new clients a second, each joining two topics": perSecond,
       "the same for each CPU second of the nodes": perCpuSecond,
       "memory of a client, KB": clientBytes / 1_000,
       "the first message to all clients, s": messages[0]?.wallS ?? Number.NaN,

@@ -25,7 +25,7 @@ const smallRooms = { name: "room:overload-{n}", clientsPerTopic: 20 };
 /** By the name on the command line. */
 export const workloads: Readonly<Record<string, Workload>> = {
   deliveries: {
-    what: "messages to rooms of 20 clients",
+    what: "messages to topics of 20 clients",
     done: "delivered",
     latency: "broadcast",
     hasNeighbour: true,

@@ -18,22 +18,32 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
   const workerd = findWorkerd();
   if (workerd === undefined) console.log("Without workerd: set WORKERD to the folder of its npm package.\n");
 
-  const otherNames = workerd === undefined ? [RELEASE] : [RELEASE, "workerd"];
-  const rows: string[][] = [];
+  const releaseRows: string[][] = [];
+  const workerdRows: string[][] = [];
 
   await withStore(storeName, async (store) => {
     for (const workload of workloads) {
       const servers = bothVersions(store);
       if (workerd !== undefined) servers.push(workerdServer(workerd));
 
-      const [own = [], ...others] = await measureRates(workload, servers);
-      const cells = others.flatMap((other) => [figure(median(other)), `x${figure(medianRatio(own, other))}`]);
-      rows.push([workload.title, figure(median(own)), ...cells]);
+      const [own = [], released = [], durable] = await measureRates(workload, servers);
+      const ownCells = [workload.title, figure(median(own))];
+      releaseRows.push([...ownCells, ...comparisonCells(own, released)]);
+      workerdRows.push([...ownCells, ...comparisonCells(own, durable)]);
     }
   });
 
-  const otherTitles = otherNames.flatMap((name) => [name, `ratio to ${name}`]);
-  show(table([`actions per CPU second, store: ${storeName}`, "this version", ...otherTitles], rows));
+  const titles = [`actions per CPU second, store: ${storeName}`, "simurgh"];
+  show(table([...titles, "workerd", "ratio to workerd"], workerdRows));
+
+  // The manual does not compare versions of Simurgh, so this table is only printed.
+  console.log(table([...titles, RELEASE, `ratio to ${RELEASE}`], releaseRows));
+}
+
+function comparisonCells(own: number[], other: number[] | undefined): string[] {
+  if (other === undefined) return ["-", "-"];
+
+  return [figure(median(other)), `x${figure(medianRatio(own, other))}`];
 }
 
 /** The two workloads that are most sensitive to the cost of an action, with the file store. A ratio above 1 is better than the release. */
