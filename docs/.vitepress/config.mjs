@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitepress";
 import { anchorOf, readSections } from "./pages.mjs";
 import { searchOptions } from "./search.mjs";
+import { stackedTables } from "./tables.mjs";
 
 const docs = fileURLToPath(new URL("..", import.meta.url));
 
@@ -53,7 +54,7 @@ export default defineConfig({
   ignoreDeadLinks: "localhostLinks",
   markdown: {
     anchor: { slugify: anchorOf },
-    config: outsideLinksAsText,
+    config: (md) => md.use(outsideLinksAsText).use(stackedTables),
     // Other themes have too little contrast on the background of the site.
     theme: { light: "github-light-high-contrast", dark: "github-dark-high-contrast" },
     languageAlias: { haproxy: "nginx", caddy: "nginx" },
