@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { npmPackage } from "../../scripts/lib/npm-package.mjs";
 import { createProject, installArchive, pack, root, runIn } from "../support/installed-package.js";
 
-const browserEntries = ["client", "bindings", "react", "vue", "svelte"];
+const browserEntries = ["client", "bindings", "react", "vue", "svelte", "ai-client"];
 const program = (name: string) => join(root, "node_modules", ".bin", name);
 
 // The quick part of `npm run test:frameworks`.
@@ -42,7 +42,7 @@ describe("the packed package", () => {
     const vite = await npmPackage("vite", "7");
     if ("reason" in vite) throw new Error(vite.reason);
     const imports = browserEntries.map(
-      (name) => `import * as ${name} from "simurgh/${name}"; console.log(${name});`,
+      (name, index) => `import * as entry${index} from "simurgh/${name}"; console.log(entry${index});`,
     );
     writeFileSync(join(folder, "index.html"), `<script type="module">${imports.join("\n")}</script>`);
 

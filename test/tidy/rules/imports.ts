@@ -24,8 +24,12 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   react: ["react", "bindings"],
   vue: ["vue", "bindings"],
   svelte: ["svelte", "bindings"],
+  ai: ["ai", "runtime"],
+  "ai-client": ["ai-client", "ai/chat-state", "bindings", "client"],
   entry: [
     "entry",
+    "ai",
+    "ai-client",
     "client",
     "publisher",
     "bindings",

@@ -1,7 +1,7 @@
 import { type Finding, isReference, memberName, type Node, nameOf, type Rule, walk } from "../source-file.js";
 
 /** Files that can use the time and random numbers of the system. */
-const outside = /^src\/(edges|cli|dashboard|client|publisher|bindings)\//;
+const outside = /^src\/(edges|cli|dashboard|client|publisher|bindings|ai|ai-client)\//;
 const inside = /^(src|test\/simulator)\//;
 
 const members = new Set([

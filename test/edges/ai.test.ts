@@ -1,0 +1,277 @@
+/** What the recipe does not show of `simurgh/ai` and `simurgh/ai-client`: other kinds of parts, edits, and bad input. */
+import { type UseChatHelpers, useChat } from "@ai-sdk/react";
+import { type ChatInit, readUIMessageStream, type UIMessage, type UIMessageChunk } from "ai";
+import { createElement, useEffect } from "react";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { type ChatState, withAnswers } from "../../src/ai.js";
+import { chatTransport } from "../../src/ai-client.js";
+import { connect } from "../../src/client-node.js";
+import { channel, createEndpoint, memoryStore, socket } from "../../src/index.js";
+import { openReactPage } from "../support/react-page.js";
+import { until } from "../support/wait.js";
+
+const base = channel()
+  .state((): ChatState<UIMessage> => ({ messages: [] }), { idleMs: 60_000 })
+  .join(() => {});
+
+const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });
+const textsOf = (messages: UIMessage[]) =>
+  messages.flatMap(({ parts }) => parts.flatMap((part) => (part.type === "text" ? part.text : [])));
+const saying = (delta: string): UIMessageChunk[] => [
+  { type: "text-start", id: "t" },
+  { type: "text-delta", id: "t", delta },
+];
+const question = { id: "q", parts: [{ type: "text", text: "A" }] };
+const askingForApproval: UIMessageChunk[] = [
+  { type: "tool-input-available", toolCallId: "c", toolName: "pay", input: 5 },
+  { type: "tool-approval-request", toolCallId: "c", approvalId: "a" },
+];
+
+async function start(init: ChatInit<UIMessage> = {}) {
+  const calls: { messages: UIMessage[]; output: ReadableStreamDefaultController<UIMessageChunk> }[] = [];
+  const assistant = withAnswers(base, {
+    readUIMessageStream,
+    bytesMax: 5_000,
+    answer: (messages) =>
+      new ReadableStream<UIMessageChunk>({ start: (output) => void calls.push({ messages, output }) }),
+  });
+
+  const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
+  const sockets = { "/socket": socket().channel("ai", assistant) };
+  const endpoint = createEndpoint({ sockets, store: memoryStore(), logger });
+  const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+  onTestFinished(() => endpoint.stop());
+
+  const client = connect(`ws://127.0.0.1:${port}/socket`);
+  onTestFinished(() => client.disconnect());
+  const raw = client.channel("ai");
+  await raw.join();
+
+  const transport = chatTransport(client, "ai");
+  let rendered: UseChatHelpers<UIMessage> | undefined;
+  function Page() {
+    const chat = useChat({ ...init, transport });
+    useEffect(() => transport.follow(chat), [chat]);
+    rendered = chat;
+    return null;
+  }
+  const page = await openReactPage();
+  onTestFinished(() => page.close());
+  await page.render(createElement(Page));
+
+  return {
+    raw,
+    logger,
+    chat: () => rendered ?? expect.fail("the page has not rendered"),
+    stored: async () => (await endpoint.room("ai").state()) ?? expect.fail("the room does not exist"),
+    /** Waits until the model is asked, and begins its answer. */
+    async answer(chunks: UIMessageChunk[]) {
+      const call = await until(() => calls.shift(), "the model is asked");
+      for (const chunk of chunks) call.output.enqueue(chunk);
+      return call;
+    },
+  };
+}
+
+describe("chatTransport", () => {
+  it("gives useChat each version of the stored answer, in one stream", async () => {
+    const onFinish = vi.fn();
+    const { chat, stored, answer } = await start({ onFinish });
+    const sent = chat().sendMessage({ text: "All kinds" });
+    const { output } = await answer([{ type: "start", messageId: "another" }, { type: "start-step" }]);
+
+    const steps: UIMessageChunk[][] = [
+      [
+        { type: "reasoning-start", id: "r" },
+        { type: "reasoning-delta", id: "r", delta: "Hm" },
+      ],
+      [{ type: "reasoning-end", id: "r", providerMetadata: { lab: { signature: "s" } } }],
+      [
+        { type: "tool-input-start", toolCallId: "a", toolName: "find" },
+        { type: "tool-input-delta", toolCallId: "a", inputTextDelta: '{"city":"Ro' },
+      ],
+      [{ type: "tool-input-delta", toolCallId: "a", inputTextDelta: "m" }],
+      [{ type: "tool-input-available", toolCallId: "a", toolName: "find", input: { city: "Rome" } }],
+      [{ type: "tool-output-available", toolCallId: "a", output: 1, preliminary: true }],
+      [{ type: "tool-output-available", toolCallId: "a", output: new Date(0) }],
+      [
+        { type: "tool-input-available", toolCallId: "b", toolName: "mcp", input: {}, dynamic: true },
+        { type: "tool-output-error", toolCallId: "b", errorText: "no" },
+      ],
+      [
+        { type: "data-progress", id: "p", data: 1 },
+        { type: "data-note", data: "once" },
+      ],
+      [
+        { type: "data-progress", id: "p", data: 2 },
+        { type: "message-metadata", messageMetadata: { tokens: 3 } },
+      ],
+      [
+        { type: "source-url", sourceId: "s", url: "https://example.com" },
+        { type: "file", mediaType: "text/plain", url: "data:,a" },
+      ],
+      [{ type: "finish-step" }, { type: "start-step" }, ...saying("Hello")],
+    ];
+    for (const step of steps) {
+      const before = await stored();
+      for (const chunk of step) output.enqueue(chunk);
+
+      await eventually(stored).not.toEqual(before);
+      await eventually(() => chat().messages).toEqual((await stored()).messages);
+    }
+    expect(chat().status).toBe("streaming");
+
+    output.close();
+    await sent;
+    expect(onFinish.mock.calls).toMatchObject([[{ isAbort: false, message: (await stored()).messages[1] }]]);
+  });
+
+  it("regenerates an answer, and edits a question", async () => {
+    const { chat, stored, answer } = await start();
+    async function expectTurn(request: Promise<void>, prompt: string[], reply: string) {
+      const { messages, output } = await answer(saying(reply));
+      output.close();
+      await request;
+
+      expect(textsOf(messages)).toEqual(prompt);
+      expect(textsOf((await stored()).messages)).toEqual([...prompt, reply]);
+      await eventually(() => textsOf(chat().messages)).toEqual([...prompt, reply]);
+    }
+
+    await expectTurn(chat().sendMessage({ id: "q", parts: [{ type: "text", text: "A" }] }), ["A"], "1");
+    await expectTurn(chat().sendMessage({ text: "B" }), ["A", "1", "B"], "2");
+    await expectTurn(chat().regenerate(), ["A", "1", "B"], "3");
+    await expectTurn(chat().sendMessage({ text: "C", messageId: "q" }), ["C"], "4");
+  });
+
+  it("stops an answer before the question has its reply", async () => {
+    const { chat, stored } = await start();
+    void chat().sendMessage({ parts: [{ type: "text", text: "A" }] });
+    await chat().stop();
+
+    await eventually(stored).toMatchObject({ answer: "stopped", messages: [{ role: "user" }] });
+    await eventually(() => chat().status).toBe("ready");
+  });
+
+  it("does not take another resumeStream for a stop", async () => {
+    const { chat, raw, answer } = await start();
+    await raw.push("chat_ask", question);
+    const { output } = await answer(saying("1"));
+    await eventually(() => textsOf(chat().messages)).toEqual(["A", "1"]);
+
+    void chat().resumeStream();
+    output.enqueue({ type: "text-delta", id: "t", delta: "2" });
+    await eventually(() => [chat().status, ...textsOf(chat().messages)]).toEqual(["streaming", "A", "12"]);
+  });
+
+  it("shows the outcome, and no error, if its approval comes too late", async () => {
+    const onError = vi.fn();
+    const { chat, raw, stored, answer } = await start({ onError });
+    const { id } = Object(await raw.push("chat_ask", question));
+    (await answer(askingForApproval)).output.close();
+    await eventually(stored).toMatchObject({ answer: "done" });
+    const waiting = (await stored()).messages;
+
+    await raw.push("chat_continue", { id, approvals: [{ id: "a", approved: false }] });
+    (await answer([{ type: "tool-output-denied", toolCallId: "c" }])).output.close();
+    await eventually(stored).toMatchObject({ answer: "done" });
+    const { messages } = await stored();
+    await eventually(chat).toMatchObject({ status: "ready", messages });
+
+    // As in a tab that was offline meanwhile.
+    chat().setMessages(waiting);
+    await chat().addToolApprovalResponse({ id: "a", approved: true });
+    await chat().sendMessage();
+
+    expect(onError).not.toHaveBeenCalled();
+    await eventually(chat).toMatchObject({ status: "ready", messages });
+  });
+
+  it("does not loop if a callback of the page throws", async () => {
+    const onData = vi.fn(() => expect.fail("a fault of the page"));
+    const { chat, answer } = await start({ onData });
+    const sent = chat().sendMessage({ text: "A" });
+    const { output } = await answer([{ type: "data-note", data: 1 }]);
+    await sent;
+
+    for (const chunk of saying("1")) output.enqueue(chunk);
+    await eventually(() => textsOf(chat().messages)).toEqual(["A", "1"]);
+    expect(onData).toHaveBeenCalledOnce();
+  });
+});
+
+describe("withAnswers", () => {
+  it.each(["times out", "breaks"])("fails an answer whose stream %s, and can try again", async (how) => {
+    const { chat, logger, answer } = await start();
+    void chat().sendMessage({ text: "A" });
+    const { output } = await answer([]);
+    if (how === "breaks") output.error(new Error("connection reset"));
+    else {
+      output.enqueue({ type: "abort", reason: "timeout" });
+      output.close();
+    }
+    await eventually(() => chat().error?.message).toBe("answer failed");
+    expect(logger.error).toHaveBeenCalled();
+
+    void chat().sendMessage();
+    (await answer(saying("1"))).output.close();
+    await eventually(() => [chat().status, ...textsOf(chat().messages)]).toEqual(["ready", "A", "1"]);
+  });
+
+  it("takes only text as a question, and leaves the running answer alone otherwise", async () => {
+    const { raw, stored } = await start();
+    await raw.push("chat_ask", {
+      id: "q",
+      role: "system",
+      parts: [{ type: "text", text: "A", providerMetadata: {} }],
+    });
+    const before = await stored();
+    expect(before.messages[0]).toEqual({ ...question, role: "user" });
+
+    const refused: [object, string][] = [
+      [{ id: 1 }, "invalid payload"],
+      [{ id: "x".repeat(201) }, "invalid payload"],
+      [{ parts: [] }, "a question must be text"],
+      [{ parts: [null] }, "a question must be text"],
+      [{ parts: [{ type: "file", url: "data:,a" }] }, "a question must be text"],
+      [{ parts: [{ type: "text", text: "x".repeat(5_000) }] }, "chat is full"],
+    ];
+    for (const [fields, reason] of refused)
+      await expect(raw.push("chat_ask", { ...question, ...fields })).rejects.toMatchObject({ reason });
+
+    await raw.push("chat_stop", { questionId: "an earlier one" });
+    expect(await stored()).toEqual(before);
+  });
+
+  it("takes only the first decision on a waiting call, and nothing else of the call", async () => {
+    const { raw, stored, answer } = await start();
+    const { id } = Object(await raw.push("chat_ask", question));
+    const { output } = await answer(askingForApproval);
+    output.close();
+    await eventually(stored).toMatchObject({ answer: "done" });
+
+    const decide = (fields: object) =>
+      raw.push("chat_continue", { id, approvals: [{ id: "a", approved: true, ...fields }] });
+    await expect(decide({ id: "b" })).rejects.toMatchObject({ reason: "approval missing" });
+    await expect(decide({ approved: "no" })).rejects.toMatchObject({ reason: "approval missing" });
+    await expect(decide({ reason: "x".repeat(5_000) })).rejects.toMatchObject({ reason: "chat is full" });
+
+    await decide({ approved: false, reason: "too much", input: 500 });
+    await expect(decide({})).rejects.toMatchObject({ reason: "nothing to continue" });
+
+    const approval = { id: "a", approved: false, reason: "too much" };
+    expect((await answer([])).messages[1]?.parts).toEqual([
+      { type: "tool-pay", toolCallId: "c", state: "approval-responded", input: 5, approval },
+    ]);
+  });
+
+  it("names what is wrong with its arguments", () => {
+    const options = { readUIMessageStream, answer: () => new ReadableStream() };
+
+    expect(() => withAnswers(base, { ...options, bytesMax: 0 })).toThrow("bytesMax");
+    // @ts-expect-error The option is required.
+    expect(() => withAnswers(base, { answer: options.answer })).toThrow("readUIMessageStream");
+    // @ts-expect-error The channel has no state.
+    expect(() => withAnswers(channel(), options)).toThrow(".state(");
+  });
+});
