@@ -4,7 +4,12 @@ import { build } from "esbuild";
 
 await build({
   absWorkingDir: fileURLToPath(new URL(".", import.meta.url)),
-  entryPoints: ["src/page.ts", "src/style.css", "src/index.html", "../../src/dashboard/web/icon.svg"],
+  entryPoints: [
+    "src/page.tsx",
+    "src/style.css",
+    "src/index.html",
+    "../../src/dashboard/web/icon.svg",
+  ],
   outdir: "dist/web",
   entryNames: "[name]",
   loader: { ".html": "copy", ".svg": "copy" },

@@ -1,4 +1,4 @@
-import { Window } from "happy-dom";
+import { type HTMLElement, Window } from "happy-dom";
 import type { ReactNode } from "react";
 import type { Root } from "react-dom/client";
 import { onTestFinished } from "vitest";
@@ -8,6 +8,7 @@ export interface ReactPage {
   /** Renders and runs all effects. Undefined removes the content. */
   render(node: ReactNode): Promise<void>;
   readonly text: string;
+  readonly container: HTMLElement;
   close(): Promise<void>;
 }
 
@@ -38,10 +39,13 @@ export async function openReactPage(): Promise<ReactPage> {
   };
   const { createRoot } = await import("react-dom/client");
   const container = window.document.createElement("main");
+  // A form outside the document cannot be submitted.
+  window.document.body.append(container);
   // The types of happy-dom's elements differ.
   const root: Root = createRoot(container as unknown as Element);
   return {
     render: async (node) => act(() => root.render(node)),
+    container,
     get text() {
       return container.textContent;
     },

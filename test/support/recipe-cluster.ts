@@ -42,13 +42,18 @@ export class RecipeCluster {
     this.#serverFile = serverFile;
   }
 
-  /** Starts the nodes, and stops them after the test. */
-  static async start(recipe: string, serverFile = "server.ts"): Promise<RecipeCluster> {
+  /** Starts the nodes, and stops them after the test. `replaced` has other texts for files that would call a paid service. */
+  static async start(
+    recipe: string,
+    serverFile = "server.ts",
+    replaced: Readonly<Record<string, string>> = {},
+  ): Promise<RecipeCluster> {
     const cluster = new RecipeCluster(serverFile);
     onTestFinished(() => cluster.#stop());
 
     await once(cluster.#balancer.listen(0, "127.0.0.1"), "listening");
     cluster.#writeFiles(`docs/recipes/${recipe}.md`);
+    for (const [name, text] of Object.entries(replaced)) writeFileSync(join(cluster.#folder, name), text);
 
     for (let count = 0; count < 3; count++) await cluster.#addNode();
     return cluster;

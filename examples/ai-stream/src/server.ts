@@ -1,19 +1,28 @@
+import { createHash } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import serveStatic from "serve-static";
-import { createEndpoint, type Endpoint, type NodeContext, socket } from "simurgh";
-import { createAnswer } from "./answer.js";
+import { createEndpoint, type Endpoint, refuse, socket } from "simurgh";
+import { assistant } from "./assistant.ts";
 
 const servePage = serveStatic(fileURLToPath(new URL("../dist/web", import.meta.url)));
 
-const createSocket = (node: NodeContext) => socket().channel("answer:*", createAnswer(node));
+const users = socket({
+  connect({ params: { secret } }) {
+    if (typeof secret !== "string" || secret.length < 16) return refuse();
+
+    // The user is a part of the topic, which logs show. So it cannot be the secret itself.
+    return { user: createHash("sha256").update(secret).digest("base64") };
+  },
+}).channel("assistant:*", assistant);
 
 /** The socket, from which the page has its types. */
-export type AppSocket = ReturnType<typeof createSocket>;
+export type App = typeof users;
 
 /** Creates one node. `simurgh up` gives all nodes the same store. */
-export default function app(node: NodeContext): Endpoint {
+export default function app(): Endpoint {
   return createEndpoint({
-    sockets: { "/socket": createSocket(node) },
-    http: (request, response) => servePage(request, response, () => response.writeHead(404).end()),
+    sockets: { "/socket": users },
+    http: (request, response) =>
+      servePage(request, response, () => response.writeHead(404).end()),
   });
 }

@@ -1,0 +1,293 @@
+/** Runs docs/recipes/ai-chat.md as it is printed, except for its model and shop. `test/browser/ai-stream.test.ts` kills real processes. */
+import { join } from "node:path";
+import { createElement, type FunctionComponent, type ReactElement, StrictMode } from "react";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { phoenixToken } from "../../src/index.js";
+import { modelCalls, nextModelCall, nextRefund, refunds } from "../support/ai-services.js";
+import { root } from "../support/installed-package.js";
+import { openReactPage } from "../support/react-page.js";
+import { RecipeCluster } from "../support/recipe-cluster.js";
+import { until } from "../support/wait.js";
+import { readText } from "../tidy/repository.js";
+
+type Page = { chatPage(user: string, token: () => Promise<string>): FunctionComponent<{ id: string }> };
+
+const secret = "a secret that signs the tokens of users";
+const tokens = phoenixToken({ secret, salt: "user" });
+const services = `export * from ${JSON.stringify(join(root, "test/support/ai-services.ts"))};`;
+
+/** Starts the nodes, and opens Ada's chat in two tabs. A tab is a section of one document, with its own client. */
+async function start() {
+  const cluster = await RecipeCluster.start("ai-chat", "server.ts", { "services.ts": services });
+  const { chatPage } = await cluster.load<Page>("page.tsx");
+  const page = await openReactPage();
+  onTestFinished(() => page.close());
+
+  const sections: (ReactElement | null)[] = [];
+  const render = () => page.render(createElement(StrictMode, null, [...sections]));
+
+  async function open(owner = "ada", signedIn = owner) {
+    const index = sections.length;
+    const ChatPage = chatPage(owner, async () => tokens.sign(signedIn));
+    sections.push(
+      createElement("section", { key: index, id: `tab-${index}` }, createElement(ChatPage, { id: "1" })),
+    );
+    await render();
+
+    const section = await until(() => page.container.querySelector(`#tab-${index}`), "the tab is there");
+    const buttons = () => [...section.querySelectorAll("button")].filter(({ disabled }) => !disabled);
+
+    async function click(label: string): Promise<void> {
+      const button = await until(() => buttons().find(({ textContent }) => textContent === label), label);
+      button.click();
+    }
+
+    return {
+      click,
+      /** The paragraphs, and then the buttons that can be pressed, except "Ask". */
+      read: () => [
+        ...[...section.querySelectorAll("p, aside")].map(({ textContent }) =>
+          textContent.replace("ApproveDeny", ""),
+        ),
+        ...buttons().flatMap(({ textContent }) => (textContent === "Ask" ? [] : `[${textContent}]`)),
+      ],
+      async ask(question: string) {
+        for (const input of section.querySelectorAll("input")) input.value = question;
+        await click("Ask");
+      },
+      close() {
+        sections[index] = null;
+        return render();
+      },
+    };
+  }
+
+  /** One of the three has the task. */
+  async function failAllNodes(): Promise<void> {
+    for (let count = 0; count < 3; count++) await cluster.failNode();
+  }
+
+  return { cluster, open, failAllNodes, first: await open(), second: await open() };
+}
+
+type Tab = Awaited<ReturnType<typeof start>>["first"];
+
+async function expectShown(tabs: Tab[], lines: string[]): Promise<void> {
+  await expect
+    .poll(() => tabs.map((tab) => tab.read()), { timeout: 15_000, interval: 10 })
+    .toEqual(tabs.map(() => lines));
+}
+
+async function askForRefund(tab: Tab): Promise<void> {
+  await tab.ask("Refund");
+  (await nextModelCall()).callRefund("17").finish();
+  await expectShown([tab], ["Refund", "Refund order 17?", "[Approve]", "[Deny]"]);
+}
+
+it.each(["assistant.ts", "chat.tsx"])("the recipe and the example have the same %s", (file) => {
+  const text = readText(`examples/ai-stream/src/${file}`);
+  expect(readText("docs/recipes/ai-chat.md")).toContain(`// ${file}\n${text}\`\`\`\n`);
+});
+
+describe("the AI chat, on three nodes", () => {
+  beforeEach(() => {
+    vi.stubEnv("SECRET_KEY_BASE", secret);
+  });
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    vi.restoreAllMocks();
+    const unexpected = { modelCalls: modelCalls.splice(0), refunds: refunds.splice(0) };
+    expect(unexpected).toEqual({ modelCalls: [], refunds: [] });
+  });
+
+  it("streams an answer to a second tab, and continues after a reload", async () => {
+    const { cluster, open, first, second } = await start();
+    await first.ask("Count");
+    const call = (await nextModelCall()).say("One");
+    await expectShown([first, second], ["Count", "One", "[Stop]"]);
+
+    await first.close();
+    const reloaded = await open();
+    await expectShown([reloaded, second], ["Count", "One", "[Stop]"]);
+    expect(cluster.nodesInUse).toBe(3);
+
+    call.say(", two").finish();
+    await expectShown([reloaded, second], ["Count", "One, two"]);
+
+    await second.ask("More");
+    const next = await nextModelCall();
+    expect(next.roles).toEqual(["user", "assistant", "user"]);
+    next.say("Three").finish();
+    await expectShown([reloaded, second, await open()], ["Count", "One, two", "More", "Three"]);
+  });
+
+  it.each(["first", "second"] as const)(
+    "stops the model from the %s tab, and keeps the text",
+    async (name) => {
+      const { open, first, second } = await start();
+      await first.ask("Count");
+      const call = (await nextModelCall()).say("One");
+      await expectShown([first, second], ["Count", "One", "[Stop]"]);
+
+      await { first, second }[name].click("Stop");
+      await until(() => call.request.abortSignal?.aborted, "the model is aborted");
+      await expectShown([first, second, await open()], ["Count", "One"]);
+    },
+  );
+
+  it.each(["first", "second"] as const)("ends an answer when the %s tab asks again", async (name) => {
+    const { first, second } = await start();
+    await first.ask("Count");
+    const call = (await nextModelCall()).say("One");
+    await expectShown([first, second], ["Count", "One", "[Stop]"]);
+
+    await { first, second }[name].ask("Spell");
+    const next = (await nextModelCall()).say("A");
+    await expectShown([first, second], ["Count", "One", "Spell", "A", "[Stop]"]);
+    await until(() => call.request.abortSignal?.aborted, "the first answer is aborted");
+
+    next.finish();
+    await expectShown([first, second], ["Count", "One", "Spell", "A"]);
+  });
+
+  it("keeps a tool call waiting through a deploy, and runs it once if two tabs approve", async () => {
+    const { cluster, open, first, second } = await start();
+    await askForRefund(first);
+    await cluster.deploy();
+    const later = await open();
+    const tabs = [first, second, later];
+    await expectShown(tabs, ["Refund", "Refund order 17?", "[Approve]", "[Deny]"]);
+    expect(refunds).toEqual([]);
+
+    await Promise.all([later.click("Approve"), second.click("Approve")]);
+    const refund = await nextRefund();
+    expect(refund).toMatchObject({ user: "ada", order: "17" });
+    await expectShown(tabs, ["Refund", "One moment…", "[Stop]"]);
+
+    refund.finish();
+    (await nextModelCall()).say("Done").finish();
+    await expectShown(tabs, ["Refund", "Order 17 is refunded.", "Done"]);
+  });
+
+  it("runs only the approved one of two calls", async () => {
+    const { first, second } = await start();
+    await first.ask("Both");
+    (await nextModelCall()).callRefund("1").callRefund("2").finish();
+    const buttons = ["[Approve]", "[Deny]"];
+    await expectShown(
+      [first, second],
+      ["Both", "Refund order 1?", "Refund order 2?", ...buttons, ...buttons],
+    );
+
+    await first.click("Deny");
+    await expectShown([first], ["Both", "One moment…", "Refund order 2?", ...buttons]);
+    await first.click("Approve");
+    (await nextRefund()).finish();
+    (await nextModelCall()).say("Done").finish();
+    await expectShown([first, second], ["Both", "Not refunded.", "Order 2 is refunded.", "Done"]);
+  });
+
+  it("denies a waiting call when the user asks something else", async () => {
+    const { first, second } = await start();
+    await askForRefund(first);
+
+    await first.ask("Never mind");
+    const call = await nextModelCall();
+    expect(call.roles).toEqual(["user", "assistant", "tool", "user"]);
+    call.say("Fine").finish();
+    await expectShown([first, second], ["Refund", "Not refunded.", "Never mind", "Fine"]);
+  });
+
+  it("says that a stopped tool may have run, and goes on with the next question", async () => {
+    const { first, second } = await start();
+    await askForRefund(first);
+    await first.click("Approve");
+    await nextRefund();
+
+    await first.click("Stop");
+    const lines = ["Refund", "The call was interrupted. The tool may have run."];
+    await expectShown([first, second], lines);
+
+    await first.ask("Well?");
+    (await nextModelCall()).say("Unknown").finish();
+    await expectShown([first, second], [...lines, "Well?", "Unknown"]);
+  });
+
+  it("repeats an approved tool with the same key after its node fails, but not once the result is stored", async () => {
+    const { failAllNodes, first, second } = await start();
+    await askForRefund(first);
+    await first.click("Approve");
+    const { key } = await nextRefund();
+
+    // The task can move more than once, so only its latest attempt counts.
+    await failAllNodes();
+    await until(() => {
+      for (const refund of refunds) refund.finish();
+      return modelCalls.some(({ request }) => !request.abortSignal?.aborted);
+    }, "the tool has run again");
+    expect(new Set(refunds.splice(0).map((refund) => refund.key))).toEqual(new Set([key]));
+
+    const latestCall = () =>
+      until(
+        () => modelCalls.splice(0).find(({ request }) => !request.abortSignal?.aborted),
+        "the model is asked",
+      );
+    (await latestCall()).say("Half a sen");
+    await expectShown([first, second], ["Refund", "Order 17 is refunded.", "Half a sen", "[Stop]"]);
+
+    await failAllNodes();
+    const call = (await latestCall()).say("Anew");
+    expect(call.roles).toEqual(["user", "assistant", "tool"]);
+    await expectShown([first, second], ["Refund", "Order 17 is refunded.", "Anew", "[Stop]"]);
+
+    call.finish();
+    await expectShown([first, second], ["Refund", "Order 17 is refunded.", "Anew"]);
+  });
+
+  it("shows an error of the model in all tabs, and tries again without repeating the tool", async () => {
+    const logged = vi.spyOn(console, "error").mockImplementation(() => {});
+    const { open, first, second } = await start();
+    await askForRefund(first);
+    await first.click("Approve");
+    (await nextRefund()).finish();
+
+    const cause = new Error("the key is invalid");
+    (await nextModelCall()).say("Half").fail(cause);
+    const tabs = [first, second, await open()];
+    await expectShown(tabs, ["Refund", "Order 17 is refunded.", "Half", "answer failed", "[Try again]"]);
+    expect(logged).toHaveBeenCalledWith(cause);
+
+    await second.click("Try again");
+    (await nextModelCall()).say("Whole").finish();
+    await expectShown(tabs, ["Refund", "Order 17 is refunded.", "Whole"]);
+  });
+
+  it("ends an answer at the size limit, and refuses a question that does not fit", async () => {
+    const { open, first, second } = await start();
+    const long = "é".repeat(99_500);
+    await first.ask("Write");
+    const call = (await nextModelCall()).say(long);
+    await expectShown([first, second], ["Write", long, "[Stop]"]);
+
+    const more = "x".repeat(1_000);
+    call.say(more);
+    await expectShown([first, second], ["Write", long, "chat is full"]);
+    await until(() => call.request.abortSignal?.aborted, "the model is aborted");
+
+    await first.ask(more);
+    await expectShown([first], ["Write", long, more, "chat is full"]);
+    await expectShown([second, await open()], ["Write", long, "chat is full"]);
+  });
+
+  it("lets no other user read or push", async () => {
+    const { open, first } = await start();
+    await askForRefund(first);
+
+    const bob = await open("ada", "bob");
+    await expectShown([bob, await open("ada:work", "ada")], ["unauthorized"]);
+
+    await bob.ask("Mine");
+    await expectShown([bob], ["Mine", "unauthorized"]);
+    await expectShown([await open()], ["Refund", "Refund order 17?", "[Approve]", "[Deny]"]);
+  });
+});
