@@ -6,7 +6,7 @@ type Prompt = Parameters<Model["doStream"]>[0]["prompt"];
 type Stream = Awaited<ReturnType<Model["doStream"]>>["stream"];
 type Output = Stream extends ReadableStream<infer Part> ? Part : never;
 
-const introduction = `Process ${process.pid} writes this answer. It is no model, but a \
+const introduction = `Process ${process.pid} writes this answer. It is not a model, but a \
 small script. Reload the page: the text is still here, and goes on. Open the address in a \
 second tab: both show the same, and either can stop the answer. Kill the process with \
 kill -9: after about six seconds, another node writes the answer again. Or ask me to refund \
