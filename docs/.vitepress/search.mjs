@@ -11,7 +11,7 @@
 const boostDocument = (id, _term, { titles = [] } = {}) => {
   if (id.includes("/decisions/")) return 0.05;
   if (/^\/(architecture|simulator|checker|benchmarks|deployment-tests)\b/.test(id)) return 0.3;
-  if (/^\/(api|pages|performance|glossary)\b/.test(id)) return 0.3;
+  if (/^\/(api|pages|performance|protocol|glossary)\b/.test(id)) return 0.3;
   return titles.length === 0 ? 3 : 1;
 };
 
