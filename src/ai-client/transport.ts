@@ -2,7 +2,10 @@ import {
   actions,
   type ChatState,
   type Chunk,
+  isDecided,
   type Message,
+  needsDecision,
+  type Part,
   questionIdOf,
   reasons,
 } from "../ai/chat-state.js";
@@ -15,6 +18,7 @@ import { MessageChunks } from "./message-chunks.js";
 /** What the transport uses of the result of `useChat`. */
 interface Chat<Shown> {
   readonly status: string;
+  readonly messages: readonly unknown[];
   setMessages(messages: Shown[]): void;
   resumeStream(): Promise<void>;
 }
@@ -53,7 +57,10 @@ class Transport {
   #chat: Chat<Message> | undefined = undefined;
   /** The request of the SDK that is under way. It is aborted when it ends, for any reason. */
   #request: AbortController | undefined = undefined;
-  #pendingStops = 0;
+  /** Stops and decisions that were pushed outside a request, and have no reply yet. */
+  #pendingPushes = 0;
+  /** The chat's answer whose decisions were last pushed in that way. */
+  #decided: Message | undefined = undefined;
   #isCatchUpDue = false;
   /** The answer whose stream the SDK has refused. */
   #unreadableId: string | undefined = undefined;
@@ -86,9 +93,13 @@ class Transport {
     const last = messages.findLast(({ role, parts }) => role === "user" || parts.length > 0);
     if (last === undefined) throw new Error("the chat has no message to send");
 
+    const replacesRequest = this.#request !== undefined;
     const request = this.#begin(messages, abortSignal);
     try {
       const start = await this.#send(last, abortSignal);
+
+      // The end of the replaced request has made the SDK report `ready`. Only a new request corrects that, so `#catchUp` takes over.
+      if (replacesRequest) request.abort();
       request.signal.throwIfAborted();
       return this.#streamFrom(start, request);
     } catch (cause) {
@@ -96,7 +107,7 @@ class Transport {
       if (!(cause instanceof ChannelError)) throw cause;
 
       // Another tab has decided first. That is no error: the chat shows what became of the call.
-      const hasDecided = last.parts.some(({ state }) => state === "approval-responded");
+      const hasDecided = last.parts.some(isDecided);
       if (hasDecided && cause.reason === reasons.notWaiting) {
         this.#shown.messages = undefined;
         this.#shown.problem = undefined;
@@ -140,13 +151,22 @@ class Transport {
     const { id, role, parts } = last;
 
     if (role === "assistant") {
-      const approvals = parts.flatMap(({ approval }) => approval ?? []);
-      await this.#room.push(actions.continue, { id, approvals }, { signal });
+      const hasOwnOutput = (part: Part) =>
+        part.state?.startsWith("output-") && this.#storedCall(part)?.state === "input-available";
+      if (parts.some(hasOwnOutput))
+        throw new Error("addToolOutput is not supported: give the tool an execute function on the server");
+
+      await this.#room.push(actions.continue, decisionsOf(last), { signal });
       return last;
     }
 
     const reply = await this.#room.push(actions.ask, { id, parts }, { signal });
     return emptyAnswer(Object(reply).id);
+  }
+
+  /** The room's version of a tool call in the latest answer. */
+  #storedCall({ toolCallId }: Part): Part | undefined {
+    return this.#state?.messages.at(-1)?.parts.find((part) => part.toolCallId === toolCallId);
   }
 
   /** Begins a request in place of the earlier one. */
@@ -160,7 +180,8 @@ class Transport {
 
       // The SDK also aborts right before it resumes anew, and version 7 right before its component unmounts. Neither stops the model.
       queueMicrotask(() => {
-        if (this.#chat !== undefined && this.#request === undefined) this.#stop(questionIdOf(messages));
+        if (this.#chat !== undefined && this.#request === undefined)
+          this.#pushAndCatchUp(actions.stop, { questionId: questionIdOf(messages) });
       });
     };
     stopSignal?.addEventListener("abort", onStop);
@@ -173,15 +194,28 @@ class Transport {
     return request;
   }
 
-  #stop(questionId: string | undefined): void {
+  #pushAndCatchUp(action: string, payload: object): void {
     const settled = (): void => {
-      this.#pendingStops--;
+      this.#pendingPushes--;
+      this.#shown.messages = undefined;
       this.#scheduleCatchUp();
     };
 
-    // If the push fails, the chat shows that the answer goes on.
-    this.#pendingStops++;
-    this.#room.push(actions.stop, { questionId }).then(settled, settled);
+    // If the push fails, the chat shows that the answer goes on, or that the call still waits.
+    this.#pendingPushes++;
+    this.#room.push(action, payload).then(settled, settled);
+  }
+
+  /** The SDK sends decisions only when all calls have one. Until then, a reload would lose a denial, and another tab could approve. */
+  #pushNewDecisions(chat: Chat<Message>): void {
+    const answer = chat.messages.at(-1) as Message | undefined; // The chat has messages of the SDK.
+    if (answer === undefined || answer === this.#decided) return;
+
+    const storedCalls = answer.parts.filter(isDecided).flatMap((part) => this.#storedCall(part) ?? []);
+    if (!storedCalls.some(needsDecision)) return;
+
+    this.#decided = answer;
+    this.#pushAndCatchUp(actions.continue, decisionsOf(answer));
   }
 
   /** The changes of the room's answer after `start`. */
@@ -247,10 +281,13 @@ class Transport {
 
   #catchUp(): void {
     const chat = this.#chat;
-    if (chat === undefined || this.#request !== undefined || this.#pendingStops > 0) return;
+    if (chat === undefined || this.#request !== undefined) return;
     if (chat.status === "submitted" || chat.status === "streaming") return;
 
-    // Only after a change in the room, so that a refused question and unsent approvals stay on the page.
+    this.#pushNewDecisions(chat);
+    if (this.#pendingPushes > 0) return;
+
+    // Only after a change in the room, so that a refused question stays on the page.
     const state = this.#state;
     if (state !== undefined && state.messages !== this.#shown.messages) {
       this.#shown.messages = state.messages;
@@ -263,6 +300,10 @@ class Transport {
     const isReadable = state?.messages.at(-1)?.id !== this.#unreadableId;
     if ((isWriting && isReadable) || problem !== this.#shown.problem) void chat.resumeStream();
   }
+}
+
+function decisionsOf({ id, parts }: Message): object {
+  return { id, approvals: parts.flatMap(({ approval }) => approval ?? []) };
 }
 
 function emptyAnswer(id: string): Message {

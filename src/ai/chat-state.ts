@@ -54,6 +54,12 @@ export const isText = (part: Part): boolean => part.type === "text" || part.type
 /** Whether a part is the call of a tool, in any state. */
 export const isToolCall = (part: Part): boolean => part.toolCallId !== undefined;
 
+/** Whether a tool call waits for the user to approve or deny it. */
+export const needsDecision = (part: Part): boolean => part.state === "approval-requested";
+
+/** Whether the user has approved or denied a tool call that has no result yet. */
+export const isDecided = (part: Part): boolean => part.state === "approval-responded";
+
 /** The id of the latest message of the user. */
 export function questionIdOf(messages: readonly Message[]): string | undefined {
   return messages.findLast(({ role }) => role === "user")?.id;

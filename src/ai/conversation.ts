@@ -1,7 +1,7 @@
 /** Changes of a stored conversation. Each leaves messages that a model accepts: providers refuse a tool call without a result. */
 
 import type { Room } from "../runtime/session/room-types.js";
-import { type ChatState, isText, isToolCall, type Message, type Part } from "./chat-state.js";
+import { type ChatState, isDecided, isText, isToolCall, type Message, type Part } from "./chat-state.js";
 
 /** The room of a chat, in an action or an update. */
 export type ChatRoom = Room<ChatState<Message>, object>;
@@ -32,7 +32,6 @@ export function interrupt(room: ChatRoom, status: "stopped" | "failed" | "full")
  * this keeps everything up to the last result or decision of the user.
  */
 export function partsToContinue(parts: readonly Part[]): Part[] {
-  const isDecided = (part: Part) => part.state === "approval-responded";
   // A tool that the provider runs is in the middle of the model's turn.
   const last = parts.findLastIndex((part) => isDecided(part) || (hasResult(part) && !part.providerExecuted));
 

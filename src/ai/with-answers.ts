@@ -2,7 +2,15 @@ import { invalid } from "../runtime/options/option-checks.js";
 import { error, type HandlerResult } from "../runtime/result.js";
 import type { AnyChannel, Channel } from "../runtime/session/channel-definition.js";
 import type { RoomTypes } from "../runtime/session/room-types.js";
-import { actions, type ChatState, type Message, type Part, questionIdOf, reasons } from "./chat-state.js";
+import {
+  actions,
+  type ChatState,
+  type Message,
+  needsDecision,
+  type Part,
+  questionIdOf,
+  reasons,
+} from "./chat-state.js";
 import { answerTask, bytesOf, type ChatRoom, interrupt, partsToContinue } from "./conversation.js";
 import { type AnswerOptions, type Settings, writeAnswer } from "./write-answer.js";
 
@@ -107,21 +115,32 @@ function continueAnswer(room: ChatRoom, payload: unknown, settings: Settings): H
   if (answer?.role !== "assistant" || answer.id !== id || status === "writing") return nothingToContinue;
   if (status === "full") return error({ reason: reasons.full });
 
-  const waiting = answer.parts.filter(({ state }) => state === "approval-requested");
+  const waiting = answer.parts.filter(needsDecision);
   if (waiting.length === 0 && status !== "failed") return nothingToContinue;
 
-  for (const part of waiting) {
-    const { approval } = part;
-    const { approved, reason } = fieldsOf(approvals.find((given) => fieldsOf(given).id === approval?.id));
-    if (approval === undefined || typeof approved !== "boolean") return error({ reason: "approval missing" });
+  for (const part of waiting) storeDecision(part, approvals);
 
-    part.state = "approval-responded";
-    approval.approved = approved;
-    if (typeof reason === "string") approval.reason = reason;
+  const undecided = answer.parts.filter(needsDecision);
+  if (undecided.length === 0) {
+    answer.parts = partsToContinue(answer.parts);
+    return startAnswer(room, settings);
   }
 
-  answer.parts = partsToContinue(answer.parts);
-  return startAnswer(room, settings);
+  // The model waits for the other calls. The room keeps the decisions so far, so that no other tab can overrule them.
+  if (undecided.length === waiting.length) return error({ reason: "approval missing" });
+  if (bytesOf(messages) > settings.bytesMax) return error({ reason: reasons.full });
+  return { id: answer.id };
+}
+
+/** Leaves the call waiting if `approvals` has no decision on it. */
+function storeDecision(call: Part, approvals: readonly unknown[]): void {
+  const { approval } = call;
+  const { approved, reason } = fieldsOf(approvals.find((given) => fieldsOf(given).id === approval?.id));
+  if (approval === undefined || typeof approved !== "boolean") return;
+
+  call.state = "approval-responded";
+  approval.approved = approved;
+  if (typeof reason === "string") approval.reason = reason;
 }
 
 function startAnswer(room: ChatRoom, { bytesMax }: Settings): HandlerResult {

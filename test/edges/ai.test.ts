@@ -187,6 +187,17 @@ describe("chatTransport", () => {
     await eventually(chat).toMatchObject({ status: "ready", messages });
   });
 
+  it("says that a page cannot give the output of a tool", async () => {
+    const { chat, answer } = await start();
+    const sent = chat().sendMessage({ text: "A" });
+    (await answer(askingForApproval.slice(0, 1))).output.close();
+    await sent;
+
+    await chat().addToolOutput({ tool: "pay", toolCallId: "c", output: 1 });
+    await chat().sendMessage();
+    await eventually(() => chat().error?.message).toContain("addToolOutput is not supported");
+  });
+
   it("does not loop if a callback of the page throws", async () => {
     const onData = vi.fn(() => expect.fail("a fault of the page"));
     const { chat, answer } = await start({ onData });
@@ -262,6 +273,30 @@ describe("withAnswers", () => {
     const approval = { id: "a", approved: false, reason: "too much" };
     expect((await answer([])).messages[1]?.parts).toEqual([
       { type: "tool-pay", toolCallId: "c", state: "approval-responded", input: 5, approval },
+    ]);
+  });
+
+  it("keeps the denial of one call if a tab that has not seen it approves all", async () => {
+    const { raw, stored, answer } = await start();
+    const { id } = Object(await raw.push("chat_ask", question));
+    const { output } = await answer([
+      ...askingForApproval,
+      { type: "tool-input-available", toolCallId: "d", toolName: "pay", input: 6 },
+      { type: "tool-approval-request", toolCallId: "d", approvalId: "b" },
+    ]);
+    output.close();
+    await eventually(stored).toMatchObject({ answer: "done" });
+
+    const decide = (...approvals: object[]) => raw.push("chat_continue", { id, approvals });
+    const tooLong = { id: "a", approved: false, reason: "x".repeat(5_000) };
+    await expect(decide(tooLong)).rejects.toMatchObject({ reason: "chat is full" });
+    await decide({ id: "a", approved: false });
+    expect(await stored()).toMatchObject({ answer: "done" });
+
+    await decide({ id: "a", approved: true }, { id: "b", approved: true });
+    expect((await answer([])).messages[1]?.parts).toMatchObject([
+      { approval: { id: "a", approved: false } },
+      { approval: { id: "b", approved: true } },
     ]);
   });
 

@@ -142,7 +142,10 @@ describe("the AI chat, on three nodes", () => {
     await expectShown([first, second], ["Count", "One", "[Stop]"]);
 
     await { first, second }[name].ask("Spell");
-    const next = (await nextModelCall()).say("A");
+    const next = await nextModelCall();
+    await expectShown([first, second], ["Count", "One", "Spell", "[Stop]"]);
+
+    next.say("A");
     await expectShown([first, second], ["Count", "One", "Spell", "A", "[Stop]"]);
     await until(() => call.request.abortSignal?.aborted, "the first answer is aborted");
 
@@ -169,23 +172,29 @@ describe("the AI chat, on three nodes", () => {
     await expectShown(tabs, ["Refund", "Order 17 is refunded.", "Done"]);
   });
 
-  it("runs only the approved one of two calls", async () => {
-    const { first, second } = await start();
-    await first.ask("Both");
-    (await nextModelCall()).callRefund("1").callRefund("2").finish();
-    const buttons = ["[Approve]", "[Deny]"];
-    await expectShown(
-      [first, second],
-      ["Both", "Refund order 1?", "Refund order 2?", ...buttons, ...buttons],
-    );
+  it.each(["first", "second"] as const)(
+    "keeps a denial when the %s tab approves another call",
+    async (name) => {
+      const { open, first, second } = await start();
+      await first.ask("Both");
+      (await nextModelCall()).callRefund("1").callRefund("2").finish();
+      const buttons = ["[Approve]", "[Deny]"];
+      await expectShown(
+        [first, second],
+        ["Both", "Refund order 1?", "Refund order 2?", ...buttons, ...buttons],
+      );
 
-    await first.click("Deny");
-    await expectShown([first], ["Both", "One moment…", "Refund order 2?", ...buttons]);
-    await first.click("Approve");
-    (await nextRefund()).finish();
-    (await nextModelCall()).say("Done").finish();
-    await expectShown([first, second], ["Both", "Not refunded.", "Order 2 is refunded.", "Done"]);
-  });
+      await first.click("Deny");
+      await expectShown(
+        [first, second, await open()],
+        ["Both", "One moment…", "Refund order 2?", ...buttons],
+      );
+      await { first, second }[name].click("Approve");
+      (await nextRefund()).finish();
+      (await nextModelCall()).say("Done").finish();
+      await expectShown([first, second], ["Both", "Not refunded.", "Order 2 is refunded.", "Done"]);
+    },
+  );
 
   it("denies a waiting call when the user asks something else", async () => {
     const { first, second } = await start();
