@@ -99,7 +99,13 @@ export const interestCases: readonly PubSubCase[] = [
       await c.subscribe("room:join");
       a.publish("room:join", "from a");
       c.publish("room:join", "from c");
-      await until(() => c.received("room:join").includes("from a"), "the new node receives a message");
+      // Only the messages of one publisher have an order, so "from c" can overtake the last numbers.
+      for (const node of [b, c]) {
+        await until(
+          () => node.received("room:join").includes("from a"),
+          `${node.name} receives the last message`,
+        );
+      }
       for (const node of [a, b]) {
         await until(
           () => node.received("room:join").includes("from c"),
