@@ -150,8 +150,11 @@ export class Leadership implements Role {
   tick(): void {
     for (const peer of this.#asked) this.#ask(peer);
 
+    // The followers that confirmed the last entry may have gone. The others have it too, but were not asked.
+    const awaitsAck = this.#tail.size > 0 || !this.hasSecondCopy;
     const after = this.#end;
-    if (after === undefined || this.#tail.size === 0) return;
+    if (after === undefined || !awaitsAck) return;
+
     const poll: Log = { kind: "log", epoch: this.#epoch, after, entries: [], isConfirmed: true };
     for (const [peer, { isAdmitted }] of this.#followers) if (isAdmitted) this.#topic.send(peer, poll);
   }

@@ -1,0 +1,93 @@
+import { describe, expect, it } from "vitest";
+import { tickMs } from "../../../src/core/history/cluster.js";
+import { defaultLimits } from "../../../src/core/history/limits.js";
+import { TopicCopies } from "../../../src/core/history/topic-copies.js";
+
+/** Enough topics for each node to lead some. */
+const topics = Array.from({ length: 20 }, (_, at) => `chat:${at}`);
+
+/** Linked nodes whose frames arrive within a tick. */
+class Nodes {
+  readonly #running = new Map<string, TopicCopies>();
+  readonly #inTransit: (() => void)[] = [];
+  #nowMs = 0;
+  #epochs = 0;
+
+  start(name: string): TopicCopies {
+    const node = new TopicCopies(
+      {
+        name,
+        keeps: "chat:*",
+        now: () => this.#nowMs,
+        createEpoch: () => `e${++this.#epochs}`,
+        isSearching: () => false,
+        subscribed: () => [],
+        send: (peer, topic, frame) => {
+          this.#inTransit.push(() => this.#running.get(peer)?.onFrame(name, topic, frame));
+        },
+        deliver: () => {},
+        missed: (topic) => expect.fail(`${name} has missed messages of ${topic}`),
+      },
+      defaultLimits,
+    );
+
+    for (const [otherName, other] of this.#running) {
+      other.onLinked(name);
+      node.onLinked(otherName);
+    }
+    this.#running.set(name, node);
+    return node;
+  }
+
+  end(name: string): void {
+    this.#running.delete(name);
+    for (const other of this.#running.values()) other.onLost(name);
+  }
+
+  pass(durationMs: number): void {
+    for (let passedMs = 0; passedMs < durationMs; passedMs += tickMs) {
+      this.#nowMs += tickMs;
+      for (const node of this.#running.values()) node.tick();
+      while (this.#inTransit.length > 0) this.#inTransit.shift()?.();
+    }
+  }
+}
+
+/** Four nodes have all topics, so one follower of each topic has not been asked to confirm its only message. */
+function withQuietTopics() {
+  const nodes = new Nodes();
+  const started = { a: nodes.start("a"), b: nodes.start("b"), c: nodes.start("c"), d: nodes.start("d") };
+  nodes.pass(2_000);
+
+  for (const node of Object.values(started)) for (const topic of topics) node.open(topic);
+  nodes.pass(1_000);
+
+  for (const topic of topics) started.a.publish(topic, { id: "only", data: new Uint8Array(1) }, () => {});
+  nodes.pass(1_000);
+  return { nodes, ...started };
+}
+
+describe("when the nodes go that confirmed the last message of a quiet topic", () => {
+  it("the second one hands over without waiting for another message", () => {
+    const { nodes, a, b } = withQuietTopics();
+    a.leave();
+    nodes.pass(1_000);
+    nodes.end("a");
+
+    b.leave();
+    nodes.pass(1_000);
+    expect(b.isHandedOver).toBe(true);
+  });
+
+  it("a new node becomes ready without waiting for another message", () => {
+    const { nodes } = withQuietTopics();
+    for (const name of ["a", "b"]) {
+      nodes.end(name);
+      nodes.pass(6_000);
+    }
+
+    const added = nodes.start("e");
+    nodes.pass(2_000);
+    expect(added.isReady).toBe(true);
+  });
+});
