@@ -75,7 +75,11 @@ export class ClientChannel {
   joinPayload(): string {
     const { join, history } = this.#world.plan.topics;
     const payload = fillJson(join, this.#values());
-    return JSON.stringify(history ? Object.assign({}, payload, { since: this.position }) : payload);
+    if (!history) return JSON.stringify(payload);
+
+    // Without a name, the server recognises a repeated push by its payload, and the stamp in that differs.
+    const name = `${this.#world.run}-${this.#client}`;
+    return JSON.stringify(Object.assign({}, payload, { since: `${this.position},${name}` }));
   }
 
   /** The payload of the presence event, as JSON. */
