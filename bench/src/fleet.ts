@@ -11,7 +11,7 @@ import { table } from "./stats.js";
 
 const BALANCERS = ["haproxy", "embedded"];
 const CONNECTIONS = 8_000;
-const KILLS = 50;
+const KILLS = 20;
 /** The interval at which each client publishes, and the size of the rooms. */
 const THINK_TIME_S = 60;
 const ROOM = 20;

@@ -27,8 +27,8 @@ export interface FleetEvent {
 }
 
 const killNode = fileURLToPath(new URL("./kill-node.js", import.meta.url));
-/** Time for a killed node to restart. */
-const killEveryS = 8;
+/** Time for a killed node to restart and become ready, while its clients reconnect on the same cores. */
+const killEveryS = 15;
 /** Time for a deploy of three nodes with 8,000 clients. */
 const deployS = 75;
 

@@ -1,5 +1,4 @@
 import { execFileSync } from "node:child_process";
-import { setTimeout as pause } from "node:timers/promises";
 import { simurgh } from "./fleet.js";
 
 /** The part of `simurgh nodes --json` that is needed here. */
@@ -9,9 +8,6 @@ interface Node {
   readonly ready: boolean;
 }
 
-/** A new node has linked itself and copied the histories after this time. */
-const settledMs = 2_000;
-
 function readyNodes(port: string): Node[] {
   const text = execFileSync(process.execPath, [simurgh, "nodes", "--json", "--port", port], {
     encoding: "utf8",
@@ -20,12 +16,15 @@ function readyNodes(port: string): Node[] {
   return (JSON.parse(text) as Node[]).filter(({ ready }) => ready);
 }
 
-/** Kills a random node of a fleet of three, when all are ready. Argument: the port of the fleet. */
+/**
+ * Kills a random node of a fleet of three. Argument: the port of the fleet.
+ *
+ * It fails instead of waiting for a node that is not ready: the next kill could catch up, and the history covers one failure at a time.
+ */
 const [, , port = ""] = process.argv;
-while (readyNodes(port).length < 3) await pause(250);
-await pause(settledMs);
 const nodes = readyNodes(port);
 const victim = nodes[Math.floor(Math.random() * nodes.length)];
-if (victim === undefined) throw new Error("no node is ready");
+if (victim === undefined || nodes.length < 3) throw new Error(`only ${nodes.length} of 3 nodes are ready`);
+
 process.kill(victim.pid, "SIGKILL");
 console.log(`killed ${victim.name}`);
