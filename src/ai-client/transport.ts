@@ -42,7 +42,10 @@ export interface RoomChatTransport {
   reconnectToStream(options: object): Promise<ReadableStream<never> | null>;
 }
 
-/** The transport of one `useChat`, for a topic whose channel uses `withAnswers`. See docs/recipes/ai-chat.md. */
+/**
+ * The transport of one `useChat`, for a topic whose channel uses `withAnswers`. If the topic can change, use it as the `key` of the
+ * component: `useChat` switches to the next transport while the previous chat is still shown. See docs/recipes/ai-chat.md.
+ */
 export function chatTransport<App>(client: Client<App>, topic: TopicOf<ChannelsOf<App>>): RoomChatTransport {
   const transport: unknown = new Transport(createChannelBinding(client, topic, () => undefined));
   return transport as RoomChatTransport; // The messages and chunks are those of the SDK.

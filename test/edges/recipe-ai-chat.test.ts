@@ -1,6 +1,14 @@
 /** Runs docs/recipes/ai-chat.md as it is printed, except for its model and shop. `test/browser/ai-stream.test.ts` kills real processes. */
 import { join } from "node:path";
-import { createElement, type FunctionComponent, type ReactElement, StrictMode } from "react";
+import {
+  createElement,
+  type FunctionComponent,
+  lazy,
+  type ReactElement,
+  StrictMode,
+  startTransition,
+  useState,
+} from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { phoenixToken } from "../../src/index.js";
 import { modelCalls, nextModelCall, nextRefund, refunds } from "../support/ai-services.js";
@@ -16,6 +24,21 @@ const secret = "a secret that signs the tokens of users";
 const tokens = phoenixToken({ secret, salt: "user" });
 const services = `export * from ${JSON.stringify(join(root, "test/support/ai-services.ts"))};`;
 
+const NeverLoaded = lazy(() => new Promise<never>(() => {}));
+
+/** Shows chat 1. Its link begins a navigation to chat 2, which React renders but does not show, because that page keeps loading. */
+function Router({ ChatPage }: { ChatPage: FunctionComponent<{ id: string }> }) {
+  const [id, setId] = useState("1");
+
+  return createElement(
+    "div",
+    null,
+    createElement("a", { onClick: () => startTransition(() => setId("2")) }),
+    createElement(ChatPage, { id }),
+    id === "2" && createElement(NeverLoaded),
+  );
+}
+
 /** Starts the nodes, and opens Ada's chat in two tabs. A tab is a section of one document, with its own client. */
 async function start() {
   const cluster = await RecipeCluster.start("ai-chat", "server.ts", { "services.ts": services });
@@ -30,7 +53,7 @@ async function start() {
     const index = sections.length;
     const ChatPage = chatPage(owner, async () => tokens.sign(signedIn));
     sections.push(
-      createElement("section", { key: index, id: `tab-${index}` }, createElement(ChatPage, { id: "1" })),
+      createElement("section", { key: index, id: `tab-${index}` }, createElement(Router, { ChatPage })),
     );
     await render();
 
@@ -44,6 +67,7 @@ async function start() {
 
     return {
       click,
+      beginNavigation: () => section.querySelector("a")?.click(),
       /** The paragraphs, and then the buttons that can be pressed, except "Ask". */
       read: () => [
         ...[...section.querySelectorAll("p, aside")].map(({ textContent }) =>
@@ -119,6 +143,15 @@ describe("the AI chat, on three nodes", () => {
     expect(next.roles).toEqual(["user", "assistant", "user"]);
     next.say("Three").finish();
     await expectShown([reloaded, second, await open()], ["Count", "One, two", "More", "Three"]);
+  });
+
+  it("does not mix two chats while a navigation from one to the other is pending", async () => {
+    const { first, second } = await start();
+    first.beginNavigation();
+
+    await second.ask("Count");
+    (await nextModelCall()).say("One");
+    await expectShown([first, second], ["Count", "One", "[Stop]"]);
   });
 
   it.each(["first", "second"] as const)(

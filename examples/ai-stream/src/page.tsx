@@ -19,7 +19,8 @@ const root = createRoot(main);
 function showChat(): void {
   if (location.hash === "") history.replaceState(null, "", `#${crypto.randomUUID()}`);
 
-  root.render(<Chat client={client} topic={`assistant:${user}:${location.hash.slice(1)}`} />);
+  const id = location.hash.slice(1);
+  root.render(<Chat key={id} client={client} topic={`assistant:${user}:${id}`} />);
 }
 
 addEventListener("hashchange", showChat);
