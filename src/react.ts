@@ -1,6 +1,10 @@
 /** Hooks for React, on `simurgh/client`. */
 
-export type { Room } from "./bindings/channel-binding.js";
+export type {
+  BoundChannel,
+  /** @deprecated Use `BoundChannel`. */
+  BoundChannel as Room,
+} from "./bindings/channel-binding.js";
 export {
   useChannel,
   useConnectionError,

@@ -1,7 +1,9 @@
 /** Stores for components of Svelte, on `simurgh/client`. */
 
 export {
-  type Room,
+  type BoundChannel,
+  /** @deprecated Use `BoundChannel`. */
+  type BoundChannel as Room,
   useChannel,
   useConnectionError,
   useConnectionStatus,

@@ -1,7 +1,9 @@
 /** Composables for components of Vue, on `simurgh/client`. */
 
 export {
-  type Room,
+  type BoundChannel,
+  /** @deprecated Use `BoundChannel`. */
+  type BoundChannel as Room,
   useChannel,
   useConnectionError,
   useConnectionStatus,

@@ -30,24 +30,24 @@ export type PresentEntries<Meta, Fields> = readonly (PresentEntry<Meta> & Fields
 export type TypesAt<App, Topic> = ChannelAt<ChannelsOf<App>, Topic>;
 
 /** What a page can do in a topic. */
-export interface RoomActions<Types> extends Pick<ClientChannel<Types>, "push"> {
+export interface ChannelActions<Types> extends Pick<ClientChannel<Types>, "push"> {
   /**
    * Joins the topic again now, also after a refusal. `params` override those of the same name, in this join and in later ones.
-   * Resolves with the reply. Rejects with a {@link ChannelError}, which is also the `error` of the room.
+   * Resolves with the reply. Rejects with a {@link ChannelError}, which is also the `error` of the channel.
    */
   rejoin(params?: Partial<NonNullable<JoinArguments<Types>[0]>>): Promise<Joined<Types>>;
 }
 
 /** A topic at one moment. Without a topic, `topic` is empty and `status` is `closed`. */
-export interface Room<Types>
+export interface BoundChannel<Types>
   extends Pick<ClientChannel<Types>, "topic" | "status" | "reply" | "error" | "state" | "hasEnded">,
-    RoomActions<Types> {
+    ChannelActions<Types> {
   /** @internal */
   readonly methods: ChannelMethods;
 }
 
 /** A topic that is joined while this binding, or one of the bindings that it returns, has a subscriber. */
-export interface ChannelBinding<Types> extends Binding<Room<Types>>, RoomActions<Types> {
+export interface ChannelBinding<Types> extends Binding<BoundChannel<Types>>, ChannelActions<Types> {
   /** Calls `listener` for each event, and keeps the topic joined, until the returned function is called. */
   on<Event extends EventName<Types>>(
     event: Event,
@@ -80,7 +80,7 @@ export interface ChannelMethods {
   presence(): Binding<readonly unknown[]>;
 }
 
-interface UntypedRoom extends Pick<ChannelMethods, "push" | "rejoin"> {
+interface UntypedSnapshot extends Pick<ChannelMethods, "push" | "rejoin"> {
   readonly topic: string;
   readonly status: ChannelStatus;
   readonly reply: unknown;
@@ -90,7 +90,7 @@ interface UntypedRoom extends Pick<ChannelMethods, "push" | "rejoin"> {
   readonly methods: ChannelMethods;
 }
 
-export type UntypedChannelBinding = Binding<UntypedRoom> & ChannelMethods;
+export type UntypedChannelBinding = Binding<UntypedSnapshot> & ChannelMethods;
 
 /**
  * A binding of a topic. Bindings of the same topic share one join, with the params of the first one. The topic is left one second after
@@ -119,7 +119,7 @@ export function createChannelBinding(
   });
 }
 
-/** `push` and `rejoin` of a room whose topic can change. They call the binding that `getBinding` returns at that moment. */
+/** `push` and `rejoin` of a channel whose topic can change. They call the binding that `getBinding` returns at that moment. */
 export function actionsOf(getBinding: () => ChannelMethods): Pick<ChannelMethods, "push" | "rejoin"> {
   return {
     push: (event, payload, options) => getBinding().push(event, payload, options),
@@ -162,22 +162,25 @@ function bindingOfTopic(
     presence: () => presenceBinding(lease),
     on: (event, listener) => stopAll(channel.on(event, listener), lease.hold()),
     onHistory: (listener) => stopAll(channel.onHistory(listener), lease.hold()),
-    eventList: (event, max = 1_000) => createEventList({ client, room: lease, getParams, event, max }),
+    eventList: (event, max = 1_000) => createEventList({ client, parent: lease, getParams, event, max }),
   };
-  return { ...roomBinding(createRoom(topic, "joining", methods), lease), ...methods };
+  return { ...snapshotBinding(createSnapshot(topic, "joining", methods), lease), ...methods };
 }
 
 /** The state of a channel. It is `initial` as long as nothing holds the lease. */
-function roomBinding(initial: UntypedRoom, lease: ChannelLease): Binding<UntypedRoom> {
+function snapshotBinding(initial: UntypedSnapshot, lease: ChannelLease): Binding<UntypedSnapshot> {
   const { channel } = lease;
-  let room = initial;
+  let snapshot = initial;
 
-  function get(): UntypedRoom {
+  function get(): UntypedSnapshot {
     const { status, reply, error, state, hasEnded } = lease.state === "active" ? lease.shown : initial;
     const hasChanged =
-      status !== room.status || reply !== room.reply || error !== room.error || state !== room.state;
-    if (hasChanged) room = { ...room, status, reply, error, state, hasEnded };
-    return room;
+      status !== snapshot.status ||
+      reply !== snapshot.reply ||
+      error !== snapshot.error ||
+      state !== snapshot.state;
+    if (hasChanged) snapshot = { ...snapshot, status, reply, error, state, hasEnded };
+    return snapshot;
   }
 
   return createBinding({
@@ -207,10 +210,10 @@ function bindingWithoutTopic(): UntypedChannelBinding {
     eventList: () => constantBinding(emptyList),
     presence: () => constantBinding(emptyList),
   };
-  return { ...constantBinding(createRoom("", "closed", methods)), ...methods };
+  return { ...constantBinding(createSnapshot("", "closed", methods)), ...methods };
 }
 
-function createRoom(topic: string, status: ChannelStatus, methods: ChannelMethods): UntypedRoom {
+function createSnapshot(topic: string, status: ChannelStatus, methods: ChannelMethods): UntypedSnapshot {
   const { push, rejoin } = methods;
   return {
     topic,

@@ -4,8 +4,8 @@ import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.j
 
 interface EventListOptions {
   readonly client: UntypedClient;
-  /** The lease of the room that the list belongs to. */
-  readonly room: ChannelLease;
+  /** The lease of the channel that the list belongs to. */
+  readonly parent: ChannelLease;
   readonly getParams: () => Params;
   readonly event: string;
   readonly max: number;
@@ -13,7 +13,7 @@ interface EventListOptions {
 
 /** The latest events of a topic with one name. The list has no gaps: after a gap it starts again. */
 export function createEventList(options: EventListOptions): Binding<readonly unknown[]> {
-  const { client, room, getParams, event, max } = options;
+  const { client, parent, getParams, event, max } = options;
   const changes = new Listeners();
   let received: unknown[] = [];
   let published: readonly unknown[] = emptyList;
@@ -46,7 +46,7 @@ export function createEventList(options: EventListOptions): Binding<readonly unk
   }
 
   // A channel of its own, so that the list receives the messages that `since` asks for whenever it starts.
-  const lease = new ChannelLease(client, room.channel.topic, paramsWithSince, clear);
+  const lease = new ChannelLease(client, parent.channel.topic, paramsWithSince, clear);
   const { channel } = lease;
 
   channel.on(event, (payload) => {
@@ -61,7 +61,7 @@ export function createEventList(options: EventListOptions): Binding<readonly unk
   return createBinding({
     initial: emptyList,
     get: () => published,
-    // The room joins first, so that the join has its params unchanged.
-    watch: (changed) => stopAll(changes.add(changed), room.hold(), lease.hold()),
+    // The channel joins first, so that the join has its params unchanged.
+    watch: (changed) => stopAll(changes.add(changed), parent.hold(), lease.hold()),
   });
 }

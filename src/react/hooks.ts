@@ -1,11 +1,11 @@
 import { useEffect, useInsertionEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import type { Binding } from "../bindings/binding.js";
 import {
+  type BoundChannel,
   createChannelBinding,
   type EventName,
   type EventPayload,
   type PresentEntries,
-  type Room,
   type TypesAt,
 } from "../bindings/channel-binding.js";
 import { initialConnection } from "../bindings/connection-binding.js";
@@ -21,7 +21,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Topic | null | undefined,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
-): Room<TypesAt<App, Topic>> {
+): BoundChannel<TypesAt<App, Topic>> {
   const latestParams = useLatest(params);
   const binding = useMemo(
     () => createChannelBinding(client, topic, () => latestParams.current),
@@ -33,7 +33,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
 
 /** Calls `listener` for each event of a topic. */
 export function useEvent<Types, Event extends EventName<Types>>(
-  { methods }: Room<Types>,
+  { methods }: BoundChannel<Types>,
   event: Event,
   listener: (payload: EventPayload<Types, Event>) => void,
 ): void {
@@ -50,7 +50,7 @@ export function useEvent<Types, Event extends EventName<Types>>(
  * messages are missing: load again what the page has built from them.
  */
 export function useHistoryNotice(
-  { methods }: Pick<Room<unknown>, "methods">,
+  { methods }: Pick<BoundChannel<unknown>, "methods">,
   listener: (notice: HistoryEvent) => void,
 ): void {
   const latestListener = useLatest(listener);
@@ -62,7 +62,7 @@ export function useHistoryNotice(
  * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
  */
 export function useEventList<Types, Event extends EventName<Types>>(
-  { methods }: Room<Types>,
+  { methods }: BoundChannel<Types>,
   event: Event,
   max?: number,
 ): readonly EventPayload<Types, Event>[] {
@@ -73,7 +73,7 @@ export function useEventList<Types, Event extends EventName<Types>>(
 /** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
 export function usePresence<Meta = PresenceMeta, Fields = unknown>({
   methods,
-}: Pick<Room<unknown>, "methods">): PresentEntries<Meta, Fields> {
+}: Pick<BoundChannel<unknown>, "methods">): PresentEntries<Meta, Fields> {
   const presence = useMemo(() => methods.presence(), [methods]);
   return useBinding(presence);
 }

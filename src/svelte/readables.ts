@@ -4,12 +4,12 @@ import { derived, get, type Readable, readable, writable } from "svelte/store";
 import type { Binding } from "../bindings/binding.js";
 import {
   actionsOf,
+  type ChannelActions,
+  type BoundChannel as ChannelSnapshot,
   createChannelBinding,
   type EventName,
   type EventPayload,
   type PresentEntries,
-  type RoomActions,
-  type Room as RoomState,
   type TypesAt,
   type UntypedChannelBinding,
 } from "../bindings/channel-binding.js";
@@ -22,8 +22,8 @@ import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../clie
 /** A value, a store, or in Svelte 5 a function that reads state. */
 type Source<Value> = Value | Readable<Value> | (() => Value);
 
-/** A topic, as a store: `$room.status`, `$room.reply`, `$room.error`, `$room.state`. */
-export interface Room<Types> extends Readable<RoomState<Types>>, RoomActions<Types> {
+/** A topic, as a store: `$channel.status`, `$channel.reply`, `$channel.error`, `$channel.state`. */
+export interface BoundChannel<Types> extends Readable<ChannelSnapshot<Types>>, ChannelActions<Types> {
   /** @internal */
   readonly current: Readable<UntypedChannelBinding>;
 }
@@ -36,29 +36,29 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Source<Topic | null | undefined>,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
-): Room<TypesAt<App, Topic>> {
+): BoundChannel<TypesAt<App, Topic>> {
   const bindingOf = memoizeLast((name?: string | null) => createChannelBinding(client, name, () => params));
   const topics = toReadable(topic);
   const current = derived(topics, bindingOf);
   // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
   const getBinding = () => bindingOf(typeof topic === "function" ? topic() : get(topics));
 
-  const room: unknown = {
+  const channel: unknown = {
     ...useBinding(current),
     ...actionsOf(getBinding),
     current,
   };
-  return room as Room<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
+  return channel as BoundChannel<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
 }
 
 /** Calls `listener` for each event of a topic, while the component is mounted. */
 export function useEvent<Types, Event extends EventName<Types>>(
-  room: Room<Types>,
+  channel: BoundChannel<Types>,
   event: Event,
   listener: (payload: EventPayload<Types, Event>) => void,
 ): void {
   // The server sends this event with this payload.
-  whileMounted(room.current, (binding) => binding.on(event, listener as (payload: unknown) => void));
+  whileMounted(channel.current, (binding) => binding.on(event, listener as (payload: unknown) => void));
 }
 
 /**
@@ -66,10 +66,10 @@ export function useEvent<Types, Event extends EventName<Types>>(
  * messages are missing: load again what the page has built from them.
  */
 export function useHistoryNotice(
-  room: Pick<Room<unknown>, "current">,
+  channel: Pick<BoundChannel<unknown>, "current">,
   listener: (notice: HistoryEvent) => void,
 ): void {
-  whileMounted(room.current, (binding) => binding.onHistory(listener));
+  whileMounted(channel.current, (binding) => binding.onHistory(listener));
 }
 
 /**
@@ -77,19 +77,19 @@ export function useHistoryNotice(
  * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
  */
 export function useEventList<Types, Event extends EventName<Types>>(
-  room: Room<Types>,
+  channel: BoundChannel<Types>,
   event: Event,
   max?: number,
 ): Readable<readonly EventPayload<Types, Event>[]> {
-  const list = useBinding(derived(room.current, (binding) => binding.eventList(event, max)));
+  const list = useBinding(derived(channel.current, (binding) => binding.eventList(event, max)));
   return list as Readable<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
 }
 
 /** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
 export function usePresence<Meta = PresenceMeta, Fields = unknown>(
-  room: Pick<Room<unknown>, "current">,
+  channel: Pick<BoundChannel<unknown>, "current">,
 ): Readable<PresentEntries<Meta, Fields>> {
-  const presence = useBinding(derived(room.current, (binding) => binding.presence()));
+  const presence = useBinding(derived(channel.current, (binding) => binding.presence()));
   return presence as Readable<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
 }
 

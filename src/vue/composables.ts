@@ -2,11 +2,11 @@ import { type ComputedRef, computed, type Ref, shallowRef, unref, watch, watchPo
 import type { Binding } from "../bindings/binding.js";
 import {
   actionsOf,
+  type ChannelActions,
   createChannelBinding,
   type EventName,
   type EventPayload,
   type PresentEntries,
-  type RoomActions,
   type TypesAt,
   type UntypedChannelBinding,
 } from "../bindings/channel-binding.js";
@@ -25,7 +25,7 @@ type Source<Value> = Value | Readonly<Ref<Value>> | (() => Value);
 type Sources<Arguments> = { [Index in keyof Arguments]: Source<Arguments[Index]> };
 
 /** A topic, as refs that can be destructured. Without a topic, `topic` is empty and `status` is `closed`. */
-export interface Room<Types> extends RoomActions<Types> {
+export interface BoundChannel<Types> extends ChannelActions<Types> {
   readonly topic: ComputedRef<string>;
   readonly status: ComputedRef<ChannelStatus>;
   /** The reply to the latest join. */
@@ -48,14 +48,14 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Source<Topic | null | undefined>,
   ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
-): Room<TypesAt<App, Topic>> {
+): BoundChannel<TypesAt<App, Topic>> {
   const bindingOf = memoizeLast((name?: string | null) =>
     createChannelBinding(client, name, () => toValue(params)),
   );
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
-  const room: unknown = {
+  const channel: unknown = {
     topic: computed(() => current.value.topic),
     status: computed(() => current.value.status),
     reply: computed(() => current.value.reply),
@@ -65,17 +65,17 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
     ...actionsOf(getBinding),
     getBinding,
   };
-  return room as Room<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
+  return channel as BoundChannel<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
 }
 
 /** Calls `listener` for each event of a topic. */
 export function useEvent<Types, Event extends EventName<Types>>(
-  room: Room<Types>,
+  channel: BoundChannel<Types>,
   event: Event,
   listener: (payload: EventPayload<Types, Event>) => void,
 ): void {
   // The server sends this event with this payload.
-  whileMounted(room.getBinding, (binding) => binding.on(event, listener as (payload: unknown) => void));
+  whileMounted(channel.getBinding, (binding) => binding.on(event, listener as (payload: unknown) => void));
 }
 
 /**
@@ -83,10 +83,10 @@ export function useEvent<Types, Event extends EventName<Types>>(
  * messages are missing: load again what the page has built from them.
  */
 export function useHistoryNotice(
-  room: Pick<Room<unknown>, "getBinding">,
+  channel: Pick<BoundChannel<unknown>, "getBinding">,
   listener: (notice: HistoryEvent) => void,
 ): void {
-  whileMounted(room.getBinding, (binding) => binding.onHistory(listener));
+  whileMounted(channel.getBinding, (binding) => binding.onHistory(listener));
 }
 
 /**
@@ -94,21 +94,21 @@ export function useHistoryNotice(
  * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
  */
 export function useEventList<Types, Event extends EventName<Types>>(
-  room: Room<Types>,
+  channel: BoundChannel<Types>,
   event: Event,
   max?: number,
 ): ComputedRef<readonly EventPayload<Types, Event>[]> {
   const listOf = memoizeLast((binding: UntypedChannelBinding) => binding.eventList(event, max));
-  const list = useBinding(() => listOf(room.getBinding()));
+  const list = useBinding(() => listOf(channel.getBinding()));
   return list as ComputedRef<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
 }
 
 /** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
 export function usePresence<Meta = PresenceMeta, Fields = unknown>(
-  room: Pick<Room<unknown>, "getBinding">,
+  channel: Pick<BoundChannel<unknown>, "getBinding">,
 ): ComputedRef<PresentEntries<Meta, Fields>> {
   const presenceOf = memoizeLast((binding: UntypedChannelBinding) => binding.presence());
-  const presence = useBinding(() => presenceOf(room.getBinding()));
+  const presence = useBinding(() => presenceOf(channel.getBinding()));
   return presence as ComputedRef<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
 }
 
