@@ -127,8 +127,6 @@ export async function benchLoad(): Promise<void> {
   } finally {
     await rm(folder, { recursive: true });
   }
-  show(
-    `Microseconds from a push to its deliveries, by tcpdump. tool: phoenix-load's figure divided by it. Medians of ${ROUNDS} rounds.`,
-  );
+  show(`Microseconds, medians of ${ROUNDS} rounds:`);
   show(table(["", ...STATS.flatMap((stat) => [stat, "tool"]), "send lag", "CPU ms/1,000 frames"], rows));
 }

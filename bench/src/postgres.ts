@@ -82,5 +82,5 @@ async function measureWriters(url: string, writers: number): Promise<void> {
     const ratios = all.map((rate, round) => rate / (alone[round] ?? Number.NaN));
     return [name, figure(median(all)), figure(median(ratios))];
   });
-  show(table([`${writers} writers`, "transactions/s", "ratio"], rows));
+  show(table([`writers: ${writers}`, "transactions/s", "ratio"], rows));
 }

@@ -168,9 +168,8 @@ export async function benchPresence(): Promise<void> {
     }
   }
   show(
-    `${JOINS} clients on ${NODES} nodes join one topic, ${JOINS_PER_SECOND} a second; medians of ${ROUNDS} rounds. ` +
-      `frames, bytes: those of one of ${OBSERVERS * NODES} clients that observe the topic. agree: time after the last join. ` +
-      "CPU: all nodes, for one join. heap: one presence on one node.",
+    `${figure(JOINS)} clients on ${NODES} nodes join one topic, ${figure(JOINS_PER_SECOND)} a second. ` +
+      `Frames and bytes are those of one of ${OBSERVERS * NODES} observers. Medians of ${ROUNDS} rounds:`,
   );
   const titles = COLUMNS.map(([title]) => title);
   show(

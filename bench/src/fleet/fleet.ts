@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
-import { constants, setPriority } from "node:os";
+
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -25,7 +25,7 @@ export interface FleetNode {
 interface FleetOptions {
   /** The application of the nodes. Default: the one of this benchmark. */
   readonly app?: string;
-  /** The nodes and the load balancer share this core, and other programs there have priority. */
+  /** The nodes and the load balancer share this core. */
   readonly core?: number | undefined;
   /** The folder of another version, built. Default: this one. */
   readonly checkout?: string | undefined;
@@ -60,8 +60,7 @@ export class Fleet {
     const options = ["up", app, "--port", "0", "--log-level", "info", ...args];
     const [program, ...rest] = pinned(core, [process.execPath, main, ...options]);
     const child = spawn(program, rest, { stdio: ["ignore", "pipe", "pipe"] });
-    if (core !== undefined && child.pid !== undefined)
-      setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+
     const fleet = new Fleet(child, main);
     const logPath = join(folder, `${name}.up.log`);
     const log = createWriteStream(logPath);

@@ -112,6 +112,8 @@ export class MeasuredFleet {
       name,
       loadCore,
     );
+    if (report.ended === "no client joined") throw new Error(report.result.failedBecause.join(" "));
+
     const { totals, startedAt, measuredFromS, measuredToS } = report;
     const startMs = Date.parse(startedAt);
     const fromMs = startMs + (measuredFromS ?? 0) * 1_000;

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { maskedFrame, RawClient } from "../load/raw-client.js";
 import { serve } from "../process.js";
 
@@ -5,6 +6,7 @@ const PATH = "/socket/websocket?vsn=2.0.0";
 /** Number of concurrent connection attempts. */
 const IN_FLIGHT = 64;
 const CLIENTS_PER_ROOM = 20;
+const RECEIVE_MS_MAX = 90_000;
 
 interface Member {
   readonly client: RawClient;
@@ -39,6 +41,18 @@ async function inLanes(indexes: readonly number[], run: (index: number) => Promi
   await Promise.all(Array.from({ length: IN_FLIGHT }, lane));
 }
 
+/** Resolves with the time at which the last client has received the text. */
+async function receive(text: string): Promise<number> {
+  const waiting = new Set(members);
+  const all = members.map((member) => member?.client.awaitFrame(text).then(() => waiting.delete(member)));
+  await Promise.race([Promise.all(all), pause(RECEIVE_MS_MAX)]);
+  if (waiting.size === 0) return Date.now();
+
+  const nodes = new Set([...waiting].map((member) => member?.port)).size;
+  const closed = [...waiting].filter((member) => !member?.client.open).length;
+  throw new Error(`${waiting.size} clients of ${nodes} nodes lack "${text}"; ${closed} of them are closed`);
+}
+
 serve(async (request) => {
   // The bench sends requests of these types.
   const ports = request.ports as readonly number[];
@@ -46,10 +60,7 @@ serve(async (request) => {
     const indexes = Array.from({ length: Number(request.count) }, (_, at) => at);
     return inLanes(indexes, (index) => enter(index, ports));
   }
-  if (request.ask === "receive") {
-    await Promise.all(members.map((member) => member?.client.awaitFrame(String(request.text))));
-    return Date.now();
-  }
+  if (request.ask === "receive") return receive(String(request.text));
   if (request.ask === "move") {
     const lost = members.flatMap((member, at) => (member?.port === Number(request.from) ? at : []));
     await inLanes(lost, async (index) => {

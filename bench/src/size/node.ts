@@ -7,6 +7,8 @@ import { importVersion } from "../versions.js";
 const { channel, createEndpoint, lineLogger, mesh, socket } = await importVersion();
 
 const OPEN_MS_MAX = 600_000;
+/** Among so many busy processes, a node can wait for a core longer than the default allows. A lost link would lose a message. */
+const timing = { heartbeatTimeoutMs: 30_000 };
 
 let endpoint: Endpoint | undefined;
 let said = 0;
@@ -33,7 +35,7 @@ async function listen(name: string, meshPort: number, peers: readonly string[]):
     .join(() => {});
   const created = createEndpoint({
     name,
-    pubsub: mesh({ secret: "the secret of a bench", listen: { port: meshPort }, peers }),
+    pubsub: mesh({ secret: "the secret of a bench", listen: { port: meshPort }, peers, timing }),
     sockets: {
       "/socket": {
         socket: socket().channel("room:*", open).channel("kept:*", kept),
