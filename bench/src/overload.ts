@@ -55,7 +55,9 @@ export async function benchOverload(words: readonly string[]): Promise<void> {
   const svg = words.find((word) => word.endsWith(".svg")) ?? join(folder, "overload.svg");
   writeFileSync(svg, plotGoodput(all, shareMin));
   writeFileSync(join(folder, "overload.json"), `${JSON.stringify(all, undefined, 1)}\n`);
-  show(`${clients} clients; the loads are up to ${full.multiples.at(-1)} times what the fleet can handle.`);
+  show(
+    `${clients} clients; the requested loads are up to ${full.multiples.at(-1)} times what the fleet can handle.`,
+  );
   show(summaryOf(all));
   console.log(`chart: ${svg}`);
   if (all.flatMap(goalsOf).some(({ kept }) => !kept)) process.exitCode = 1;

@@ -8,7 +8,7 @@ export interface Workload {
   readonly latency: LatencyName;
   /** Factor for the duration of its loads. */
   readonly durationFactor: number;
-  /** Whether another program uses the nodes' core too. Without it, the clients on the other core would be the limit. */
+  /** Whether another program uses the nodes' core too. The clients on the other core then overload them sooner. */
   readonly hasNeighbour?: true;
   /** The first load in operations a second. */
   readonly from: number;
