@@ -53,7 +53,7 @@ export async function benchOverload(words: readonly string[]): Promise<void> {
     all.push(...(await overload(balancer, chosen(Object.keys(workloads)), size, folder)));
   }
   const svg = words.find((word) => word.endsWith(".svg")) ?? join(folder, "overload.svg");
-  writeFileSync(svg, plotGoodput(all, shareMin));
+  writeFileSync(svg, plotGoodput(all));
   writeFileSync(join(folder, "overload.json"), `${JSON.stringify(all, undefined, 1)}\n`);
   show(
     `${clients} clients; the requested loads are up to ${full.multiples.at(-1)} times what the fleet can handle.`,

@@ -16,8 +16,8 @@ const box = { left: 56, right: 744, top: 72, bottom: 240 };
 const barGap = 3;
 const groupGap = 24;
 
-/** Draws the goodput under each load as a share of the best one, and the goal. */
-export function plotGoodput(all: readonly Series[], shareMin: number): string {
+/** Draws the goodput under each load as a share of the best one. */
+export function plotGoodput(all: readonly Series[]): string {
   const y = (share: number) => (box.bottom - share * (box.bottom - box.top)).toFixed(1);
   const grid = [0, 0.25, 0.5, 0.75, 1].map((share) => {
     const label = `<text x="${box.left - 8}" y="${y(share)}" dy="4" text-anchor="end">${share * 100} %</text>`;
@@ -43,10 +43,8 @@ export function plotGoodput(all: readonly Series[], shareMin: number): string {
 <style>${chartStyle}
 </style>
 <text class="title" x="${box.left}" y="20">Goodput at half to four times the capacity of the fleet, as a share of the maximum</text>
-<text class="key" x="${box.left}" y="40">━ goal at ×4</text>
 ${grid.join("\n")}
 ${groups.join("\n")}
-<path class="room" d="M${box.left} ${y(shareMin)}H${box.right}"/>
 </svg>
 `;
 }
