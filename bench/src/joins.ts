@@ -60,7 +60,7 @@ export async function benchJoins(flags: readonly string[]): Promise<void> {
     `Node ${process.versions.node}; medians of ${ROUNDS} new processes each, which get ${SLICE_CLIENTS} clients in turn. ` +
       `joins: the first ${figure(FIRST_CLIENTS)} clients, per CPU second of all threads. ` +
       `bytes: resident memory for each of the first ${figure(IDLE_CLIENTS)} clients. total: the whole process with these clients. ` +
-      'From "own program" down, ratios are to that row.',
+      'The rows below "own program" are compared with it.',
   );
   show(table(["", "joins", "ratio", "bytes", "ratio", "total, MB"], groups.flatMap(rowsOf)));
 }
