@@ -134,7 +134,7 @@ export class OpenRoom {
     const submitHere = () => (this.submit(operations) ? pubsub.nodeName : failures.busy);
     if (!operations.every(isForwardable)) return submitHere();
 
-    const writer = peers.chooseWriter(this.need(operations.flatMap(codeFor)), silence);
+    const writer = peers.chooseWriter(this.need(codeFor(operations)), silence);
     if (writer === undefined) return this.refuseAsOutdated();
     if (writer === pubsub.nodeName) return submitHere();
 
@@ -190,7 +190,7 @@ export class OpenRoom {
 
     this.#loop = "running";
     // Not at once: the caller may be in the middle of a dispatch, and more operations may arrive with the same packet.
-    queueMicrotask(() => void this.#run());
+    void Promise.resolve().then(() => this.#run());
   }
 
   async #run(): Promise<void> {
@@ -291,7 +291,7 @@ export class OpenRoom {
     if (!peers.haveOtherVersions) return false;
 
     const own = codeOf(this.definition);
-    const needed = [...this.#queue.unexpired()].flatMap(({ operation }) => codeFor(operation));
+    const needed = codeFor([...this.#queue.unexpired()].map(({ operation }) => operation));
     const known = needed.filter((name) => own.includes(name));
     return !peers.rank(this.need(known)).includes(pubsub.nodeName);
   }

@@ -15,11 +15,15 @@ export async function resultsOf(
   text: string,
   values: readonly unknown[] = [],
 ): Promise<QueryResult[]> {
-  return [await client.query({ text, values: [...values], types: asText })].flat();
+  return listOf(await client.query({ text, values: [...values], types: asText }));
 }
 
-export function rowsOfLast(results: QueryResult | readonly QueryResult[]): QueryResult["rows"] {
-  return [results].flat().at(-1)?.rows ?? [];
+export function rowsOfLast(results: QueryResult | QueryResult[]): QueryResult["rows"] {
+  return listOf(results).at(-1)?.rows ?? [];
+}
+
+function listOf(results: QueryResult | QueryResult[]): QueryResult[] {
+  return Array.isArray(results) ? results : [results];
 }
 
 export function sessionOf(client: ClientBase): Session {

@@ -10,6 +10,7 @@ import type {
 import { Batcher } from "../../servers/batcher.js";
 import { readCursor } from "../../servers/cursors.js";
 import { escapeBeginning, NAME_END_PATTERN, topicNames } from "../../servers/topic-names.js";
+import { textArray } from "../connection/text-array.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
 
 /** What a log counts for in a batch. Its real size is not known before it is read. */
@@ -182,13 +183,13 @@ export class PostgresRooms implements RoomStore {
       [
         this.#prefix,
         this.#logMs,
-        writes.map(({ room }) => this.#keyOf(room)),
-        writes.map(({ room }) => JSON.stringify(room)),
+        textArray(writes.map(({ room }) => this.#keyOf(room))),
+        textArray(writes.map(({ room }) => JSON.stringify(room))),
         writes.map(({ expectedTag }) => expectedTag),
-        writes.map(({ tag }) => tag),
+        textArray(writes.map(({ tag }) => tag)),
         writes.map(({ version }) => version),
-        writes.map(({ record }) => record),
-        writes.map(({ entry }) => entry),
+        textArray(writes.map(({ record }) => record)),
+        textArray(writes.map(({ entry }) => entry)),
         writes.map(({ dueAtMs }) => dueAtMs),
       ],
     );

@@ -44,7 +44,7 @@ const indexes = [
  * write could make the restore fail.
  */
 export function requireKeysSql(schema: string): string {
-  return `select array[${storeKeys.map(({ name }) => `'${schema}.${name}'::regclass`).join()}]`;
+  return `select '{${storeKeys.map(({ name }) => `${schema}.${name}`).join()}}'::regclass[]`;
 }
 
 /** Gives rooms and history a new epoch. If the table is empty, the next reader does that. */

@@ -32,14 +32,18 @@ export function codeOf({ actions, members }: RoomDefinition): string[] {
   return [...actions.keys(), ONLY_CODE, ...(members === undefined ? [] : [MEMBERS_CODE])];
 }
 
-/** The names that the writer of an operation must have announced. */
-export function codeFor(operation: Operation): string[] {
-  if (operation.kind === "enter" || operation.kind === "connection") return [MEMBERS_CODE];
-  if (operation.kind !== "action") return [];
+/** The names that the writer of these operations must have announced. */
+export function codeFor(operations: readonly Operation[]): string[] {
+  const names: string[] = [];
 
-  const names = [operation.name];
-  if (operation.member !== undefined) names.push(MEMBERS_CODE);
-  if (operation.only !== undefined) names.push(ONLY_CODE);
+  for (const operation of operations) {
+    if (operation.kind === "enter" || operation.kind === "connection") names.push(MEMBERS_CODE);
+    if (operation.kind !== "action") continue;
+
+    names.push(operation.name);
+    if (operation.member !== undefined) names.push(MEMBERS_CODE);
+    if (operation.only !== undefined) names.push(ONLY_CODE);
+  }
   return names;
 }
 

@@ -109,7 +109,7 @@ class Size {
   }
 }
 
-export const jsonBytes = new Size((value) => Buffer.byteLength(JSON.stringify(value)), ",".length);
+export const jsonBytes = new Size(countBytes, ",".length);
 
 /** The objects and lists of a state. */
 export const partCount = new Size(countParts);
@@ -118,6 +118,10 @@ export const partCount = new Size(countParts);
 export const heapBytes = new Size(weigh);
 
 const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
+
+function countBytes(value: Json): number {
+  return typeof value === "number" ? String(value).length : Buffer.byteLength(JSON.stringify(value));
+}
 
 function weigh(value: Json): number {
   if (typeof value === "string") return HEAP_BYTES.leaf + HEAP_BYTES.character * value.length;

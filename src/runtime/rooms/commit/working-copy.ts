@@ -134,7 +134,7 @@ export class WorkingCopy {
       context.options.stateBytesMax,
       Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
     );
-    this.#isOutboxFull = JSON.stringify(outbox).length > this.outputBytesMax;
+    this.#isOutboxFull = outbox.length > 0 && JSON.stringify(outbox).length > this.outputBytesMax;
   }
 
   /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
