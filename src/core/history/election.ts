@@ -2,7 +2,7 @@ import { LogAssembler } from "./catch-up.js";
 import type { Follow, Log } from "./frames.js";
 import type { Entry } from "./message-log.js";
 import { formatPosition, isSamePosition, type Position } from "./position.js";
-import type { Replica } from "./role.js";
+import type { RoleTopic } from "./role.js";
 import { entriesAfter, type Segment } from "./segment.js";
 
 /** What a term begins with, beside the log. */
@@ -15,13 +15,13 @@ export interface Inheritance {
 
 /** The first stage of a term: the new leader collects what the other nodes have, and takes over the longest log. */
 export class Election {
-  readonly #topic: Replica;
+  readonly #topic: RoleTopic;
   readonly #reports = new Map<string, Follow>();
   #fetch: { readonly source: string; readonly assembler: LogAssembler } | undefined;
   /** The terms of the longest log, if it does not continue the log of this node. */
   #forkedTerms: readonly Position[] | undefined;
 
-  constructor(topic: Replica) {
+  constructor(topic: RoleTopic) {
     this.#topic = topic;
   }
 

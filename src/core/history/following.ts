@@ -1,12 +1,12 @@
 import { catchUpFrames, LogAssembler } from "./catch-up.js";
 import type { Log, TopicFrame } from "./frames.js";
 import type { Position } from "./position.js";
-import type { NodeContext, Replica, Role } from "./role.js";
+import type { NodeContext, Role, RoleTopic } from "./role.js";
 
 /** This node follows the leader of a topic. It takes entries from no other node. */
 export class Following implements Role {
   readonly leader: string;
-  readonly #topic: Replica;
+  readonly #topic: RoleTopic;
   readonly #node: NodeContext;
   readonly #assembler = new LogAssembler();
   /** The term that this node has consented to. Undefined if the leader has not asked. */
@@ -14,7 +14,7 @@ export class Following implements Role {
   /** reported: this node waits for what it lacks. admitted: it gets each new entry. */
   #stage: "reported" | "admitted" = "reported";
 
-  constructor(topic: Replica, node: NodeContext, leader: string) {
+  constructor(topic: RoleTopic, node: NodeContext, leader: string) {
     this.leader = leader;
     this.#topic = topic;
     this.#node = node;

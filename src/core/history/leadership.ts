@@ -3,7 +3,7 @@ import { Election } from "./election.js";
 import type { Follow, Log, TopicFrame } from "./frames.js";
 import type { Entry } from "./message-log.js";
 import { isSamePosition, type Position } from "./position.js";
-import type { NodeContext, Replica, Role } from "./role.js";
+import type { NodeContext, Role, RoleTopic } from "./role.js";
 
 interface Follower {
   /** The last position that it has reported or confirmed. */
@@ -18,7 +18,7 @@ const confirmingFollowers = 2;
 /** One term of this node as the leader of a topic. It begins with an election, and then gives each message its position. */
 export class Leadership implements Role {
   readonly leader: string;
-  readonly #topic: Replica;
+  readonly #topic: RoleTopic;
   readonly #node: NodeContext;
   readonly #epoch: string;
   /** Linked nodes whose consent is outstanding. */
@@ -31,7 +31,7 @@ export class Leadership implements Role {
   /** The position of the last entry, also if it is in the tail. Undefined during the election. */
   #end: Position | undefined;
 
-  constructor(topic: Replica, node: NodeContext) {
+  constructor(topic: RoleTopic, node: NodeContext) {
     this.leader = node.cluster.self;
     this.#topic = topic;
     this.#node = node;

@@ -16,7 +16,7 @@ export interface NodeContext {
 }
 
 /** What a role can do with the copy of its topic. `TopicCopy` describes each member. */
-export interface Replica {
+export interface RoleTopic {
   readonly log: MessageLog | undefined;
   tail: Segment | undefined;
   readonly tailEntries: readonly Entry[];

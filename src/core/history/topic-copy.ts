@@ -7,7 +7,7 @@ import { Leadership } from "./leadership.js";
 import type { Entry, MessageLog } from "./message-log.js";
 import { type Done, PendingPushes } from "./pending-pushes.js";
 import { formatPosition, type Position } from "./position.js";
-import type { NodeContext, Replica, Role } from "./role.js";
+import type { NodeContext, Role, RoleTopic } from "./role.js";
 import { endOf, entriesAfter, type Segment } from "./segment.js";
 
 /** How long pushes wait for a node that was asked to follow. The leader learns it by another link. */
@@ -24,7 +24,7 @@ interface Join {
 }
 
 /** The copy of one topic on one node: its log, its role, and the pushes and joins that wait for them. */
-export class TopicCopy implements Replica {
+export class TopicCopy implements RoleTopic {
   readonly name: string;
   log: MessageLog | undefined;
   /** The entries that no follower had confirmed when a term of this node ended. They wait for the next term. */
