@@ -1,20 +1,27 @@
 import { Fifo } from "../../core/shared/fifo.js";
+import type { RateExceeded } from "../limits/client-rate-limiter.js";
 import type { SocketLimits } from "../options/socket-limits.js";
 
+export interface HeldFrame {
+  readonly frame: string | Uint8Array;
+  /** Set if the frame only waits for its refusal. */
+  readonly exceeded: RateExceeded | undefined;
+}
+
 /** The frames that a session cannot handle yet, as during a join. They are handled afterwards, in order. */
-export class HeldFrames extends Fifo<string | Uint8Array> {
+export class HeldFrames extends Fifo<HeldFrame> {
   /** Approximate size in characters or bytes. */
   bytes = 0;
 
-  override push(frame: string | Uint8Array): void {
-    super.push(frame);
-    this.bytes += frame.length;
+  override push(held: HeldFrame): void {
+    super.push(held);
+    this.bytes += held.frame.length;
   }
 
-  override shift(): string | Uint8Array | undefined {
-    const frame = super.shift();
-    this.bytes -= frame?.length ?? 0;
-    return frame;
+  override shift(): HeldFrame | undefined {
+    const held = super.shift();
+    this.bytes -= held?.frame.length ?? 0;
+    return held;
   }
 
   /** The limit that is reached, if so. */

@@ -18,7 +18,7 @@ import { isPromise, OK, type Reply } from "../result.js";
 import { type ClassOf, findAttachment, NO_ATTACHMENTS, type SessionAttachment } from "./attachment.js";
 import type { SocketInfo } from "./channel-types.js";
 import type { Connection } from "./connection.js";
-import { HeldFrames } from "./held-frames.js";
+import { type HeldFrame, HeldFrames } from "./held-frames.js";
 import { answerHeartbeat } from "./hello.js";
 import type { SessionHost } from "./host.js";
 import { Join, type JoiningSession, routeJoin } from "./join.js";
@@ -29,7 +29,7 @@ import { DISCONNECT_EVENT } from "./reserved-events.js";
 /** Maximum bytes of a `phx_leave` above the rate limits. Clients send none with a payload. */
 const LEAVE_LENGTH_MAX = 4_096;
 
-/** A text frame with this many characters can take milliseconds to parse, so it needs a slice of the node's time. */
+/** A frame of this length can take milliseconds to parse, so it needs a slice of the node's time. Binary frames can hold JSON, too. */
 const LARGE_FROM_LENGTH = 32_000;
 
 /** The close code of a connection that has ended without one. */
@@ -119,19 +119,18 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount.counters.bytes_in_total += byteLength;
     this.#frameAtMs = this.mount.clock.monotonic();
 
-    const exceeded = this.rateLimiter.charge(frame.length, this.#frameAtMs);
-    if (exceeded === undefined) this.#handle(frame);
-    else this.#handleAboveRate(frame, exceeded);
+    this.#handle(frame, this.rateLimiter.charge(frame.length, this.#frameAtMs));
   }
 
-  #handle(frame: string | Uint8Array): void {
+  /** A frame above a rate does not wait for the frames before it. But its refusal has to parse it, so a large one needs a turn, too. */
+  #handle(frame: string | Uint8Array, exceeded?: RateExceeded): void {
     const isNext = this.#pending === undefined && this.#held === undefined;
-    if (isNext && !this.#needsTurn(frame)) {
-      this.#handleNow(frame);
+    if ((isNext || exceeded !== undefined) && !this.#needsTurn(frame)) {
+      this.#handleNow(frame, exceeded);
       return;
     }
 
-    this.#hold(frame);
+    this.#hold({ frame, exceeded });
     if (isNext) this.#releaseHeld();
   }
 
@@ -139,8 +138,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     return isLarge(frame) && !this.mount.pacer.isFree && this.#sink.hasBackpressure === true;
   }
 
-  #handleNow(frame: string | Uint8Array): void {
-    if (isLarge(frame)) this.mount.pacer.count(() => this.#decodeAndRoute(frame));
+  #handleNow(frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
+    if (exceeded !== undefined) this.#handleAboveRate(frame, exceeded);
+    else if (isLarge(frame)) this.mount.pacer.count(() => this.#decodeAndRoute(frame));
     else this.#decodeAndRoute(frame);
   }
 
@@ -234,7 +234,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   #handleAboveRate(frame: string | Uint8Array, { limit, retryAfterMs }: RateExceeded): void {
-    const message = this.#decode(frame);
+    if (this.ended) return;
+
+    const message = this.mount.pacer.count(() => this.#decode(frame));
     if (message === undefined) return;
 
     // Leaves are always accepted. Their number is limited by that of joins, and clients do not expect an error.
@@ -309,9 +311,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   /** Keeps a frame for later. Reading is paused when too many arrive. */
-  #hold(frame: string | Uint8Array): void {
+  #hold(held: HeldFrame): void {
     this.#held ??= new HeldFrames();
-    this.#held.push(frame);
+    this.#held.push(held);
     if (this.#isPaused) return;
 
     const limit = this.#held.reachedLimit(this.mount.limits);
@@ -340,7 +342,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   /** Handles the held frames, until the next one has to wait. */
   #releaseHeld(): void {
     while (this.#pending === undefined && this.#holders === 0 && this.#held !== undefined) {
-      const frame = this.#held.peek();
+      const frame = this.#held.peek()?.frame;
 
       if (frame === undefined) this.#held = undefined;
       else if (this.#needsTurn(frame)) this.#handleFirstLater();
@@ -356,8 +358,8 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   #handleFirst(): void {
-    const frame = this.#held?.shift();
-    if (frame !== undefined) this.#handleNow(frame);
+    const held = this.#held?.shift();
+    if (held !== undefined) this.#handleNow(held.frame, held.exceeded);
   }
 
   #handleFirstLater(): void {
@@ -570,5 +572,5 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 }
 
 function isLarge(frame: string | Uint8Array): boolean {
-  return typeof frame === "string" && frame.length >= LARGE_FROM_LENGTH;
+  return frame.length >= LARGE_FROM_LENGTH;
 }

@@ -1,4 +1,4 @@
-import { channel } from "simurgh";
+import { channel, socket } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { SLICE_MS } from "../../../src/runtime/pacer.js";
 import { type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
@@ -20,7 +20,7 @@ function withSlices(): () => void {
 describe("large frames that each take a slice", () => {
   const padding = "x".repeat(40_000);
 
-  async function startTwoClients() {
+  async function startTwoClients(limits = {}) {
     const spendSlice = withSlices();
     const handled: unknown[] = [];
     const uploads = channel()
@@ -30,7 +30,8 @@ describe("large frames that each take a slice", () => {
         handled.push(Object(payload).name);
       });
 
-    const node = await cluster().start(uploads);
+    const sockets = { "/socket": { socket: socket().channel("room:*", uploads), limits } };
+    const node = await cluster().start(uploads, { sockets });
     return { handled, ada: await node.join("room:1"), bob: await node.join("room:1", "Bob") };
   }
 
@@ -45,6 +46,30 @@ describe("large frames that each take a slice", () => {
     expect(handled).toEqual(["first", "of Bob"]);
 
     await vi.waitFor(() => expect(handled).toEqual(["first", "of Bob", "second", "small", "third"]));
+  });
+
+  it("wait for a pause also if they are binary", async () => {
+    const { handled, ada } = await startTwoClients();
+    const frame = Buffer.concat([Buffer.from([0, 1, 1, 6, 6]), Buffer.from(`19room:1upload${padding}`)]);
+
+    ada.session.onBinary(frame);
+    ada.session.onBinary(frame);
+    expect(handled).toHaveLength(1);
+
+    await vi.waitFor(() => expect(handled).toHaveLength(2));
+  });
+
+  it("wait for a pause also if they are only parsed for their refusal", async () => {
+    const { handled, ada } = await startTwoClients({ bytesBurstMax: 1_000, bytesPerS: 1_000 });
+    const parse = vi.spyOn(JSON, "parse");
+    const replies: unknown[] = [];
+
+    void ada.push("upload", { name: "first", padding });
+    void ada.push("upload", { name: "second", padding }).then((reply) => replies.push(reply));
+    expect(parse.mock.calls.filter(([text]) => text.includes(padding))).toHaveLength(1);
+
+    await vi.waitFor(() => expect(replies).toMatchObject([{ response: { reason: "rate limited" } }]));
+    expect(handled).toEqual(["first"]);
   });
 
   it("take turns with those of other clients", async () => {
