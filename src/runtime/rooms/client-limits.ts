@@ -5,7 +5,7 @@ import type { Reply } from "../result.js";
 import type { AttachedSession } from "../session/attachment.js";
 import { REPLY_BYTES } from "./commit/recent-replies.js";
 import { failures } from "./failures.js";
-import { exceededByPayload } from "./payload-limits.js";
+import { hasTooManyPieces, PAYLOAD_PIECES_MAX } from "./payload-limits.js";
 import type { RoomContext } from "./room-context.js";
 
 /** The share of the rooms' memory that a client can take at once, and again for each time that replies are kept. */
@@ -42,11 +42,14 @@ export class ClientLimits {
 
   /** The refusal, if the payload of a push would keep the node busy for too long. */
   admitPayload(payload: unknown): Reply | undefined {
-    const exceeded = exceededByPayload(payload);
-    if (exceeded === undefined) return undefined;
+    if (this.#context.hasOwnStateLimit || !hasTooManyPieces(payload)) return undefined;
 
     const reply = failures.payloadTooLarge;
-    this.#context.logger.warn("room refused a client", { reason: reply.response.reason, ...exceeded });
+    this.#context.logger.warn("room refused a client", {
+      reason: reply.response.reason,
+      limit: "objects, lists and keys of a payload",
+      max: PAYLOAD_PIECES_MAX,
+    });
     return reply;
   }
 

@@ -1,37 +1,52 @@
 /**
- * A payload is parsed, run and stored in steps that cannot pause. Their time depends less on its bytes than on its objects, and on keys
- * that V8 has not seen before. With these limits, a step takes up to about 100 ms.
+ * A payload is parsed, run and stored in steps that cannot pause. Their time depends less on its bytes than on its objects, and on their
+ * shapes: V8 makes a hidden class for each key that has not followed the same keys before.
  */
 
 import { isPart } from "../../core/rooms/plain-json.js";
 import { bytesOf } from "../delivery/payload.js";
 
-const PARTS_MAX = 50_000;
-const DIFFERENT_KEYS_MAX = 25_000;
+/** For objects, lists and keys together. Objects with the same keys in the same order count them once. */
+export const PAYLOAD_PIECES_MAX = 30_000;
 
-interface ExceededLimit {
-  readonly limit: string;
-  readonly max: number;
-}
+/** The keys that have come after some first keys of an object. */
+type Shape = Map<string, Shape>;
 
-/** Takes the payload of a push. It stops at the first limit, so a refusal is quick. */
-export function exceededByPayload(payload: unknown): ExceededLimit | undefined {
-  if (!isPart(payload) || bytesOf(payload) !== undefined) return undefined;
+/** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
+export function hasTooManyPieces(payload: unknown): boolean {
+  if (!isPart(payload) || bytesOf(payload) !== undefined) return false;
 
   const parts = [payload];
-  const differentKeys = new Set<string>();
+  const emptyShape: Shape = new Map();
+  let keyCount = 0;
 
   for (const part of parts) {
-    for (const key of Array.isArray(part) ? [] : Object.keys(part)) {
-      differentKeys.add(key);
-      if (differentKeys.size > DIFFERENT_KEYS_MAX)
-        return { limit: "different keys of a payload", max: DIFFERENT_KEYS_MAX };
-    }
+    const keys = Array.isArray(part) ? [] : Object.keys(part);
+    if (keys.length > PAYLOAD_PIECES_MAX) return true;
+    keyCount += addShape(emptyShape, keys);
 
-    for (const value of Array.isArray(part) ? part : Object.values(part)) {
+    // `Object.values` would sort the keys of a large object again.
+    for (const value of Array.isArray(part) ? part : keys.map((key) => Reflect.get(part, key))) {
       if (isPart(value)) parts.push(value);
-      if (parts.length > PARTS_MAX) return { limit: "objects and lists of a payload", max: PARTS_MAX };
+      if (parts.length + keyCount > PAYLOAD_PIECES_MAX) return true;
     }
   }
-  return undefined;
+  return false;
+}
+
+/** Returns how many of the keys are new in their place. */
+function addShape(emptyShape: Shape, keys: readonly string[]): number {
+  let shape = emptyShape;
+  let added = 0;
+
+  for (const key of keys) {
+    let next = shape.get(key);
+    if (next === undefined) {
+      next = new Map();
+      shape.set(key, next);
+      added++;
+    }
+    shape = next;
+  }
+  return added;
 }

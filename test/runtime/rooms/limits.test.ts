@@ -158,9 +158,16 @@ const tally = channel()
 
 describe("the payload of a push", () => {
   it.each([
-    ["50,000 objects and lists", (more: number) => ({ list: Array(49_998 + more).fill({}) })],
-    ["25,000 different keys", (more: number) => objectWith(25_000 + more)],
-  ])("can have %s", async (_limit, payloadWith) => {
+    ["many objects with the same key", (more: number) => ({ list: Array(29_996 + more).fill({ x: 0 }) })],
+    ["one large object", (more: number) => objectWith(29_999 + more)],
+    [
+      "the same keys after different first keys",
+      (more: number) => ({
+        a: { x: 0, ...objectWith(14_996) },
+        b: { y: 0, ...objectWith(14_997 + more) },
+      }),
+    ],
+  ])("can have 30,000 objects, lists and keys, as %s", async (_limit, payloadWith) => {
     const node = await cluster().start(tally);
     const ada = await node.join("room:1");
 
@@ -171,6 +178,13 @@ describe("the payload of a push", () => {
       { status: "ok", response: {} },
     ]);
     expect(node.log.join()).toContain("of a payload");
+  });
+
+  it("can have more if the application has set the size of a state", async () => {
+    const node = await cluster().start(tally, { rooms: { stateBytesMax: 1_000_000 } });
+    const ada = await node.join("room:1");
+
+    expect(await ada.ask("look", objectWith(30_000))).toMatchObject({ status: "ok" });
   });
 });
 
