@@ -19,6 +19,8 @@ export class Drafts {
   /** The parts of the state, by their plain copies. */
   readonly #origins = new Map<object, Json>();
   readonly names: InheritedNames;
+  /** How often the callback has read, tested or set a property of a draft. */
+  uses = 0;
 
   constructor(names: InheritedNames) {
     this.names = names;
@@ -28,9 +30,14 @@ export class Drafts {
   copy(state: Json): unknown {
     if (!isPart(state)) return state;
 
-    const copy = isList(state) ? [...state].map((item) => this.copy(item)) : this.#copyObject(state);
+    const copy = isList(state) ? this.#copyList(state) : this.#copyObject(state);
     this.#origins.set(copy, state);
     return copy;
+  }
+
+  #copyList(list: readonly Json[]): Part {
+    const items = [...list];
+    return items.some(isPart) ? items.map((item) => this.copy(item)) : items;
   }
 
   #copyObject(object: JsonObject): Part {
@@ -127,11 +134,13 @@ export class Draft implements ProxyHandler<Part> {
   }
 
   has(_target: Part, key: string | symbol): boolean {
+    this.#drafts.uses++;
     return Object.hasOwn(this.copy, key) || (key in this.copy && !this.#hides(key));
   }
 
   set(_target: Part, key: string | symbol, value: unknown): boolean {
     const isNew = !Object.hasOwn(this.copy, key);
+    this.#drafts.uses++;
     this.#drafts.add(value);
 
     if (isNew || value === undefined || key === "length" || typeof key === "symbol")
@@ -188,6 +197,7 @@ export class Draft implements ProxyHandler<Part> {
 
   #read(key: string | symbol): unknown {
     const value = Reflect.get(this.copy, key);
+    this.#drafts.uses++;
     if (!this.#drafts.isUntouched(value)) return value;
 
     const draft = this.#drafts.open(value, this.depth + 1);

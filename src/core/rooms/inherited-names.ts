@@ -4,6 +4,8 @@
  */
 
 import type { Json } from "../shared/json.js";
+import { isList } from "./changes.js";
+import { keysOf, valuesOf } from "./large-objects.js";
 import { isPart, isPlainObject, type Part } from "./plain-json.js";
 import { DEPTH_MAX } from "./state-errors.js";
 
@@ -91,7 +93,7 @@ export class InheritedNames {
   }
 }
 
-function prototypeWithout(hidden: readonly string[]): object {
+export function prototypeWithout(hidden: readonly string[]): object {
   const prototype = Object.create(null, Object.getOwnPropertyDescriptors(Object.prototype));
   for (const name of ["__proto__", ...hidden]) delete prototype[name];
 
@@ -112,14 +114,29 @@ function namesInText(text: string): readonly string[] {
   );
 }
 
-export function isInheritedName(text: string): boolean {
+/** Whether a key or a text of plain data is an inherited name, down to this many levels. */
+export function hasInheritedName(value: unknown, levels = Number.POSITIVE_INFINITY): boolean {
+  if (typeof value === "string") return isInheritedName(value);
+  if (!isPart(value) || levels === 0) return false;
+  if (Array.isArray(value)) return [...value].some((item) => hasInheritedName(item, levels - 1));
+
+  return (
+    isPlainObject(value) &&
+    Object.keys(value).some(
+      (key) => isInheritedName(key) || hasInheritedName(Reflect.get(value, key), levels - 1),
+    )
+  );
+}
+
+function isInheritedName(text: string): boolean {
   return text.length >= "valueOf".length && EXACTLY_A_NAME.test(text);
 }
 
 /** Parts never change, so each one is searched once. */
 const namesByPart = new WeakMap<Part, readonly string[]>();
 
-function namesIn(value: Json): readonly string[] {
+/** The inherited names that are keys or texts of a state. */
+export function namesIn(value: Json): readonly string[] {
   if (typeof value === "string") return isInheritedName(value) ? namesInText(value) : NONE;
   if (!isPart(value)) return NONE;
 
@@ -127,7 +144,7 @@ function namesIn(value: Json): readonly string[] {
   if (known !== undefined) return known;
 
   let names = NONE;
-  for (const part of Array.isArray(value) ? [...value] : Object.entries(value).flat()) {
+  for (const part of isList(value) ? [...value] : [...keysOf(value), ...valuesOf(value)]) {
     const found = namesIn(part);
     if (found.length > 0) names = [...new Set([...names, ...found])];
   }

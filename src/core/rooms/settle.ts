@@ -119,10 +119,18 @@ function settleList(
   const oldItems = old === undefined ? [] : [...old];
   // `map` would skip holes, and a spread would fill millions of them before the first one is refused.
   const items: Json[] = [];
-  for (let index = 0; index < list.length; index++)
-    items.push(settleValue(index, list[index], oldItems[index]));
+  let isSame = list.length === oldItems.length;
 
-  const isSame = items.length === oldItems.length && items.every((item, index) => item === oldItems[index]);
+  for (let index = 0; index < list.length; index++) {
+    const value = list[index];
+    const oldItem = oldItems[index];
+    const isKeptLeaf = value === oldItem && oldItem !== undefined && !isPart(oldItem);
+    const item = isKeptLeaf ? oldItem : settleValue(index, value, oldItem);
+
+    if (item !== oldItem) isSame = false;
+    items.push(item);
+  }
+
   // A list that has grown has spare places.
   return old !== undefined && isSame ? old : Object.freeze(items.slice());
 }

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert";
-import { inspect, isDeepStrictEqual } from "node:util";
-import { deserialize, serialize } from "node:v8";
+import { inspect, isDeepStrictEqual, types } from "node:util";
+import { deserialize, Serializer, serialize } from "node:v8";
 import fc from "fast-check";
 import { channel } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
@@ -8,6 +8,7 @@ import { z } from "zod";
 import { applyChanges } from "../../../src/core/rooms/changes.js";
 import { diff } from "../../../src/core/rooms/diff.js";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
+import { CopyChoice } from "../../../src/runtime/rooms/commit/copy-choice.js";
 import { edit } from "../../../src/runtime/rooms/commit/state.js";
 import { heapBytes, jsonBytes, partCount } from "../../../src/runtime/rooms/commit/state-size.js";
 import { settled, useRoomCluster } from "../../support/room-cluster.js";
@@ -114,10 +115,11 @@ function storedText(value: unknown): string | undefined {
 }
 
 /** Changes a state in place. Returns the result of the callback, and the next state. */
-function change<Result>(state: Loose, callback: (state: Loose) => Result) {
+function change<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
   const edited = edit({
     state,
     input: [],
+    choice,
     keysMax: Number.POSITIVE_INFINITY,
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
@@ -239,6 +241,50 @@ describe("the state of a callback", () => {
   );
 });
 
+describe("a callback that has used much of a large state", () => {
+  const readAll = (state: Loose) => {
+    for (let pass = 0; pass < 5; pass++) state.padding.includes(1);
+    return types.isProxy(state);
+  };
+
+  it("gets plain copies from then on, in all rooms, while other actions keep their drafts", async () => {
+    const room = channel()
+      .state(() => ({ padding }))
+      .join(() => {})
+      .action("scan", ({ state }) => ({ isDraft: readAll(state) }))
+      .action("peek", ({ state }) => ({ isDraft: types.isProxy(state.padding) }));
+    const { endpoint } = await cluster().start(room);
+    const isDraft = async (topic: string, action: string) =>
+      loose((await settled(endpoint.room(topic).call(action))).response).isDraft;
+
+    expect(await isDraft("room:1", "scan")).toBe(true);
+    expect(await isDraft("room:1", "scan")).toBe(false);
+    expect(await isDraft("room:2", "scan")).toBe(false);
+    expect(await isDraft("room:1", "peek")).toBe(true);
+  });
+
+  it("returns to drafts when it has used little for long", () => {
+    const choice = new CopyChoice();
+    const state = deepFreeze({ padding });
+    change(state, readAll, choice);
+
+    const wereDrafts = Array.from({ length: 1_200 }, () => change(state, types.isProxy, choice).result);
+
+    expect(wereDrafts.slice(0, 500)).not.toContain(true);
+    expect(wereDrafts.slice(1_000)).not.toContain(false);
+  });
+
+  it.each([
+    ["is far larger", { rows: Array(20).fill(padding) }],
+    ["has an inherited name", { padding, name: "constructor" }],
+  ])("still gets a draft of a state that %s", (_what, state) => {
+    const choice = new CopyChoice();
+    change(deepFreeze({ padding }), readAll, choice);
+
+    expect(change(deepFreeze(state), types.isProxy, choice).result).toBe(true);
+  });
+});
+
 /** Runs one action with this body, and returns its response and the state afterwards. */
 async function act(state: object, body: (room: Loose, name: string) => unknown, name = "") {
   const room = channel()
@@ -256,6 +302,7 @@ async function act(state: object, body: (room: Loose, name: string) => unknown, 
 
 describe("an action", () => {
   const cloneAtImport = structuredClone;
+  const { writeValue } = Serializer.prototype;
   const cloneOrNothing = (value: unknown, clone = structuredClone) => {
     try {
       return clone(value);
@@ -268,13 +315,14 @@ describe("an action", () => {
     ["structuredClone inside try", cloneOrNothing],
     ["structuredClone of a Map with its parts", (state) => structuredClone(new Map([[1, state]])).get(1)],
     ["structuredClone by another name", (state) => cloneAtImport(state)],
-    ["v8.serialize", (state) => deserialize(serialize(state))],
+    ["v8.serialize inside try", (state) => cloneOrNothing(state, (value) => deserialize(serialize(value)))],
     ["a method that objects inherit", (state) => state.valueOf()],
   ])("can use %s on a large state", async (_what, clone) => {
     const state = { list: [{ x: 1 }], padding };
 
     expect((await act(state, (room) => clone(room.state))).response).toEqual({ result: state });
     expect(structuredClone).toBe(cloneAtImport);
+    expect(Serializer.prototype.writeValue).toBe(writeValue);
   });
 
   it("gets plain objects for a state of 1,000 values, which stay its own afterwards", async () => {
@@ -307,15 +355,18 @@ describe("an action", () => {
     expect(runs).toBe(1);
   });
 
-  it.each(["__proto__", "constructor"])("can use the key %s together with v8.serialize", async (name) => {
-    const deal = ({ state }: Loose, name: string) => {
-      serialize(state);
-      state.players[name] ??= {};
-      state.players[name].card = 7;
-    };
+  it.each(["__proto__", "constructor"])(
+    "can use the key %s in a run that needs plain objects",
+    async (name) => {
+      const deal = ({ state }: Loose, name: string) => {
+        cloneAtImport(state);
+        state.players[name] ??= {};
+        state.players[name].card = 7;
+      };
 
-    expect((await act({ players: {} }, deal, name)).text).toBe(`{"players":{"${name}":{"card":7}}}`);
-  });
+      expect((await act({ players: {} }, deal, name)).text).toBe(`{"players":{"${name}":{"card":7}}}`);
+    },
+  );
 
   it("finds nothing for a key that it has made of the letters of a name", async () => {
     const look = ({ state }: Loose, name: string) =>
@@ -346,7 +397,7 @@ describe("an action", () => {
       .join(() => {})
       .action("first", z.object({ words: z.array(z.string()) }), ({ state }, { words }) => {
         const word = words.shift();
-        serialize(state);
+        cloneAtImport(state);
         return { word };
       });
     const handle = (await cluster().start(room)).endpoint.room("room:1");

@@ -1,27 +1,36 @@
 /** What JavaScript's built-in objects need while a callback changes a draft. */
 
+import { Serializer } from "node:v8";
 import type { Drafts } from "../../../core/rooms/draft.js";
 import { isPart, put } from "../../../core/rooms/plain-json.js";
 
 /**
- * Calls `work`, during which `structuredClone` accepts drafts. The platform's function refuses a proxy, and a callback may catch that
- * error. No other code sees the replacement, because `work` is synchronous.
+ * Calls `work`, during which `structuredClone` and `v8.serialize` accept drafts. The platform's functions refuse a proxy, and a callback
+ * may catch that error. No other code sees the replacements, because `work` is synchronous.
  */
 export function withCloneableDrafts<Result>(drafts: Drafts, work: () => Result): Result {
-  const original = globalThis.structuredClone;
-  const clone: typeof structuredClone = (value, options) =>
-    original(withoutDrafts(value, drafts, new Map()), options);
+  const restoreClone = acceptDrafts(globalThis, "structuredClone", drafts);
+  const restoreSerialize = acceptDrafts(Serializer.prototype, "writeValue", drafts);
 
-  Reflect.set(globalThis, "structuredClone", clone);
   try {
     return work();
   } finally {
-    Reflect.set(globalThis, "structuredClone", original);
+    restoreClone();
+    restoreSerialize();
   }
 }
 
+/** Replaces a method by one that gets its first argument without drafts, until the returned function is called. */
+function acceptDrafts(owner: object, name: string, drafts: Drafts): () => void {
+  const original = Reflect.get(owner, name);
+
+  Reflect.set(owner, name, function (this: unknown, value: unknown, ...rest: unknown[]) {
+    return original.call(this, withoutDrafts(value, drafts, new Map()), ...rest);
+  });
+  return () => void Reflect.set(owner, name, original);
+}
+
 /** `copies` keeps an object that occurs twice one object, as `structuredClone` does. */
-function withoutDrafts<Value>(value: Value, drafts: Drafts, copies: Map<object, unknown>): Value;
 function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unknown>): unknown {
   if (!isPart(value)) return value;
   if (copies.has(value)) return copies.get(value);

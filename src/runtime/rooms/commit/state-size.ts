@@ -1,7 +1,7 @@
 /** Three sizes of a state. Each is measured once, and then follows each change at the cost of that change. */
 
 import { isList, isObject } from "../../../core/rooms/changes.js";
-import { keysOf } from "../../../core/rooms/large-objects.js";
+import { keysOf, valuesOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
@@ -140,8 +140,9 @@ function weigh(value: Json): number {
 function countParts(value: Json): number {
   if (!isPart(value)) return 0;
 
-  const values = isList(value) ? [...value] : keysOf(value).map((key) => value[key] ?? null);
-  return values.reduce<number>((count, part) => count + countParts(part), 1);
+  let count = 1;
+  for (const part of valuesOf(value).filter(isPart)) count += countParts(part);
+  return count;
 }
 
 function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {

@@ -1,9 +1,7 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
-import { isList } from "../../../core/rooms/changes.js";
 import { Drafts } from "../../../core/rooms/draft.js";
-import { InheritedNames, isInheritedName } from "../../../core/rooms/inherited-names.js";
-import { keysOf } from "../../../core/rooms/large-objects.js";
+import { hasInheritedName, InheritedNames } from "../../../core/rooms/inherited-names.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import { Settler } from "../../../core/rooms/settle.js";
@@ -12,9 +10,7 @@ import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
-
-/** A callback gets a plain copy of a state with up to this many values. Such a copy costs less than a commit. */
-const COPIED_VALUES_MAX = 1_000;
+import type { CopyChoice } from "./copy-choice.js";
 
 /** What a callback has made of a state. */
 export interface Edit<Result, State> {
@@ -29,7 +25,8 @@ export interface EditRequest<Result> {
   readonly input: readonly string[];
   /** For each object of the next state. */
   readonly keysMax: number;
-  /** True: the callback gets a plain copy of a large state, too. */
+  readonly choice: CopyChoice;
+  /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
   callback(state: unknown): Edit<Result, unknown>;
 }
@@ -42,12 +39,14 @@ interface Run<Result> extends Edit<Result, Json> {
  * Calls the callback with a state that it may change. Throws what the callback throws, and what `Settler` does.
  *
  * In two rare cases the callback runs again. If it may have used an inherited name as a key although the data does not have that name,
- * it gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `v8.serialize(room.state)`, it gets
+ * it gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `postMessage(room.state)`, it gets
  * a plain copy.
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
-  const names = new InheritedNames(request.state, request.input);
-  const needsDraft = names.areInInput || !suitsPlainCopy(request);
+  const { state, input, choice, needsCopy } = request;
+  const names = new InheritedNames(state, input);
+  const prefersCopy = needsCopy || choice.choosesCopy(state);
+  const needsDraft = !prefersCopy || names.areInInput || hasInheritedName(state);
 
   try {
     const first = run(request, needsDraft ? onDraft : onCopy, names);
@@ -65,26 +64,6 @@ export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   return run(request, onCopy, names.withoutMethods());
 }
 
-/** Whether a state has few values, and no inherited name that a draft would have to hide. */
-function suitsPlainCopy({ state, needsCopy }: EditRequest<unknown>): boolean {
-  let valuesLeft = needsCopy ? Number.POSITIVE_INFINITY : COPIED_VALUES_MAX;
-
-  const suits = (value: Json): boolean => {
-    if (typeof value === "string") return !isInheritedName(value);
-    if (!isPart(value)) return true;
-
-    if (isList(value)) {
-      valuesLeft -= value.length;
-      return valuesLeft >= 0 && [...value].every(suits);
-    }
-
-    const keys = keysOf(value);
-    valuesLeft -= keys.length;
-    return valuesLeft >= 0 && keys.every((key) => !isInheritedName(key) && suits(value[key] ?? null));
-  };
-  return suits(state);
-}
-
 function run<Result>(request: EditRequest<Result>, call: typeof onCopy, names: InheritedNames): Run<Result> {
   const drafts = new Drafts(names);
   const settler = new Settler(drafts, request.keysMax);
@@ -95,6 +74,7 @@ function run<Result>(request: EditRequest<Result>, call: typeof onCopy, names: I
     return { result, change: settled, hasMissedKey: settler.hasMissedKey };
   } finally {
     names.restore();
+    request.choice.noteUses(drafts.uses);
   }
 }
 

@@ -12,6 +12,7 @@ import type { RoomDefinition, UntypedRoom } from "../../session/room-definition.
 import type { Member } from "../../session/room-types.js";
 import { failures } from "../failures.js";
 import type { RoomContext } from "../room-context.js";
+import { CopyChoice } from "./copy-choice.js";
 import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
@@ -64,7 +65,7 @@ export interface CommitHead {
 
 interface ChangeOptions {
   readonly kind: CallbackKind;
-  /** For the log. */
+  /** Of the action, timer or task. */
   readonly name?: string;
   /** That of `edit`. */
   readonly input?: readonly string[];
@@ -176,7 +177,14 @@ export class WorkingCopy {
   }
 
   #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
-    const { kind, input = [], member, needsCopy = false, lagMs = this.#context.clock.lagMsMax } = options;
+    const {
+      kind,
+      name,
+      input = [],
+      member,
+      needsCopy = false,
+      lagMs = this.#context.clock.lagMsMax,
+    } = options;
     const { definition, topic, nowMs } = this.#next;
     const scene = { definition, topic, nowMs, lagMs, members: this.members, member };
 
@@ -188,6 +196,7 @@ export class WorkingCopy {
       state: before,
       input: [topic, ...input, ...inputOfMembers(this.members)],
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
+      choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
       callback(state) {
         const room = new RoomChange(scene, state);
