@@ -24,6 +24,56 @@ const game = channel<{ drawn: { card: number } }, { name: string }>()
     return {};
   });
 
+describe.each(["__proto__", "constructor", "toString"])("a view for a user named %s", (user) => {
+  type Table = { names: string[]; hands: Record<string, number[]> };
+  const table = () =>
+    channel<object, { name: string }>()
+      .state((): Table => ({ names: [], hands: {} }))
+      .join(() => {})
+      .action("sit", ({ state }, _payload, { name }) => void state.names.push(name))
+      .action("deal", ({ state }, _payload, { name }) => {
+        state.hands[name] = [7];
+      });
+
+  it("finds nothing under that name until an action sets it", async () => {
+    const room = table().view(({ hands }, { name }) => ({ plays: name in hands, hand: hands[name] ?? [] }));
+    const client = await (await cluster().start(room)).join("room:1", user);
+    expect(client.state).toEqual({ plays: false, hand: [] });
+
+    await client.ask("deal");
+    expect(client.state).toEqual({ plays: true, hand: [7] });
+  });
+
+  it("works for the others, who find that name in the state", async () => {
+    const room = table().view(({ names, hands }) => ({ hands: names.map((name) => hands[name] ?? []) }));
+    const node = await cluster().start(room);
+    const ada = await node.join("room:1");
+
+    await (await node.join("room:1", user)).ask("sit");
+    expect(ada.state).toEqual({ hands: [[]] });
+  });
+
+  it("works for the others, who find that name among the members", async () => {
+    const room = table()
+      .enter(() => {})
+      .view(({ hands }, _assigns, { members }) => ({
+        play: members.map(({ assigns }) => assigns.name in hands),
+      }));
+    const node = await cluster().start(room);
+    const ada = await node.join("room:1");
+
+    await node.join("room:1", user);
+    expect(ada.state).toEqual({ play: [false, false] });
+  });
+
+  it("can still call an inherited method", async () => {
+    const room = table().view(({ hands }, { name }) => ({ name, hands: hands.valueOf() }));
+    const client = await (await cluster().start(room)).join("room:1", user);
+
+    expect(client.state).toEqual({ name: user, hands: {} });
+  });
+});
+
 describe("a view", () => {
   it("hides nothing of broadcasts, of replies, or from the server", async () => {
     const node = await cluster().start(game);

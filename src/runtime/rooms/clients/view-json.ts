@@ -40,7 +40,7 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
   if (value === undefined || value === null || typeof value === "string" || typeof value === "boolean")
     return value;
   if (typeof value === "number") return Number.isFinite(value) ? value : null;
-  if (isConstant(value)) return value;
+  if (isFrozenJson(value, depth)) return value;
 
   if (!isPlain(value)) {
     // Under its key, because `toJSON` is called with it.
@@ -50,11 +50,7 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
 
   if (depth > DEPTH_MAX) throw new RangeError("the view is nested too deeply");
 
-  const copy = Array.isArray(value) ? convertList(value, depth + 1) : convertObject(value, depth + 1);
-  if (!Object.isFrozen(value) || !isSameAs(value, copy)) return copy;
-
-  constants.add(value);
-  return value;
+  return Array.isArray(value) ? convertList(value, depth + 1) : convertObject(value, depth + 1);
 }
 
 function convertList(list: readonly unknown[], depth: number): Container {
@@ -75,14 +71,20 @@ function convertObject(object: object, depth: number): Container {
   return copy;
 }
 
-/** Whether converting has changed nothing, and no getter can change it later. */
-function isSameAs(original: object, copy: Container): original is Container {
-  if (Array.isArray(copy)) return copy.every((item, index) => item === Reflect.get(original, index));
+/** Whether converting would change nothing, and no getter can change the value later. It adds what it finds to `constants`. */
+function isFrozenJson(value: unknown, depth: number): value is Json {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (value === null || typeof value === "string" || typeof value === "boolean" || isConstant(value))
+    return true;
+  if (depth > DEPTH_MAX || !Object.isFrozen(value) || !isPlain(value)) return false;
 
-  return Object.keys(original).every((key) => {
-    const part = Object.getOwnPropertyDescriptor(original, key)?.value;
-    return part !== undefined && part === Reflect.get(copy, key);
-  });
+  const parts: unknown[] = Array.isArray(value)
+    ? [...value]
+    : Object.keys(value).map((key) => Object.getOwnPropertyDescriptor(value, key)?.value);
+  if (!parts.every((part) => isFrozenJson(part, depth + 1))) return false;
+
+  constants.add(value);
+  return true;
 }
 
 /** Whether JSON writes a value by its items or keys. Test runners such as Jest have an `Object` of their own. */

@@ -1,8 +1,14 @@
+import { hasInheritedName, namesIn } from "../../../core/rooms/inherited-names.js";
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import type { Viewer } from "../../session/room-types.js";
+import { isTypeError } from "../commit/state.js";
+import { bareStateOf } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
+
+/** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
+const ASSIGNS_LEVELS = 3;
 
 type View = NonNullable<RoomDefinition["view"]>;
 
@@ -15,6 +21,8 @@ type Sight =
 export class Views {
   readonly #state: Json;
   #sight: Sight;
+  /** All viewers of a state have the same list of members. */
+  #membersHaveName: boolean | undefined = undefined;
 
   constructor(view: View | undefined, state: Json) {
     this.#state = state;
@@ -27,7 +35,9 @@ export class Views {
   of(assigns: object, viewer?: Viewer): Json {
     if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns, viewer);
 
-    return this.#sight.kind === "common" ? this.#sight.result : this.#run(this.#sight.view, assigns, viewer);
+    if (this.#sight.kind === "common") return this.#sight.result;
+
+    return this.#run(this.#sight.view, assigns, viewer, this.#hasName(assigns, viewer));
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -59,7 +69,27 @@ export class Views {
     }
   }
 
-  #run(view: View, assigns: object, viewer: Viewer | undefined): Json {
-    return viewToJson(requireSync("view", view(this.#state, assigns, viewer)) ?? null);
+  #run(view: View, assigns: object, viewer: Viewer | undefined, hasName = false): Json {
+    const runOn = (state: Json): Json =>
+      viewToJson(requireSync("view", view(state, assigns, viewer)) ?? null);
+    if (!hasName && namesIn(this.#state).length === 0) return runOn(this.#state);
+
+    try {
+      return runOn(bareStateOf(this.#state));
+    } catch (cause) {
+      if (!isTypeError(cause)) throw cause;
+
+      // It may have called an inherited method, such as `hasOwnProperty`.
+      return runOn(this.#state);
+    }
+  }
+
+  /** Whether a view could take an inherited name from its other arguments, and use it as a key. */
+  #hasName(assigns: object, viewer: Viewer | undefined): boolean {
+    this.#membersHaveName ??= viewer && hasInheritedName(viewer.members);
+
+    return (
+      this.#membersHaveName || hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member)
+    );
   }
 }
