@@ -66,6 +66,13 @@ describe.each(["__proto__", "constructor", "toString"])("a view for a user named
     expect(ada.state).toEqual({ play: [false, false] });
   });
 
+  it("fails as for any other unknown user", async () => {
+    const room = table().view(({ hands }, { name }) => ({ cards: Object(hands)[name].length }));
+    const client = await (await cluster().start(room)).join("room:1", user);
+
+    expect(client.payloads("phx_close")).toEqual([{ reason: "view crashed" }]);
+  });
+
   it("can still call an inherited method", async () => {
     const room = table().view(({ hands }, { name }) => ({ name, hands: hands.valueOf() }));
     const client = await (await cluster().start(room)).join("room:1", user);
@@ -75,6 +82,18 @@ describe.each(["__proto__", "constructor", "toString"])("a view for a user named
 });
 
 describe("a view", () => {
+  it("that changes its state is told so in the log of each node", async () => {
+    const room = channel()
+      .state(() => ({ deck: [2, 1] }))
+      .join(() => {})
+      .view(({ deck }) => ({ deck: Object(deck).sort() }));
+
+    for (const node of await cluster().startThree(room)) {
+      await node.join("room:1");
+      expect(node.log.join()).toContain("the state that a view gets is frozen");
+    }
+  });
+
   it("hides nothing of broadcasts, of replies, or from the server", async () => {
     const node = await cluster().start(game);
     const ada = await node.join("room:1");

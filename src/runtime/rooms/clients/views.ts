@@ -3,7 +3,7 @@ import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import type { Viewer } from "../../session/room-types.js";
-import { isTypeError } from "../commit/state.js";
+import { isFailedCall } from "../commit/state.js";
 import { bareStateOf } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
@@ -77,7 +77,7 @@ export class Views {
     try {
       return runOn(bareStateOf(this.#state));
     } catch (cause) {
-      if (!isTypeError(cause)) throw cause;
+      if (!isFailedCall(cause)) throw cause;
 
       // It may have called an inherited method, such as `hasOwnProperty`.
       return runOn(this.#state);

@@ -2,7 +2,7 @@ import type { LogFields } from "../../../contracts/logger.js";
 import type { RoomHead } from "../../../core/rooms/record.js";
 import { stackOf } from "../../errors.js";
 import type { RoomContext } from "../room-context.js";
-import { isTypeError } from "./state.js";
+import { isChangeOfFrozen, isTypeError } from "./state.js";
 
 export type CallbackKind =
   | "state"
@@ -27,6 +27,11 @@ const OLD_STATE = {
   fix: "raise the version of the state and add migrate, or begin without stored rooms: simurgh dev --fresh",
 };
 
+const FROZEN_STATE = {
+  likelyCause: "the state that a view gets is frozen",
+  fix: "return new objects, and copy a list before you sort it",
+};
+
 /** Errors are stored with every commit. */
 const ERROR_LENGTH_MAX = 200;
 
@@ -38,12 +43,18 @@ export function summaryOf(cause: unknown): string {
 }
 
 /** A callback of a room has thrown. */
-export function reportCrash(context: RoomContext, { kind, cause, record }: Crash, fields: LogFields): void {
+export function reportCrash(context: RoomContext, crash: Crash, fields: LogFields): void {
   const { counters, ids, logger } = context;
-  const beganElsewhere = record?.status === "open" && !record.epoch.startsWith(ids.process);
-  const hint = beganElsewhere && isTypeError(cause) ? OLD_STATE : {};
+  const { kind, cause } = crash;
 
   counters.crashes_total++;
   context.crashes?.push(cause);
-  logger.error(`${kind} crashed`, { ...fields, ...hint, error: stackOf(cause) });
+  logger.error(`${kind} crashed`, { ...fields, ...hintFor(crash, ids.process), error: stackOf(cause) });
+}
+
+function hintFor({ kind, cause, record }: Crash, ownProcess: string): LogFields {
+  if (isChangeOfFrozen(cause)) return kind === "view" ? FROZEN_STATE : {};
+
+  const beganElsewhere = record?.status === "open" && !record.epoch.startsWith(ownProcess);
+  return beganElsewhere && isTypeError(cause) ? OLD_STATE : {};
 }

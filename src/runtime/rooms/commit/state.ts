@@ -12,6 +12,9 @@ import type { RoomDefinition } from "../../session/room-definition.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 import type { CopyChoice } from "./copy-choice.js";
 
+/** What V8 and JavaScriptCore say about a change of a frozen object. */
+const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
+
 /** What a callback has made of a state. */
 export interface Edit<Result, State> {
   readonly result: Result;
@@ -93,8 +96,12 @@ export function isFailedClone(cause: unknown): boolean {
 }
 
 /** The callback has taken an inherited function for its data, or has called one that was hidden. */
-function isFailedCall(cause: unknown): boolean {
+export function isFailedCall(cause: unknown): boolean {
   return messageOf(cause).includes("is not a function");
+}
+
+export function isChangeOfFrozen(cause: unknown): boolean {
+  return isTypeError(cause) && FROZEN.test(messageOf(cause));
 }
 
 /** By its name, because test runners such as Jest have a `TypeError` of their own. */

@@ -1,4 +1,4 @@
-import { copyOf, isTypeError } from "../commit/state.js";
+import { copyOf, isChangeOfFrozen } from "../commit/state.js";
 import { heapBytes, jsonBytes } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
 import type { HeldState } from "./held-states.js";
@@ -8,9 +8,6 @@ const ALWAYS_COPIED_BYTES = 1_000;
 
 /** How often a task that needs a copy looks whether the node has memory for it. */
 const LOOK_MS = 250;
-
-/** What V8 and JavaScriptCore say about a change of a frozen object. */
-const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
 
 /** `task.state` of one attempt: a copy, as long as the node can afford one for each task. Otherwise the frozen state, which tasks share. */
 export class TaskState {
@@ -48,7 +45,7 @@ export class TaskState {
 
   /** Whether the task has thrown this because its state is frozen. */
   isRefusedChange(cause: unknown): boolean {
-    return this.#given?.isShared === true && isTypeError(cause) && FROZEN.test(String(Object(cause).message));
+    return this.#given?.isShared === true && isChangeOfFrozen(cause);
   }
 
   release(): void {
