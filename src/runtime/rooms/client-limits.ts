@@ -1,6 +1,7 @@
 import { TokenBucket } from "../../core/limits/token-bucket.js";
 import { LOG_MS } from "../../core/rooms/record.js";
 import { Refusal } from "../delivery/refusal.js";
+import { roomDefaults } from "../options/room-options.js";
 import type { Reply } from "../result.js";
 import type { AttachedSession } from "../session/attachment.js";
 import { REPLY_BYTES } from "./commit/recent-replies.js";
@@ -42,7 +43,8 @@ export class ClientLimits {
 
   /** The refusal, if the payload of a push would keep the node busy for too long. */
   admitPayload(payload: unknown): Reply | undefined {
-    if (this.#context.hasOwnStateLimit || !hasTooManyPieces(payload)) return undefined;
+    const hasRaisedLimit = this.#context.options.stateBytesMax > roomDefaults.stateBytesMax;
+    if (hasRaisedLimit || !hasTooManyPieces(payload)) return undefined;
 
     const reply = failures.payloadTooLarge;
     this.#context.logger.warn("room refused a client", {

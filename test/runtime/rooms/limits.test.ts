@@ -180,11 +180,14 @@ describe("the payload of a push", () => {
     expect(node.log.join()).toContain("of a payload");
   });
 
-  it("can have more if the application has set the size of a state", async () => {
-    const node = await cluster().start(tally, { rooms: { stateBytesMax: 1_000_000 } });
+  it.each([
+    ["can have more if the application has raised", 1_000_000, "ok"],
+    ["keeps its limit if the application has lowered", 10_000, "error"],
+  ])("%s the size of a state", async (_rule, stateBytesMax, status) => {
+    const node = await cluster().start(tally, { rooms: { stateBytesMax } });
     const ada = await node.join("room:1");
 
-    expect(await ada.ask("look", objectWith(30_000))).toMatchObject({ status: "ok" });
+    expect(await ada.ask("look", objectWith(30_000))).toMatchObject({ status });
   });
 });
 
