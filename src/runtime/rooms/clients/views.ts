@@ -37,7 +37,7 @@ export class Views {
 
     if (this.#sight.kind === "common") return this.#sight.result;
 
-    return this.#run(this.#sight.view, assigns, viewer, this.#hasName(assigns, viewer));
+    return this.#run(this.#sight.view, this.#stateFor(assigns, viewer), assigns, viewer);
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -62,34 +62,36 @@ export class Views {
     );
 
     try {
-      const result = this.#run(view, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps));
+      const state = this.#stateFor({}, undefined);
+      const result = this.#run(
+        view,
+        state,
+        new Proxy(assigns, traps),
+        viewer && new Proxy<Viewer>(viewer, traps),
+      );
       return wasRead ? { kind: "personal", view } : { kind: "common", result };
     } catch {
       return { kind: "personal", view };
     }
   }
 
-  #run(view: View, assigns: object, viewer: Viewer | undefined, hasName = false): Json {
-    const runOn = (state: Json): Json =>
-      viewToJson(requireSync("view", view(state, assigns, viewer)) ?? null);
-    if (!hasName && namesIn(this.#state).length === 0) return runOn(this.#state);
-
+  #run(view: View, state: Json, assigns: object, viewer: Viewer | undefined): Json {
     try {
-      return runOn(bareStateOf(this.#state));
+      return viewToJson(requireSync("view", view(state, assigns, viewer)) ?? null);
     } catch (cause) {
-      if (!isFailedCall(cause)) throw cause;
+      if (state === this.#state || !isFailedCall(cause)) throw cause;
 
-      // It may have called an inherited method, such as `hasOwnProperty`.
-      return runOn(this.#state);
+      // The view may have called a method that a bare state lacks, such as `hasOwnProperty`.
+      return this.#run(view, this.#state, assigns, viewer);
     }
   }
 
-  /** Whether a view could take an inherited name from its other arguments, and use it as a key. */
-  #hasName(assigns: object, viewer: Viewer | undefined): boolean {
+  /** The bare state if any argument of the view contains an inherited name, which the view could use as a key. */
+  #stateFor(assigns: object, viewer: Viewer | undefined): Json {
     this.#membersHaveName ??= viewer && hasInheritedName(viewer.members);
 
-    return (
-      this.#membersHaveName || hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member)
-    );
+    const roomHasName = this.#membersHaveName || namesIn(this.#state).length > 0;
+    const clientHasName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
+    return roomHasName || clientHasName ? bareStateOf(this.#state) : this.#state;
   }
 }
