@@ -1,15 +1,15 @@
 /**
  * A payload is parsed, run and stored in steps that cannot pause. Their time depends less on its bytes than on its objects, and on their
- * shapes: V8 makes a hidden class for each key that has not followed the same keys before.
+ * shapes: V8 makes a hidden class for each new sequence of keys.
  */
 
 import { isPart } from "../../core/rooms/plain-json.js";
 import { bytesOf } from "../delivery/payload.js";
 
-/** For objects, lists and keys together. Objects with the same keys in the same order count them once. */
+/** For objects, lists and keys together. If objects have the same keys in the same order, those keys count once. */
 export const PAYLOAD_PIECES_MAX = 30_000;
 
-/** The keys that have come after some first keys of an object. */
+/** A trie of the sequences of keys. */
 type Shape = Map<string, Shape>;
 
 /** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
@@ -34,7 +34,7 @@ export function hasTooManyPieces(payload: unknown): boolean {
   return false;
 }
 
-/** Returns how many of the keys are new in their place. */
+/** Returns the number of nodes that it has added to the trie. */
 function addShape(emptyShape: Shape, keys: readonly string[]): number {
   let shape = emptyShape;
   let added = 0;

@@ -10,8 +10,8 @@ const SMALL_VALUES_MAX = 1_000;
 /** Using a property of a draft takes about as long as copying and settling this many values. */
 const VALUES_PER_USE = 2;
 
-/** A copy does not tell how much of it is used. So each one wears the last measurement down by this share of its own cost. */
-const WEAR = 0.01;
+/** Only a draft can count uses. Each run lowers the measured cost by this share of a copy's cost, so a draft is tried again in time. */
+const DECAY = 0.01;
 
 const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 
@@ -39,7 +39,7 @@ export class CopyChoice {
     const valuesMax = Math.max(this.#draftCost, SMALL_VALUES_MAX);
     const values = countValues(state, valuesMax);
 
-    this.#draftCost -= Math.min(values, valuesMax) * WEAR;
+    this.#draftCost -= Math.min(values, valuesMax) * DECAY;
     return values <= valuesMax;
   }
 
