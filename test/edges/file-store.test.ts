@@ -1,17 +1,22 @@
-import {
-  appendFileSync,
-  cpSync,
-  fstatSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import { appendFileSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
+
+/** The inodes that `fsync` was called for. */
+const synced = vi.hoisted(() => new Set<number>());
+
+vi.mock(import("node:fs"), async (importOriginal) => {
+  const fs = await importOriginal();
+  const fsync = new Proxy(fs.fsync, {
+    apply(original, _this, [file, done]) {
+      synced.add(fs.fstatSync(file).ino);
+      original(file, done);
+    },
+  });
+  return { ...fs, fsync };
+});
 
 function filesIn(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
@@ -52,17 +57,7 @@ describe("the file store", () => {
 
   it("syncs each folder in which a commit has created a name", async () => {
     const parent = newStoreFolder();
-    const synced = new Set<number>();
-    const handle = await open(parent);
-    const prototype: FileHandle = Object.getPrototypeOf(handle);
-    const { sync } = prototype;
-    await handle.close();
-
-    const spy = vi.spyOn(prototype, "sync").mockImplementation(function (this: FileHandle) {
-      synced.add(fstatSync(this.fd).ino);
-      return sync.call(this);
-    });
-    onTestFinished(() => spy.mockRestore());
+    synced.clear();
 
     const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
     await store.write(writeAfter(undefined, { dueAtMs: 5 }));

@@ -1,8 +1,25 @@
 /** File operations for a folder that several processes change at the same time. */
 
-import { closeSync, openSync, readFileSync, readSync } from "node:fs";
-import { constants, type FileHandle, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
+import {
+  closeSync,
+  constants,
+  fdatasync,
+  fsync,
+  open,
+  openSync,
+  readFileSync,
+  readSync,
+  write,
+} from "node:fs";
+import { mkdir, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
+
+// Closing a file that is on the disk does not block. A `FileHandle` would still send that through the thread pool, four times a commit.
+const openFile = promisify(open);
+const writeText = promisify(write);
+const syncData = promisify(fdatasync);
+const syncAll = promisify(fsync);
 
 /** Most first lines are shorter. */
 const FIRST_READ_BYTES = 1_024;
@@ -83,29 +100,29 @@ export function writeSynced(path: string, text: string): Promise<void> {
 
 /** Appends to a file or creates it, and waits until the text is on the disk. */
 export async function appendSynced(path: string, text: string): Promise<void> {
-  const existing = await unlessMissing(open(path, constants.O_WRONLY | constants.O_APPEND));
+  const existing = await unlessMissing(openFile(path, constants.O_WRONLY | constants.O_APPEND));
 
   if (existing === undefined) await createSynced(path, text, "a");
   else await writeAndClose(existing, path, text);
 }
 
 async function createSynced(path: string, text: string, mode: "w" | "a"): Promise<void> {
-  const file = await inFolder(path, () => open(path, mode, 0o600));
+  const file = await inFolder(path, () => openFile(path, mode, 0o600));
 
   await writeAndClose(file, path, text);
   await syncFolder(dirname(path));
 }
 
-async function writeAndClose(file: FileHandle, path: string, text: string): Promise<void> {
+async function writeAndClose(file: number, path: string, text: string): Promise<void> {
   try {
     // One call, so that the appends of several processes do not mix.
-    const { bytesWritten } = await file.write(text);
+    const { bytesWritten } = await writeText(file, text);
     if (bytesWritten < Buffer.byteLength(text))
       throw new Error(`${path} was written in part: is the disk full?`);
 
-    await file.datasync();
+    await syncData(file);
   } finally {
-    await file.close();
+    closeSync(file);
   }
 }
 
@@ -113,10 +130,12 @@ async function writeAndClose(file: FileHandle, path: string, text: string): Prom
 export async function syncFolder(folder: string): Promise<void> {
   if (process.platform === "win32") return;
 
-  const handle = await unlessMissing(open(folder, "r"));
+  const file = await unlessMissing(openFile(folder, "r"));
+  if (file === undefined) return;
+
   try {
-    await handle?.sync();
+    await syncAll(file);
   } finally {
-    await handle?.close();
+    closeSync(file);
   }
 }
