@@ -4,6 +4,7 @@ import type { PostgresAccess } from "./access.js";
 import { clientClass, loadPg, POSTGRES_TIMEOUT_MS } from "./client.js";
 import { type Finding, watchFindings } from "./findings.js";
 import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
+import { PreparedStatements } from "./prepared-statements.js";
 import { ServerCheck } from "./server-check.js";
 import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
 
@@ -20,13 +21,14 @@ const RECHECK_MS = 10_000;
 const HANGS_MS = 1_000;
 
 /**
- * A few connections to one server, which are opened when statements need them. Each query is a transaction of its own and leaves no
- * state in the session, so PgBouncer can be in between.
+ * A few connections to one server, which are opened when statements need them. Each query is a transaction of its own and changes no
+ * setting of the session, so PgBouncer can be in between.
  */
 export class Pool implements Session {
   readonly #pool: PgPool;
   readonly #clock: Clock;
   readonly #check: ServerCheck;
+  readonly #prepared = new PreparedStatements();
   /** Unlike the count of `pg`, without attempts that the database may still refuse. */
   readonly #open = new Set<PoolClient>();
   readonly #checked = new WeakSet<PoolClient>();
@@ -83,6 +85,7 @@ export class Pool implements Session {
     pool.on("error", () => {});
   }
 
+  /** A statement with values may be prepared, so its text MUST NOT contain data. */
   async query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]> {
     return rowsOfLast(await this.#run(text, values));
   }
@@ -115,13 +118,17 @@ export class Pool implements Session {
 
   async #runOn(client: PoolClient, text: string, values?: readonly unknown[]): Promise<QueryResult[]> {
     try {
-      if (!this.#checked.has(client)) await this.#check.requireSameServer(sessionOf(client));
-      this.#checked.add(client);
+      if (!this.#checked.has(client)) {
+        await this.#check.requireSameServer(sessionOf(client));
+        await this.#prepared.inspect(client);
+        this.#checked.add(client);
+      }
 
-      const results = await resultsOf(client, text, values);
+      const results = await resultsOf(client, text, values, values && this.#prepared.nameFor(client, text));
       this.#release(client);
       return results;
     } catch (cause) {
+      this.#prepared.noteError(cause);
       // Missing tables may be installed next, and the database may allow no other connection for that.
       this.#release(client, meaningOf(cause) === "away" && !hasCode(sqlStates.missing, cause));
       if (hasCode([sqlStates.readOnly], cause)) await this.#check.onWriteRefused();

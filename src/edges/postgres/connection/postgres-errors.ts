@@ -6,6 +6,8 @@ import type { Meaning } from "../../servers/meaning.js";
 export const sqlStates = {
   /** A serialization failure, a deadlock, and the end of `lock_timeout`. */
   collision: ["40001", "40P01", "55P03"],
+  /** A prepared statement is missing, or exists already. */
+  otherSession: ["26000", "42P05"],
   /** A schema, a table or a function. */
   missing: ["3F000", "42P01", "42883"],
   /** A standby cannot read an unlogged table, or begin a transaction that may write. */
@@ -40,7 +42,8 @@ export function isWrongSetUp(error: unknown): boolean {
 export function meaningOf(error: unknown): Meaning {
   const { code, severity, message = "" } = Object(error);
 
-  if (hasCode(sqlStates.collision, error) || isPoolBusy.test(message)) return "again";
+  if (hasCode([...sqlStates.collision, ...sqlStates.otherSession], error) || isPoolBusy.test(message))
+    return "again";
   if (isWrongSetUp(error) || error instanceof RowsHiddenError) return "refused";
 
   // Tables are missing while they are restored. The next link waits until they are complete.

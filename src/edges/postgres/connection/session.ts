@@ -14,8 +14,9 @@ export async function resultsOf(
   client: ClientBase,
   text: string,
   values: readonly unknown[] = [],
+  name = "",
 ): Promise<QueryResult[]> {
-  return listOf(await client.query({ text, values: [...values], types: asText }));
+  return listOf(await client.query({ name, text, values: [...values], types: asText }));
 }
 
 export function rowsOfLast(results: QueryResult | QueryResult[]): QueryResult["rows"] {

@@ -44,7 +44,8 @@ const indexes = [
  * write could make the restore fail.
  */
 export function requireKeysSql(schema: string): string {
-  return `select '{${storeKeys.map(({ name }) => `${schema}.${name}`).join()}}'::regclass[]`;
+  // One constant for each key: only then does PostgreSQL parse a prepared statement again after a key was dropped.
+  return `select array[${storeKeys.map(({ name }) => `'${schema}.${name}'`).join()}]::regclass[]`;
 }
 
 /** Gives rooms and history a new epoch. If the table is empty, the next reader does that. */

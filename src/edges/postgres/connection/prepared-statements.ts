@@ -1,0 +1,34 @@
+import { hash } from "node:crypto";
+import type { ClientBase } from "pg";
+import { hasCode, sqlStates } from "./postgres-errors.js";
+import { sessionOf } from "./session.js";
+
+/**
+ * Names the statements of a pool, so that the server parses and plans each only once for a connection. A prepared statement belongs to a
+ * session. So only a connection that has a session of its own gets names, and one through PgBouncer gets none.
+ */
+export class PreparedStatements {
+  readonly #names = new Map<string, string>();
+  readonly #direct = new WeakSet<ClientBase>();
+  #hasFailed = false;
+
+  /** Call it for each new connection. At the login, a server tells its process id, and a pooler makes one up. */
+  async inspect(client: ClientBase): Promise<void> {
+    const [row] = await sessionOf(client).query<{ pid: string }>("select pg_backend_pid() as pid");
+    if (Number(row?.pid) === Reflect.get(client, "processID")) this.#direct.add(client);
+  }
+
+  /** Undefined if the statement must stay unnamed. There MUST be only a few different texts. */
+  nameFor(client: ClientBase, text: string): string | undefined {
+    if (this.#hasFailed || !this.#direct.has(client)) return undefined;
+
+    const name = this.#names.get(text) ?? `simurgh ${hash("sha256", text, "base64url")}`;
+    this.#names.set(text, name);
+    return name;
+  }
+
+  /** A proxy may pass the server's id on, and still share or reset the session. */
+  noteError(cause: unknown): void {
+    this.#hasFailed ||= hasCode(sqlStates.otherSession, cause);
+  }
+}
