@@ -12,6 +12,7 @@ import { ChannelClient } from "./channel-client.js";
 import { failures } from "./failures.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "./node-rooms.js";
 import { idOfPushedCall } from "./operations.js";
+import { PushGatherer } from "./push-gatherer.js";
 import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
@@ -38,6 +39,7 @@ interface PushedAction {
 export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
   readonly #waiting: WaitingPushes;
+  readonly #gatherer: PushGatherer | undefined;
   readonly #entry: RoomEntry;
   readonly #createdAtMs: number;
   /** When the push arrived that is being handled. */
@@ -52,6 +54,9 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     super();
     this.#rooms = rooms;
     this.#waiting = new WaitingPushes(rooms.memory);
+    this.#gatherer = rooms.hasCostlyCommits
+      ? new PushGatherer(rooms.context.clock, this.#waiting)
+      : undefined;
     this.#entry = new RoomEntry(rooms);
     this.#createdAtMs = rooms.staleCalls.now();
   }
@@ -101,7 +106,14 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
-    return this.#waiting.add(push, frame, this.#rooms.staleCalls.now()) ? undefined : failures.busy;
+    if (!this.#waiting.add(push, frame, this.#rooms.staleCalls.now())) return failures.busy;
+
+    this.#gatherer?.arrived();
+    return undefined;
+  }
+
+  gatherPushes(): Promise<void> | undefined {
+    return this.#gatherer?.pause();
   }
 
   releasePush(push: Message): void {
@@ -203,6 +215,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   /** Only one group is under way at a time, because a message between nodes can be lost while the next one arrives. */
   async #sendInGroups(channel: AttachedChannel, unanswered: PushedAction[]): Promise<Reply | undefined> {
+    const count = unanswered.length;
+    const beganAtMs = this.#rooms.context.clock.monotonic();
     // Set from the first `store unavailable` on.
     let laterReply: Reply | undefined;
 
@@ -223,7 +237,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       }
     }
 
-    if (laterReply !== undefined) for (const { resolve } of unanswered) resolve(laterReply);
+    if (laterReply === undefined) this.#gatherer?.answered(count, beganAtMs);
+    else for (const { resolve } of unanswered) resolve(laterReply);
     return laterReply;
   }
 

@@ -140,7 +140,7 @@ export class NodeRooms implements Watched, InboxListener {
     const format = new StoreFormat(store, context, () => peers.oldNode);
     const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
     const isStopping = (): boolean => this.#isStopping;
-    const gatherer = new CommitGatherer(context, this.#store.name !== "memory");
+    const gatherer = new CommitGatherer(context, this.hasCostlyCommits);
     const host = {
       context,
       store,
@@ -251,6 +251,11 @@ export class NodeRooms implements Watched, InboxListener {
 
   hasOtherStore(node: string): boolean {
     return this.#host?.peers.hasOtherStore(node) === true;
+  }
+
+  /** Whether it pays to delay an action, so that it shares its commit. */
+  get hasCostlyCommits(): boolean {
+    return this.#store.name !== "memory";
   }
 
   get hasTasks(): boolean {

@@ -17,6 +17,10 @@ export class WaitingPushes {
     this.#memory = memory;
   }
 
+  get size(): number {
+    return this.#pushes.size;
+  }
+
   /** Returns false if the node has no memory for the push. */
   add(push: Message, frame: string | Uint8Array, arrivedAtMs: number): boolean {
     const bytes = heapBytesOfPush(frame);

@@ -15,6 +15,9 @@ export abstract class ActionRunner {
    */
   abstract callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined>;
 
+  /** Resolves when no further push is worth waiting for. Undefined: none is. */
+  abstract gatherPushes(): Promise<void> | undefined;
+
   /** Counts the memory of a push until it is released. Returns the refusal if the node has none left. */
   abstract holdPush(push: Message, frame: string | Uint8Array): Reply | undefined;
   abstract releasePush(push: Message): void;

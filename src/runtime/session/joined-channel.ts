@@ -373,8 +373,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     const together = new ActionsCall(undefined);
     this.#call = together;
 
-    // The other messages of the same packet reach the mailbox meanwhile.
-    await undefined;
+    // Even without a pause, the other messages of the same packet reach the mailbox meanwhile.
+    await runner.gatherPushes();
 
     const results = new Map<Call, MaybePromise<HandlerResult>>();
     let crash: Crash | undefined;
@@ -420,7 +420,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
         return { call, cause };
       }
 
-      const takesMore = results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
+      const takesMore = this.#mailbox.length > 0 && results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
       push = takesMore ? this.#mailbox.takeIf((task) => this.#isAction(task)) : undefined;
     }
     return undefined;
