@@ -21,8 +21,6 @@ export interface Candidate {
  * rendezvous hash spreads the rooms, and moves few of them when a node comes or goes.
  */
 export function rankNodes(room: string, candidates: readonly Candidate[]): string[] {
-  if (candidates.length === 1) return candidates.map(({ node }) => node);
-
   // A migration would abort the task of an old node. A new node must be able to commit for its own.
   const staying = candidates.filter((one) => !one.isLeaving || one.hasTask());
   const oldestVersion = Math.min(...staying.map(({ stateVersion }) => stateVersion));

@@ -3,6 +3,12 @@ import type { Cancel, Clock } from "../../contracts/clock.js";
 /** Maximum delay of a Node timer. Longer delays are split. */
 const stepMsMax = 2_147_483_647;
 
+/**
+ * Node has a list of timers for each delay. It keeps an empty list until its time only if the last timer was unreferenced. That saves
+ * building a list for the timeout of each request. Lists of longer delays would pile up.
+ */
+const KEPT_LIST_MS_MAX = 10_000;
+
 function after(delayMs: number, callback: () => void): Cancel {
   const dueMs = performance.now() + delayMs;
   let timer: NodeJS.Timeout;
@@ -18,7 +24,11 @@ function after(delayMs: number, callback: () => void): Cancel {
   };
 
   arm(Math.ceil(delayMs));
-  return () => clearTimeout(timer);
+  return () => {
+    // In a test with jsdom, a timer is a number.
+    if (delayMs <= KEPT_LIST_MS_MAX) timer.unref?.();
+    clearTimeout(timer);
+  };
 }
 
 function every(periodMs: number, callback: () => void): Cancel {

@@ -39,4 +39,15 @@ export class Batch implements FrameBatch {
     this.frames = frames;
     this.byteLength = frames.reduce((sum, { byteLength }) => sum + byteLength, 0);
   }
+
+  static join(items: readonly (Frame | Batch)[]): Batch {
+    // `flatMap` takes many times as long.
+    const frames: Frame[] = [];
+
+    for (const item of items) {
+      if (item instanceof Batch) for (const frame of item.frames) frames.push(frame);
+      else frames.push(item);
+    }
+    return new Batch(frames);
+  }
 }

@@ -198,7 +198,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
 
     const [first] = items;
     if (first !== undefined && items.length === 1) return first;
-    return new Batch(items.flatMap((item) => (item instanceof Batch ? item.frames : item)));
+    return Batch.join(items);
   }
 
   #writeToSink(frames: Frame | Batch): void {

@@ -44,8 +44,7 @@ export class StaleCalls {
 
   /** Whether a push has waited for too long, as behind a slow handler. A client repeats no push while its channel lives. */
   isTooOld(arrivedAtMs: number, isRepetition: boolean, hasClient: boolean): boolean {
-    const ageMs = this.now() - arrivedAtMs;
-    if (isRepetition) return ageMs > WAIT_MS_MAX;
-    return !hasClient && ageMs > REPEAT_WINDOW_MS;
+    if (hasClient && !isRepetition) return false;
+    return this.now() - arrivedAtMs > (isRepetition ? WAIT_MS_MAX : REPEAT_WINDOW_MS);
   }
 }

@@ -50,7 +50,9 @@ export class LinkManager implements LinkOwner {
 
   /** Names of the nodes that messages are exchanged with. */
   get upNames(): readonly string[] {
-    return [...this.links].filter(([, link]) => link.up).map(([name]) => name);
+    const names: string[] = [];
+    for (const [name, link] of this.links) if (link.up) names.push(name);
+    return names;
   }
 
   /**

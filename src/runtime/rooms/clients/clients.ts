@@ -163,7 +163,8 @@ export class Clients {
     for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = continues && !shown.hasGap && mayShow(this.#snapshot, client);
-      if (maySkip) this.#behind.add(client);
+      const needsTurn = this.size > 1 || client.isBehind;
+      if (maySkip && needsTurn) this.#behind.add(client);
       else this.#update(client, shown);
     }
     this.catchUp();
@@ -269,7 +270,8 @@ export class Clients {
       return;
     }
 
-    const changes = snapshot.changes(sent.state, state);
+    const changes =
+      this.size > 1 ? snapshot.sharedChanges(sent.state, state) : snapshot.changes(sent.state, state);
     // A change that the client may not see must not even be noticed.
     if (changes === undefined) return;
 

@@ -17,6 +17,14 @@ export interface KnownDiff {
   readonly changes: readonly Change[];
 }
 
+interface SharedWork {
+  /** By the state that the clients see. */
+  readonly wholes: Map<Json, object>;
+  /** By the state that the clients see, then by the one that they had before. */
+  readonly changes: Map<Json, Map<Json, object | undefined>>;
+  readonly commonParts: CommonParts;
+}
+
 /** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
 export class Snapshot {
   readonly record: RoomRecord;
@@ -24,16 +32,21 @@ export class Snapshot {
   readonly #knownDiff: KnownDiff | undefined;
   #views: Views | undefined = undefined;
   #viewers: ReadonlyMap<string, Viewer> | undefined = undefined;
-  /** By the state that the clients see. */
-  readonly #wholes = new Map<Json, object>();
-  /** By the state that the clients see, then by the one that they had before. */
-  readonly #changes = new Map<Json, Map<Json, object | undefined>>();
-  readonly #commonParts: CommonParts = { has: isConstant, compared: new Map() };
+  #sharedWork: SharedWork | undefined = undefined;
 
   constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
     this.#definition = definition;
     this.record = record;
     this.#knownDiff = knownDiff;
+  }
+
+  #shared(): SharedWork {
+    this.#sharedWork ??= {
+      wholes: new Map(),
+      changes: new Map(),
+      commonParts: { has: isConstant, compared: new Map() },
+    };
+    return this.#sharedWork;
   }
 
   /** Throws what `migrate` throws. */
@@ -53,26 +66,27 @@ export class Snapshot {
     const payload: RoomStatePayload = { state, version, epoch, recovered };
     if (!this.#views?.isShared(state) || !recovered) return payload;
 
-    const whole = this.#wholes.get(state) ?? shared(payload);
-    this.#wholes.set(state, whole);
+    const whole = this.#shared().wholes.get(state) ?? shared(payload);
+    this.#shared().wholes.set(state, whole);
     return whole;
   }
 
-  /** Undefined if the states are equal. */
-  changes(before: Json, after: Json): object | undefined {
-    if (!this.#views?.isShared(after)) return this.#diff(before, after, this.#commonParts);
+  /** Like `changes`, for one of several clients. */
+  sharedChanges(before: Json, after: Json): object | undefined {
+    if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonParts);
 
-    const byOldState = this.#changes.get(after) ?? new Map<Json, object | undefined>();
-    this.#changes.set(after, byOldState);
+    const byOldState = this.#shared().changes.get(after) ?? new Map<Json, object | undefined>();
+    this.#shared().changes.set(after, byOldState);
 
     if (!byOldState.has(before)) {
-      const payload = this.#diff(before, after);
+      const payload = this.changes(before, after);
       byOldState.set(before, payload && shared(payload));
     }
     return byOldState.get(before);
   }
 
-  #diff(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
+  /** Undefined if the states are equal. */
+  changes(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
     const known = after === this.record.state ? this.#knownDiff : undefined;
     const changes = known?.from === before ? known.changes : diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };

@@ -63,7 +63,11 @@ export class Calls {
   }
 
   /** Never rejects. */
-  async call(operation: Operation): Promise<Reply> {
+  call(operation: Operation): Promise<Reply> {
+    return Promise.resolve(this.#callOrRefuse(operation));
+  }
+
+  #callOrRefuse(operation: Operation): Promise<Reply> | Reply {
     const repeated = this.#calls.get(operation.id);
     if (repeated !== undefined) return repeated.reply;
     if (this.#groupCount >= this.#context.options.waitingMax) return this.#refuseAsBusy();

@@ -235,7 +235,11 @@ export class Peers {
 
   /** The nodes that may write a room, its owner first. */
   rank(need: Need): string[] {
+    if (this.#peers.size + this.#unlinked.size === 0)
+      return versionFor(need, this.#own) === undefined ? [] : [this.#own.node];
+
     const { topic, pattern, jobs = [] } = need;
+
     const nodes = [{ announcement: this.#own, isSuspect: false }, ...this.#peers.values()];
     for (const peer of this.#unlinked.values())
       if (this.#isOlder(peer.announcement, pattern)) nodes.push(peer);

@@ -49,13 +49,14 @@ export class CommitGatherer {
     }
   }
 
-  async track<Result>(write: Promise<Result>): Promise<Result> {
+  /** Returns the same promise. */
+  track<Result>(write: Promise<Result>): Promise<Result> {
+    if (!this.#isWorthwhile) return write;
+
+    const forget = (): void => void this.#writes.delete(write);
     this.#writes.add(write);
-    try {
-      return await write;
-    } finally {
-      this.#writes.delete(write);
-    }
+    write.then(forget, forget);
+    return write;
   }
 
   #waitForTurn(): Promise<void> {

@@ -140,6 +140,8 @@ export class NextCommit {
 
   fireDueTimers(): void {
     const { jobs, members } = this.#room;
+    if (jobs.size + members.size === 0) return;
+
     const leaves = this.#writer.definition.members === undefined ? [] : members.values();
     const due = [...jobs.values(), ...leaves].filter((job) => job.dueAtMs <= this.#next.nowMs);
 

@@ -22,10 +22,10 @@ export async function openStore(store: Store, { clock, logger, options }: RoomCo
 function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomStore {
   const limited = <Result>(request: () => Promise<Result>): Promise<Result> =>
     new Promise<Result>((resolve, reject) => {
+      const answer = Promise.resolve(request());
       const cancel = clock.after(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs} ms`)));
-      const answer = async (): Promise<Result> => request();
 
-      answer().then(resolve, reject).finally(cancel);
+      void answer.then(resolve, reject).then(cancel);
     });
 
   const now = store.now?.bind(store);
