@@ -1,8 +1,7 @@
 import type { Clock } from "../contracts/clock.js";
 import { endedTopicOf } from "../core/rooms/last-task-names.js";
-import type { RoomRecord } from "../core/rooms/record.js";
 import { textHash } from "../core/shared/text-hash.js";
-import { heapBytes, jsonBytes } from "../runtime/rooms/commit/state-size.js";
+import { sizeOf } from "../runtime/rooms/commit/state-size.js";
 import type { NodeRooms } from "../runtime/rooms/node-rooms.js";
 import type { Upkeep } from "../runtime/rooms/upkeep.js";
 import { LISTED_ROOMS_MAX, type RankedRoom, type RoomsInUse } from "./protocol.js";
@@ -12,9 +11,6 @@ const TOPIC_LENGTH_MAX = 120;
 
 /** A rate covers the present period and the one before. */
 const PERIOD_MS = 5_000;
-
-/** One report measures states for this long. */
-const MEASURE_MS = 3;
 
 /** A report that took long is repeated, so that reports take no more than this share of the time. */
 const TIME_SHARE = 0.005;
@@ -28,17 +24,7 @@ interface Figures {
   beforeLastPeriod: number;
   beforeThisPeriod: number;
   inBothPeriods: number;
-  /** The record that was measured last, and two sizes of its state. */
-  tag: string;
   bytes: number;
-  weight: number;
-}
-
-interface ChangedRoom {
-  readonly figures: Figures;
-  readonly record: RoomRecord;
-  /** By how much the state has grown or shrunk in memory since it was measured. */
-  readonly drift: number;
 }
 
 /** Tells the dashboard of the rooms that are open on this node. It works only when it is asked. */
@@ -70,7 +56,6 @@ export class RoomReporter {
 
     const seconds = Math.max(1, (nowMs - this.#lastPeriodFromMs) / 1_000);
     const all: Figures[] = [];
-    const changed: ChangedRoom[] = [];
 
     for (const upkeep of this.#rooms.openRooms()) {
       const { topic, record } = upkeep.room;
@@ -78,12 +63,9 @@ export class RoomReporter {
 
       const figures = this.#figuresOf(upkeep);
       figures.inBothPeriods = upkeep.operations - figures.beforeLastPeriod;
+      figures.bytes = sizeOf(record.state).jsonBytes;
       all.push(figures);
-
-      if (figures.tag !== record.tag)
-        changed.push({ figures, record, drift: Math.abs(heapBytes.of(record.state) - figures.weight) });
     }
-    this.#measure(changed);
 
     const hashes = new Uint32Array(all.map(({ hash }) => hash)).sort();
     return {
@@ -118,26 +100,10 @@ export class RoomReporter {
       beforeLastPeriod: 0,
       beforeThisPeriod: 0,
       inBothPeriods: 0,
-      tag: "",
       bytes: 0,
-      weight: 0,
     };
     this.#figures.set(upkeep, figures);
     return figures;
-  }
-
-  /** Every node knows the memory of a state, but only its writer knows its bytes. The others must encode the state. */
-  #measure(changed: ChangedRoom[]): void {
-    const clock = this.#clock;
-    changed.sort((a, b) => b.drift - a.drift);
-    const beganAtMs = clock.monotonic();
-
-    for (const { figures, record } of changed) {
-      figures.tag = record.tag;
-      figures.bytes = jsonBytes.of(record.state);
-      figures.weight = heapBytes.of(record.state);
-      if (clock.monotonic() - beganAtMs >= MEASURE_MS) break;
-    }
   }
 }
 

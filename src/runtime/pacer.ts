@@ -1,9 +1,13 @@
 import { setImmediate } from "node:timers";
 import type { Clock } from "../contracts/clock.js";
 import { Fifo } from "../core/shared/fifo.js";
+import type { Steps } from "../core/shared/json-in-steps.js";
 
 /** Heavy work goes on for about this time. Then the node serves its connections before it continues. */
 export const SLICE_MS = 10;
+
+/** JSON of this length can take milliseconds to parse. */
+export const LARGE_FROM_LENGTH = 32_000;
 
 /**
  * Gives the heavy work of a node its pauses: that of rooms, and the handling of large frames. Promises alone give none: with a store in
@@ -17,6 +21,8 @@ export class Pacer {
   /** In the order of arrival, so that no client or room can keep the others waiting. */
   readonly #waiting = new Fifo<() => void>();
   #isPausing = false;
+  /** Settles when all work that `runSteps` has taken is done. */
+  #lastSteps: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -57,7 +63,7 @@ export class Pacer {
   }
 
   /** Like `run`, but always after a pause. */
-  later<Result>(work: () => Result): Promise<Result> {
+  later<Result>(work: () => Result | Promise<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.#waiting.push(() => {
         try {
@@ -68,6 +74,32 @@ export class Pacer {
       });
       this.#pause();
     });
+  }
+
+  /** Runs work with pauses between its steps. It begins when earlier such work is done, so that half-built results do not pile up. */
+  runSteps<Result>(steps: Steps<Result>): Promise<Result> {
+    const result = this.#lastSteps.then(() => this.#runToEnd(steps));
+
+    // The caller gets the result, or the error. Neither may stay in memory.
+    const forget = (): void => {};
+    this.#lastSteps = result.then(forget, forget);
+    return result;
+  }
+
+  async #runToEnd<Result>(steps: Steps<Result>): Promise<Result> {
+    for (;;) {
+      const last = await this.run(() => this.#stepForOneSlice(steps));
+      if (last.done) return last.value;
+    }
+  }
+
+  #stepForOneSlice<Result>(steps: Steps<Result>): IteratorResult<void, Result> {
+    const untilMs = this.#clock.monotonic() + SLICE_MS;
+
+    for (;;) {
+      const step = steps.next();
+      if (step.done || this.#clock.monotonic() >= untilMs) return step;
+    }
   }
 
   /** Handles the items in order, with pauses between them. */

@@ -109,7 +109,7 @@ export class Connection implements Sink {
   /** Waits until the endpoint has nothing left to do, or `isDone`. Throws the error of a callback that has failed. */
   async idle(isDone = () => false): Promise<void> {
     this.#endpoint.time.wake();
-    await whenQuiet(this.#endpoint.core, () => this.#session.joining !== undefined, isDone);
+    await whenQuiet(this.#endpoint.core, () => this.#session.handling !== undefined, isDone);
     this.#endpoint.throwNextError(this.#mount);
   }
 

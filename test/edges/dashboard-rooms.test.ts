@@ -1,9 +1,8 @@
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { fleetRoomsOf } from "../../src/dashboard/web/fleet-rooms.js";
 import { channel } from "../../src/index.js";
-import { jsonBytes } from "../../src/runtime/rooms/commit/state-size.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -91,22 +90,6 @@ describe("the rooms of the dashboard", () => {
     expect(rooms()?.count).toBeCloseTo(600, -2);
     expect(rooms()?.largest.map(({ value }) => value)).toEqual(Array.from({ length: 10 }, (_, n) => 610 - n));
     for (const { roomsInUse } of reports()) expect(JSON.stringify(roomsInUse).length).toBeLessThan(9_000);
-  });
-
-  it("are measured bit by bit if that is slow, the largest first", async () => {
-    const node = await cluster().start(notes);
-    await settled(Promise.all([write(node, "room:small", "a"), write(node, "room:large")]));
-    const measure = vi.spyOn(jsonBytes, "of").mockImplementation((state) => {
-      vi.advanceTimersByTime(10);
-      return JSON.stringify(state).length;
-    });
-    onTestFinished(() => measure.mockRestore());
-    const { rooms } = openDashboard();
-
-    for (const topics of [["room:large"], ["room:large"], ["room:large", "room:small"]]) {
-      expect(rooms()?.largest.map(({ topic }) => topic)).toEqual(topics);
-      await pass(1_000);
-    }
   });
 
   it("are marked as partial beside a node of 0.3.0", async () => {

@@ -1,22 +1,17 @@
-import { appendFileSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import fs, {
+  appendFileSync,
+  cpSync,
+  fstatSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
-
-/** The inodes that `fsync` was called for. */
-const synced = vi.hoisted(() => new Set<number>());
-
-vi.mock(import("node:fs"), async (importOriginal) => {
-  const fs = await importOriginal();
-  const fsync = new Proxy(fs.fsync, {
-    apply(original, _this, [file, done]) {
-      synced.add(fs.fstatSync(file).ino);
-      original(file, done);
-    },
-  });
-  return { ...fs, fsync };
-});
 
 function filesIn(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
@@ -57,7 +52,18 @@ describe("the file store", () => {
 
   it("syncs each folder in which a commit has created a name", async () => {
     const parent = newStoreFolder();
-    synced.clear();
+    const synced = new Set<number>();
+    const { fsync } = fs;
+
+    const spy = vi.spyOn(fs, "fsync").mockImplementation((file, done) => {
+      synced.add(fstatSync(file).ino);
+      fsync(file, done);
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      spy.mockRestore();
+      syncBuiltinESMExports();
+    });
 
     const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
     await store.write(writeAfter(undefined, { dueAtMs: 5 }));

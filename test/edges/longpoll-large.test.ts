@@ -40,6 +40,14 @@ describe.each([
     return handle;
   }
 
+  it("carries pushes with many objects, in order with small ones", async () => {
+    const handle = await open();
+    const lengths = [50_000, 1, 60_000, 2];
+    const replies = lengths.map((length) => handle.push("upload", { text: Array(length).fill({}) }));
+
+    expect(await Promise.all(replies)).toEqual(lengths.map((length, index) => ({ index, length })));
+  });
+
   it("carries ten pushes of 300,000 CJK characters, in order with small ones", async () => {
     const handle = await open();
     const texts = ["first", ...Array.from({ length: 10 }, () => "漢".repeat(300_000)), "last"];

@@ -1,10 +1,11 @@
 import { isRecord } from "../shared/json.js";
+import { parseInSteps, type Steps } from "../shared/json-in-steps.js";
 import { isTooDeep } from "./json-depth.js";
 import { checkMessage, type Message, ProtocolFault, type Ref } from "./message.js";
 
 /** Parses JSON of a client. Throws a {@link ProtocolFault}. */
 export function parseJson(text: string): unknown {
-  if (isTooDeep(text)) throw new ProtocolFault("JSON nested too deep");
+  checkDepth(text);
   try {
     return JSON.parse(text);
   } catch {
@@ -12,9 +13,23 @@ export function parseJson(text: string): unknown {
   }
 }
 
+/** Like `parseJson`. */
+export function* parseJsonInSteps(text: string): Steps<unknown> {
+  checkDepth(text);
+  try {
+    return yield* parseInSteps(text);
+  } catch {
+    throw new ProtocolFault("not JSON");
+  }
+}
+
+function checkDepth(text: string): void {
+  if (isTooDeep(text)) throw new ProtocolFault("JSON nested too deep");
+}
+
 /** Decodes `[join_ref, ref, topic, event, payload]`. Throws a {@link ProtocolFault}. */
-export function decodeV2(text: string): Message {
-  const fields = parseJson(text);
+export function decodeV2(text: string, parse = parseJson): Message {
+  const fields = parse(text);
   if (!Array.isArray(fields) || fields.length < 5) {
     throw new ProtocolFault("not a JSON array of five elements");
   }
@@ -24,8 +39,8 @@ export function decodeV2(text: string): Message {
 }
 
 /** Decodes `{topic, event, payload, ref}` with an optional `join_ref`. Throws a {@link ProtocolFault}. */
-export function decodeV1(text: string): Message {
-  const fields = parseJson(text);
+export function decodeV1(text: string, parse = parseJson): Message {
+  const fields = parse(text);
   if (!isRecord(fields)) throw new ProtocolFault("not a JSON object");
   for (const key of ["event", "payload", "ref"]) {
     if (!Object.hasOwn(fields, key)) throw new ProtocolFault(`JSON object without ${key}`);

@@ -19,7 +19,7 @@ const EDITED_SHARE_MAX = 0.25;
 
 /** What matching costs, in the steps of `DiffWork`. */
 const STEPS_PER_MATCHING = 200;
-const STEPS_PER_ITEM = 24;
+const STEPS_PER_ITEM = 48;
 
 /** The stretches in which two lists may differ, from front to back. All items outside of them are equal. */
 export function alignLists(before: readonly Json[], after: readonly Json[], work: DiffWork): Stretch[] {

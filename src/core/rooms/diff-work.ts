@@ -1,6 +1,7 @@
 import type { Json, JsonObject } from "../shared/json.js";
 import { type Container, isContainer, isList, isObject } from "./changes.js";
 import { keysOf } from "./large-objects.js";
+import { isPlainText } from "./plain-json.js";
 
 /** A step takes about as long as comparing two numbers in a list. All steps together take a few tens of milliseconds. */
 const STEPS_MAX = 1_000_000;
@@ -93,7 +94,7 @@ export class DiffWork {
 
   #textBytes(text: string): number {
     this.#stepsLeft -= text.length / 8;
-    if (!needsMoreThanOneByte.test(text)) return text.length + '""'.length;
+    if (isPlainText(text)) return text.length + '""'.length;
 
     const json = JSON.stringify(text);
     let bytes = json.length;
@@ -105,6 +106,3 @@ export class DiffWork {
     return bytes;
   }
 }
-
-/** All characters but printable ASCII, and the two that JSON escapes. */
-const needsMoreThanOneByte = /[^ -~]|["\\]/;

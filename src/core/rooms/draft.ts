@@ -12,6 +12,8 @@ import { isPart, type Part, put } from "./plain-json.js";
 /** Noting an item of a list costs as much as looking at ten. */
 const TOUCHED_SHARE_MAX = 0.1;
 
+const PLAIN_FROM_ITEMS = 16;
+
 /** The copies and drafts of one callback. */
 export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
@@ -54,13 +56,28 @@ export class Drafts {
     return this.#origins.get(copy);
   }
 
-  /** A draft. */
+  /** A draft, or a plain copy if a draft would save nothing. */
   open(state: Json, depth = 0): unknown {
     if (!isPart(state)) return state;
+
+    const items = isList(state) ? this.#plainItemsOf(state) : undefined;
+    if (items !== undefined) {
+      this.#seen.set(items, "added");
+      this.#origins.set(items, state);
+      return items;
+    }
 
     const draft = new Draft(this, state, depth);
     this.#seen.set(draft.proxy, draft);
     return draft.proxy;
+  }
+
+  /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
+  #plainItemsOf(list: readonly Json[]): Json[] | undefined {
+    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || this.names.areInInput) return undefined;
+
+    const items = [...list];
+    return items.some(isPart) ? undefined : items;
   }
 
   /** The callback has put a value into a draft. */

@@ -3,14 +3,13 @@
  * compares `a.constructor` with `b.constructor` must find it. A proxy gets the same question from both, so the data decides.
  */
 
-import type { Json } from "../shared/json.js";
-import { isList } from "./changes.js";
-import { keysOf, valuesOf } from "./large-objects.js";
 import { isPart, isPlainObject, type Part } from "./plain-json.js";
 import { DEPTH_MAX } from "./state-errors.js";
 
 const NAMES = Object.getOwnPropertyNames(Object.prototype);
 const NAME_SET = new Set(NAMES);
+export const NAME_LENGTH_MAX = Math.max(...NAMES.map(({ length }) => length));
+const NAME_BY_LOWER_CASE = new Map(NAMES.map((name) => [name.toLowerCase(), name]));
 const NONE: readonly string[] = [];
 
 /** Programs often make a key of what a user has typed: in lower case, and with its letters alone. That can only yield this name. */
@@ -18,37 +17,40 @@ const CONSTRUCTOR = new RegExp([..."constructor"].join("[^a-z]*"), "i");
 const ANY_NAME = new RegExp([...NAMES, CONSTRUCTOR.source].join("|"), "i");
 const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
 
+/** The inherited names that are keys or texts of a state. */
+type NamesOfState = Pick<ReadonlySet<string>, "has">;
+
 /** The inherited names that are ordinary keys for one run of a callback. */
 export class InheritedNames {
-  readonly #state: Json;
+  readonly #ofState: NamesOfState | undefined;
   readonly #input: readonly string[];
   #namesOfInput: readonly string[] | undefined = undefined;
   /** The application's objects that have `prototype` for now, with their own prototypes. */
   #adopted: { readonly prototype: object; readonly originals: Map<Part, object> } | undefined = undefined;
 
   /** A name is a key if it occurs in `input`, or if it is a key or a text of the state. */
-  constructor(state: Json, input: readonly string[]) {
-    this.#state = state;
+  constructor(input: readonly string[], ofState?: NamesOfState) {
+    this.#ofState = ofState;
     this.#input = input;
   }
 
   static allKeys(): InheritedNames {
-    return new InheritedNames(null, NAMES);
+    return new InheritedNames(NAMES);
   }
 
   /** For a callback that calls the inherited methods. Only the two names that lead to `Object` itself can be keys. */
   withoutMethods(): InheritedNames {
-    const inData = [...this.#inInput(), ...namesIn(this.#state)];
-    return new InheritedNames(
-      null,
-      ["__proto__", "constructor"].filter((name) => inData.includes(name)),
-    );
+    return new InheritedNames(["__proto__", "constructor"].filter((name) => this.#isInData(name)));
+  }
+
+  #isInData(name: string): boolean {
+    return this.#inInput().includes(name) || this.#ofState?.has(name) === true;
   }
 
   /** Whether an object that lacks the key must not give what it inherits. */
   hides(key: string): boolean {
     if (!(key in Object.prototype)) return false;
-    return key === "__proto__" || this.#inInput().includes(key) || namesIn(this.#state).includes(key);
+    return key === "__proto__" || this.#isInData(key);
   }
 
   /** Whether an object that lacks the key gives what it inherits. */
@@ -132,22 +134,7 @@ function isInheritedName(text: string): boolean {
   return text.length >= "valueOf".length && EXACTLY_A_NAME.test(text);
 }
 
-/** Parts never change, so each one is searched once. */
-const namesByPart = new WeakMap<Part, readonly string[]>();
-
-/** The inherited names that are keys or texts of a state. */
-export function namesIn(value: Json): readonly string[] {
-  if (typeof value === "string") return isInheritedName(value) ? namesInText(value) : NONE;
-  if (!isPart(value)) return NONE;
-
-  const known = namesByPart.get(value);
-  if (known !== undefined) return known;
-
-  let names = NONE;
-  for (const part of isList(value) ? [...value] : [...keysOf(value), ...valuesOf(value)]) {
-    const found = namesIn(part);
-    if (found.length > 0) names = [...new Set([...names, ...found])];
-  }
-  namesByPart.set(value, names);
-  return names;
+/** The inherited name that a text is, in any case of letters. */
+export function asInheritedName(text: string): string | undefined {
+  return isInheritedName(text) ? NAME_BY_LOWER_CASE.get(text.toLowerCase()) : undefined;
 }

@@ -14,6 +14,14 @@ export function isPlainObject(part: Part): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
+/** All characters but printable ASCII, and the two that JSON escapes. */
+const NEEDS_MORE_THAN_ONE_BYTE = /[^ -~]|["\\]/;
+
+/** Whether each character takes one byte in JSON. */
+export function isPlainText(text: string): boolean {
+  return !NEEDS_MORE_THAN_ONE_BYTE.test(text);
+}
+
 /** Assigns a key, also if it is `__proto__`. */
 export function put(part: Part, key: string, value: unknown): void {
   // Any part takes any key. `Reflect.set` needs no cast, but is several times slower.

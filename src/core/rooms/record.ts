@@ -212,7 +212,12 @@ export function hasLastTasks({ jobs }: RoomHead): boolean {
 
 /** Reads a record. Throws if a later release has written it in another format. */
 export function parseRecord(text: string): RoomRecord | ChangesRecord {
-  return deepFreeze(requireFormat(JSON.parse(text), CHANGES_FORMAT));
+  return toRecord(JSON.parse(text));
+}
+
+/** The same, for a text that is parsed already. */
+export function toRecord(parsed: RoomRecord | ChangesRecord): RoomRecord | ChangesRecord {
+  return deepFreeze(requireFormat(parsed, CHANGES_FORMAT));
 }
 
 /** Reads an entry of the log. Throws like `parseRecord`. */

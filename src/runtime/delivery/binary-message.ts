@@ -19,11 +19,19 @@ const FIELD_BYTES_MAX = 255;
  * of Supabase's clients: kind 3, with the length of its metadata and an encoding after the other lengths. Throws a
  * {@link ProtocolFault}.
  */
-export function decodeBinary(bytes: Uint8Array): Message {
+export function decodeBinary(bytes: Uint8Array, parse = parseJson): Message {
   const [kind] = bytes;
   if (kind === kinds.push) return decodePush(bytes);
-  if (kind === kinds.userPush) return decodeUserPush(bytes);
+  if (kind === kinds.userPush) return decodeUserPush(bytes, parse);
   throw new ProtocolFault(kind === undefined ? "empty binary frame" : `binary kind ${kind}`);
+}
+
+/** The data of a message, if `decodeBinary` would parse it. */
+export function jsonOfBinary(bytes: Uint8Array): Buffer | undefined {
+  if (bytes[0] !== kinds.userPush || bytes[ENCODING_OFFSET] === BYTES_ENCODING) return undefined;
+
+  const lengths = bytes.subarray(1, ENCODING_OFFSET);
+  return asBuffer(bytes).subarray(lengths.reduce((sum, length) => sum + length, USER_PUSH_HEADER_BYTES));
 }
 
 function decodePush(bytes: Uint8Array): Message {
@@ -32,12 +40,12 @@ function decodePush(bytes: Uint8Array): Message {
   return { joinRef, ref, topic, event, payload: bytes.subarray(dataStart) };
 }
 
-function decodeUserPush(bytes: Uint8Array): Message {
+function decodeUserPush(bytes: Uint8Array, parse: typeof parseJson): Message {
   const { fields, dataStart } = readFields(bytes, bytes.subarray(1, ENCODING_OFFSET), USER_PUSH_HEADER_BYTES);
   const [joinRef = "", ref = "", topic = "", event = "", metadataJson = ""] = fields;
 
   const data = bytes.subarray(dataStart);
-  const payload = bytes[ENCODING_OFFSET] === BYTES_ENCODING ? data : parseJson(readText(data));
+  const payload = bytes[ENCODING_OFFSET] === BYTES_ENCODING ? data : parse(readText(data));
   const metadata = metadataJson === "" ? {} : parseJson(metadataJson);
   if (!isRecord(metadata)) throw new ProtocolFault("metadata is not a JSON object");
 
@@ -61,7 +69,7 @@ function readFields(bytes: Uint8Array, lengths: Uint8Array, headerBytes: number)
 }
 
 /** The same memory, without a copy. */
-function asBuffer(bytes: Uint8Array): Buffer {
+export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 

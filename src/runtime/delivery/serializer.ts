@@ -1,10 +1,26 @@
 import type { Frame } from "../../contracts/frame.js";
-import { decodeV1, decodeV2, encodeV1, encodeV2, quote } from "../../core/protocol/json.js";
+import {
+  decodeV1,
+  decodeV2,
+  encodeV1,
+  encodeV2,
+  parseJson,
+  parseJsonInSteps,
+  quote,
+} from "../../core/protocol/json.js";
 import { type Message, phx, type Ref } from "../../core/protocol/message.js";
 import type { Vsn } from "../../core/protocol/vsn.js";
+import { isDense, type Steps } from "../../core/shared/json-in-steps.js";
 import { SimurghError } from "../errors.js";
 import type { Reply } from "../result.js";
-import { asUserBytes, decodeBinary, encodeBinary, type UserBytes } from "./binary-message.js";
+import {
+  asBuffer,
+  asUserBytes,
+  decodeBinary,
+  encodeBinary,
+  jsonOfBinary,
+  type UserBytes,
+} from "./binary-message.js";
 import type { Broadcast } from "./broadcast.js";
 import { EncodedFrame } from "./frame.js";
 import type { FrameFormat } from "./frame-format.js";
@@ -17,10 +33,27 @@ export interface Address {
 }
 
 /** Decodes a message of a client. Throws a `ProtocolFault`. */
-export function decode(vsn: Vsn, frame: string | Uint8Array): Message {
-  if (vsn === "2.0.0") return typeof frame === "string" ? decodeV2(frame) : decodeBinary(frame);
+export function decode(vsn: Vsn, frame: string | Uint8Array, parse = parseJson): Message {
+  if (vsn === "2.0.0") return typeof frame === "string" ? decodeV2(frame, parse) : decodeBinary(frame, parse);
   // Like Phoenix, accepts JSON in binary WebSocket frames. Some clients send it.
-  return decodeV1(typeof frame === "string" ? frame : Buffer.from(frame).toString());
+  return decodeV1(typeof frame === "string" ? frame : asBuffer(frame).toString(), parse);
+}
+
+/** Whether `decode` would keep the node busy for too long. */
+export function needsSteps(vsn: Vsn, frame: string | Uint8Array): boolean {
+  return isDense(jsonOf(vsn, frame));
+}
+
+/** Like `decode`, for a frame that `needsSteps`. */
+export function* decodeInSteps(vsn: Vsn, frame: string | Uint8Array): Steps<Message> {
+  const parsed = yield* parseJsonInSteps(jsonOf(vsn, frame).toString());
+  return decode(vsn, frame, () => parsed);
+}
+
+/** Empty if the frame has no JSON. */
+function jsonOf(vsn: Vsn, frame: string | Uint8Array): string | Buffer {
+  if (typeof frame === "string") return frame;
+  return vsn === "2.0.0" ? (jsonOfBinary(frame) ?? "") : asBuffer(frame);
 }
 
 /** Encodes a text frame. The payload is JSON. */

@@ -23,6 +23,8 @@ export class PollSession implements Sink {
   readonly bytesReceived = 0;
   /** Messages always arrive complete. */
   readonly incompleteBytes = 0;
+  /** A post is answered when its messages have had their turn. */
+  readonly hasBackpressure = true;
   ended = false;
 
   readonly #mount: Mount;
@@ -66,15 +68,18 @@ export class PollSession implements Sink {
     return this.#queue.length > 0 ? this.#nextAnswer() : this.#waitForMessages(clientGone);
   }
 
-  /** Handles messages in order. Waits for joins, which may take one window each. */
+  /** Handles messages in order. Waits for joins and large messages, which may take one window each. */
   async post(messages: readonly (string | Uint8Array)[]): Promise<PollAnswer> {
     for (const message of messages) {
       if (typeof message === "string") this.#session.onText(message, Buffer.byteLength(message));
       else this.#session.onBinary(message);
     }
 
-    while (this.#session.joining !== undefined) {
-      const isAnswered = await settlesWithin(this.#mount.clock, this.#windowMs, this.#session.joining);
+    // A client may post again without waiting for the answer.
+    this.#mount.guards.buffers.addAndEnforce(messages.reduce((sum, { length }) => sum + length, 0));
+
+    while (this.#session.handling !== undefined) {
+      const isAnswered = await settlesWithin(this.#mount.clock, this.#windowMs, this.#session.handling);
       if (!isAnswered) return TOO_LATE;
     }
 

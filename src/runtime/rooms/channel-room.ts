@@ -6,7 +6,6 @@ import { Refusal } from "../delivery/refusal.js";
 import { OK, Reply, stop } from "../result.js";
 import { ActionRunner } from "../session/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
-import type { Call } from "../session/call.js";
 import { HistoryAccess } from "../session/history-access.js";
 import { ChannelClient } from "./channel-client.js";
 import { failures } from "./failures.js";
@@ -45,8 +44,6 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   /** When the push arrived that is being handled. */
   #arrivedAtMs = 0;
   #client: ChannelClient | undefined = undefined;
-  /** The actions that the running handler has called, in order. */
-  #called: { readonly by: Call; readonly names: string[] } | undefined = undefined;
   /** Defined while `callInOrder` collects actions. */
   #collected: PushedAction[] | undefined = undefined;
 
@@ -126,6 +123,10 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const collected = this.#collected;
+    // Before the request, whose id may depend on the whole payload.
+    const refusal = collected && this.#rooms.clientLimits.admitPayload(payload);
+    if (refusal !== undefined) return Promise.resolve(refusal);
+
     const request = this.#requestOf(channel, name, payload);
     const reply =
       collected === undefined
@@ -163,9 +164,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   #collect(channel: AttachedChannel, request: ActionRequest, collected: PushedAction[]): Promise<Reply> {
-    const { clientLimits } = this.#rooms;
-    const refusal = clientLimits.admitAction(channel.session) ?? clientLimits.admitPayload(request.payload);
-    const action = refusal ?? this.#rooms.encode(request);
+    const action = this.#rooms.clientLimits.admitAction(channel.session) ?? this.#rooms.encode(request);
     if (action instanceof Reply) return Promise.resolve(action);
     return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
   }
@@ -260,9 +259,9 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #idOf({ call, pushKey }: AttachedChannel, name: string): string | undefined {
     if (call === undefined || pushKey === undefined) return undefined;
 
-    if (this.#called?.by !== call) this.#called = { by: call, names: [] };
-    const earlierCalls = this.#called.names.filter((called) => called === name).length;
-    this.#called.names.push(name);
+    call.actions ??= [];
+    const earlierCalls = call.actions.filter((called) => called === name).length;
+    call.actions.push(name);
     return idOfPushedCall(pushKey, name, earlierCalls);
   }
 }

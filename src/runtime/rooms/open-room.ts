@@ -19,7 +19,7 @@ import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js"
 import { OperationQueue } from "./commit/operation-queue.js";
 import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
 import { isNewerThanCode } from "./commit/state.js";
-import { heapBytes, jsonBytes } from "./commit/state-size.js";
+import { sizeAfter, sizeOf } from "./commit/state-size.js";
 import { failures } from "./failures.js";
 import { awaitsTimer, GUEST_LOOK_MS } from "./guest-writes.js";
 import { handOverLastTasks } from "./last-tasks.js";
@@ -256,12 +256,15 @@ export class OpenRoom {
     if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
 
     const next = await pacer.run(() => this.#runOperations(base));
+
     if (next === undefined) return;
     if (next === "awaits timer") {
       this.#queue.dropExpired();
       this.#markDoubtful();
       return this.#pause(GUEST_LOOK_MS);
     }
+
+    if (next.slowAction !== undefined) await next.slowAction;
 
     if (next.refusedJoins.length > 0) {
       this.#firstState.forget();
@@ -402,26 +405,30 @@ export class OpenRoom {
   async #followNotices(): Promise<void> {
     for (let notice = this.#notices.shift(); notice !== undefined; notice = this.#notices.shift()) {
       const heard = notice;
-      await this.#host.context.pacer.run(() => this.#follow(heard));
+      const advance = await this.#host.context.pacer.run(() => this.#follow(heard));
+      if (advance !== undefined) await this.#host.context.pacer.run(() => this.#advance(advance));
     }
   }
 
-  #follow({ head, changes, snapshot, commit, from }: Notice): void {
+  /** Undefined unless the notice is about the next commit. */
+  #follow({ head, changes, snapshot, commit, from }: Notice): Advance | undefined {
     const base = this.#record;
     const isNext = this.#knowledge !== "unread" && commit.parent === (base?.tag ?? null);
 
     if (!isNext) {
       if (head.version > (base?.version ?? 0)) this.#markDoubtful();
-      return;
+      return undefined;
     }
 
     const state = applyChanges(base?.state ?? null, changes);
     const derivation = base && snapshot && derive(base, snapshot, changes);
     const record = Object.assign(headOf(head), derivation === undefined ? { state } : { state, derivation });
 
+    this.#measure(record);
+
     // A node of 0.3.0 sends the whole state.
     const diff = from === undefined ? undefined : { from: base?.state, changes };
-    this.#advance({ record, commits: [commit], hasGap: false, diff });
+    return { record, commits: [commit], hasGap: false, diff };
   }
 
   // 4. On every node.
@@ -431,8 +438,7 @@ export class OpenRoom {
     // The store has answered after the node has stopped.
     if (this.#loop === "closed") return;
 
-    const stateBytes = record === undefined ? 0 : heapBytes.after(this.#record?.state ?? null, record.state);
-    this.#holdMemory(stateBytes + heapBytesOfMembers(record));
+    this.#holdMemory(this.#measure(record) + heapBytesOfMembers(record));
     this.#firstState.forget();
     this.#record = record;
     if (record !== undefined) this.#storeEpoch = record.storeEpoch;
@@ -449,6 +455,11 @@ export class OpenRoom {
     });
     this.tasks.follow(record);
     this.#onAdvance(advance);
+  }
+
+  /** The memory of the next state. Only the first call takes time, so a call before `#advance` allows a pause between the two. */
+  #measure(record: RoomRecord | undefined): number {
+    return record === undefined ? 0 : sizeAfter(this.#record?.state ?? null, record.state).heapBytes;
   }
 
   // Reading the store.
@@ -513,6 +524,7 @@ export class OpenRoom {
     if (record?.tag !== known?.tag) {
       const steps = await this.#stored.stepsBetween(known, record);
       const missedEnd = await this.#findMissedEnd(known, record);
+      await this.#host.context.pacer.run(() => this.#measure(record));
       await this.#host.context.pacer.run(() => this.#advance({ record, ...steps, missedEnd }));
     }
 
@@ -695,7 +707,7 @@ export class OpenRoom {
 }
 
 function isLarge({ status, state }: RoomRecord): boolean {
-  return status === "open" && jsonBytes.of(state) > SMALL_STATE_BYTES;
+  return status === "open" && sizeOf(state).jsonBytes > SMALL_STATE_BYTES;
 }
 
 function isRemovable({ status, outbox, expiresAtMs }: RoomRecord, nowMs: number): boolean {

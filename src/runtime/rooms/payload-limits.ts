@@ -9,15 +9,23 @@ import { bytesOf } from "../delivery/payload.js";
 /** For objects, lists and keys together. If objects have the same keys in the same order, those keys count once. */
 export const PAYLOAD_PIECES_MAX = 30_000;
 
-/** A trie of the sequences of keys. */
-type Shape = Map<string, Shape>;
+/** A node in a trie of the sequences of keys. Most have one child, for which a map would take ten times the memory. */
+interface Shape {
+  readonly key: string;
+  firstChild: Shape | undefined;
+  otherChildren: Map<string, Shape> | undefined;
+}
+
+function shapeOf(key: string): Shape {
+  return { key, firstChild: undefined, otherChildren: undefined };
+}
 
 /** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
 export function hasTooManyPieces(payload: unknown): boolean {
   if (!isPart(payload) || bytesOf(payload) !== undefined) return false;
 
   const parts = [payload];
-  const emptyShape: Shape = new Map();
+  const emptyShape = shapeOf("");
   let keyCount = 0;
 
   for (const part of parts) {
@@ -40,11 +48,13 @@ function addShape(emptyShape: Shape, keys: readonly string[]): number {
   let added = 0;
 
   for (const key of keys) {
-    let next = shape.get(key);
+    let next = shape.firstChild?.key === key ? shape.firstChild : shape.otherChildren?.get(key);
     if (next === undefined) {
-      next = new Map();
-      shape.set(key, next);
+      next = shapeOf(key);
       added++;
+
+      if (shape.firstChild === undefined) shape.firstChild = next;
+      else shape.otherChildren = (shape.otherChildren ?? new Map()).set(key, next);
     }
     shape = next;
   }

@@ -39,6 +39,8 @@ export class Call {
   conditions: ReplyCondition[] | undefined = undefined;
   /** Undefined until it is needed. */
   pushKey: string | undefined = undefined;
+  /** The actions that the handler has called, in order. Undefined before the first. */
+  actions: string[] | undefined = undefined;
 
   constructor(message: Message | undefined) {
     this.message = message;

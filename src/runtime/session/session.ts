@@ -3,17 +3,19 @@ import type { BufferTally, Sink, SinkHandler } from "../../contracts/transport.j
 import { badMessage, closeCodes } from "../../core/protocol/close-codes.js";
 import { type Message, type ProtocolFault, phx } from "../../core/protocol/message.js";
 import type { Vsn } from "../../core/protocol/vsn.js";
+import type { Steps } from "../../core/shared/json-in-steps.js";
 import type { Broadcast } from "../delivery/broadcast.js";
 import { ChannelSet } from "../delivery/channel-set.js";
 import type { Subscriber } from "../delivery/pubsub.js";
 import { Refusal } from "../delivery/refusal.js";
-import { decode } from "../delivery/serializer.js";
+import { decode, decodeInSteps, needsSteps } from "../delivery/serializer.js";
 import { SessionWriter } from "../delivery/session-writer.js";
 import { stackOf } from "../errors.js";
 import { HISTORY_REQUEST } from "../internal-events.js";
 import { CLOSING_BYTES_MAX } from "../limits/buffer-budget.js";
 import { ClientRateLimiter, type RateExceeded } from "../limits/client-rate-limiter.js";
 import type { ConnectionPermit } from "../limits/connection-limiter.js";
+import { LARGE_FROM_LENGTH } from "../pacer.js";
 import { isPromise, OK, type Reply } from "../result.js";
 import { type ClassOf, findAttachment, NO_ATTACHMENTS, type SessionAttachment } from "./attachment.js";
 import type { SocketInfo } from "./channel-types.js";
@@ -28,9 +30,6 @@ import { DISCONNECT_EVENT } from "./reserved-events.js";
 
 /** Maximum bytes of a `phx_leave` above the rate limits. Clients send none with a payload. */
 const LEAVE_LENGTH_MAX = 4_096;
-
-/** A frame of this length can take milliseconds to parse, so it needs a slice of the node's time. Binary frames can hold JSON, too. */
-const LARGE_FROM_LENGTH = 32_000;
 
 /** The close code of a connection that has ended without one. */
 const NO_CLOSE_CODE = 1005;
@@ -135,20 +134,31 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   #needsTurn(frame: string | Uint8Array): boolean {
-    return isLarge(frame) && !this.mount.pacer.isFree && this.#sink.hasBackpressure === true;
+    if (!isLarge(frame) || this.#sink.hasBackpressure !== true) return false;
+    return !this.mount.pacer.isFree || needsSteps(this.vsn, frame);
   }
 
   #handleNow(frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
-    if (exceeded !== undefined) this.#handleAboveRate(frame, exceeded);
-    else if (isLarge(frame)) this.mount.pacer.count(() => this.#decodeAndRoute(frame));
-    else this.#decodeAndRoute(frame);
+    if (exceeded === undefined && !isLarge(frame)) this.#decodeAndHandle(frame, exceeded);
+    else this.mount.pacer.count(() => this.#decodeAndHandle(frame, exceeded));
   }
 
-  #decodeAndRoute(frame: string | Uint8Array): void {
-    const message = this.#decode(frame);
-    if (message === undefined) {
-      // Nothing that follows an invalid message is handled.
-      this.#held = undefined;
+  #decodeAndHandle(frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
+    if (exceeded !== undefined && this.ended) return;
+
+    let message: Message;
+    try {
+      message = decode(this.vsn, frame);
+    } catch (cause) {
+      this.#closeAfterFault(cause, exceeded);
+      return;
+    }
+    this.#handleMessage(message, frame, exceeded);
+  }
+
+  #handleMessage(message: Message, frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
+    if (exceeded !== undefined) {
+      this.#handleAboveRate(message, frame, exceeded);
       return;
     }
 
@@ -160,20 +170,19 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     }
   }
 
-  /** Closes the connection and returns undefined if the message is not valid. */
-  #decode(frame: string | Uint8Array): Message | undefined {
+  /** A frame is not a valid message. */
+  #closeAfterFault(cause: unknown, exceeded: RateExceeded | undefined): void {
     const { id, vsn, mount } = this;
-    try {
-      return decode(vsn, frame);
-    } catch (cause) {
-      // Nothing else is thrown.
-      const { message: fault } = cause as ProtocolFault;
-      mount.counters.messages_in_total++;
-      mount.counters.protocol_faults_total++;
-      mount.logger.warn("protocol fault", { path: mount.path, fault, vsn, id });
-      this.close(closeCodes.crashed, badMessage(fault, vsn));
-      return undefined;
-    }
+    // Decoding throws nothing else.
+    const { message: fault } = cause as ProtocolFault;
+
+    mount.counters.messages_in_total++;
+    mount.counters.protocol_faults_total++;
+    mount.logger.warn("protocol fault", { path: mount.path, fault, vsn, id });
+    this.close(closeCodes.crashed, badMessage(fault, vsn));
+
+    // Nothing that follows an invalid message is handled. A frame above a rate may have overtaken the held ones.
+    if (exceeded === undefined) this.#held = undefined;
   }
 
   #route(message: Message, frame: string | Uint8Array): void {
@@ -233,12 +242,11 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     return this.#rateLimiter;
   }
 
-  #handleAboveRate(frame: string | Uint8Array, { limit, retryAfterMs }: RateExceeded): void {
-    if (this.ended) return;
-
-    const message = this.mount.pacer.count(() => this.#decode(frame));
-    if (message === undefined) return;
-
+  #handleAboveRate(
+    message: Message,
+    frame: string | Uint8Array,
+    { limit, retryAfterMs }: RateExceeded,
+  ): void {
     // Leaves are always accepted. Their number is limited by that of joins, and clients do not expect an error.
     const isLeave = message.event === phx.leave && frame.length <= LEAVE_LENGTH_MAX;
     if (isLeave && this.writer.channels?.get(message.topic) !== undefined) {
@@ -288,9 +296,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount.counters.channels--;
   }
 
-  /** Settles when the current join is answered and another one may start; undefined if there is none. */
-  get joining(): Promise<void> | undefined {
-    return this.#pending?.answered;
+  /** Settles when the current join is answered, or a large frame has had its turn; undefined if neither is under way. */
+  get handling(): Promise<void> | undefined {
+    return this.#pending?.answered ?? this.#held?.turn;
   }
 
   #join(message: Message, replaced: JoinedChannel | undefined): void {
@@ -342,10 +350,10 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   /** Handles the held frames, until the next one has to wait. */
   #releaseHeld(): void {
     while (this.#pending === undefined && this.#holders === 0 && this.#held !== undefined) {
-      const frame = this.#held.peek()?.frame;
+      const first = this.#held.peek();
 
-      if (frame === undefined) this.#held = undefined;
-      else if (this.#needsTurn(frame)) this.#handleFirstLater();
+      if (first === undefined) this.#held = undefined;
+      else if (this.#needsTurn(first.frame)) this.#handleFirstLater(this.#held, first);
       else this.#handleFirst();
     }
 
@@ -362,13 +370,37 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     if (held !== undefined) this.#handleNow(held.frame, held.exceeded);
   }
 
-  #handleFirstLater(): void {
+  #handleFirstLater(held: HeldFrames, { frame }: HeldFrame): void {
+    const { pacer } = this.mount;
     const release = this.holdFrames();
 
-    void this.mount.pacer
-      .later(() => this.#handleFirst())
+    const handled = needsSteps(this.vsn, frame)
+      ? pacer.runSteps(this.#handleFirstInSteps())
+      : pacer.later(() => this.#handleFirst());
+
+    held.turn = handled
       .catch((cause) => this.#closeAfterError(cause))
-      .then(release);
+      .then(() => {
+        held.turn = undefined;
+        release();
+      });
+  }
+
+  /** The frame stays held until it is decoded, so that it counts as a buffer, and a disconnect waits for it. */
+  *#handleFirstInSteps(): Steps<void> {
+    const held = this.#held?.peek();
+    if (held === undefined) return;
+
+    const { frame, exceeded } = held;
+    let message: Message | undefined;
+    try {
+      if (exceeded === undefined || !this.ended) message = yield* decodeInSteps(this.vsn, frame);
+    } catch (cause) {
+      this.#closeAfterFault(cause, exceeded);
+    }
+
+    const isStillWanted = this.#held?.shift() === held;
+    if (isStillWanted && message !== undefined) this.#handleMessage(message, frame, exceeded);
   }
 
   // Attachments.
@@ -571,6 +603,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 }
 
+/** Binary frames can hold JSON, too. */
 function isLarge(frame: string | Uint8Array): boolean {
   return frame.length >= LARGE_FROM_LENGTH;
 }

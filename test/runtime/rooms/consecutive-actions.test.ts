@@ -8,6 +8,7 @@ import {
   type RoomClient,
   type RoomNode,
   settled,
+  turn,
   useRoomCluster,
 } from "../../support/room-cluster.js";
 
@@ -59,6 +60,40 @@ describe("consecutive actions of one client", () => {
     expect(answered).toEqual(range(1, 20));
     expect(node.writes - writes).toBe(1);
     expect(ada.order.slice(-21)).toEqual(["room_state", ...answered.map(() => "phx_reply")]);
+  });
+
+  it("come to share one commit if each follows a reply", async () => {
+    cluster().storeName = "remote";
+    const node = await cluster().start(list);
+    const ada = await node.join("room:1");
+    const { writes } = node;
+
+    const pushOneByOne = async (afterMs: number) => {
+      await delay(afterMs);
+      for (const item of range(1, 30)) await ada.push("add", { item });
+    };
+    const pushing = Promise.all([0, 1].map(pushOneByOne));
+    for (let step = 0; step < 200; step++) await pass(1);
+    await settled(pushing);
+
+    expect(node.writes - writes).toBe(31);
+  });
+
+  it("never wait for a further push if the client awaits each reply", async () => {
+    cluster().storeName = "remote";
+    const ada = await (await cluster().start(list)).join("room:1");
+    const replies: PushReply[] = [];
+
+    for (const item of range(1, 4)) {
+      void ada.push("add", { item }).then((reply) => replies.push(reply));
+      // To the store and back, and a turn in which the session writes.
+      for (const stepMs of [0, 1, 1, 0]) {
+        vi.advanceTimersByTime(stepMs);
+        await turn();
+      }
+
+      expect(replies).toHaveLength(item);
+    }
   });
 
   it("keep their order if they need several commits", async () => {

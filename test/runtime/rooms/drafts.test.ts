@@ -10,7 +10,7 @@ import { diff } from "../../../src/core/rooms/diff.js";
 import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
 import { CopyChoice } from "../../../src/runtime/rooms/commit/copy-choice.js";
 import { edit } from "../../../src/runtime/rooms/commit/state.js";
-import { heapBytes, jsonBytes, partCount } from "../../../src/runtime/rooms/commit/state-size.js";
+import { sizeAfter, sizeOf } from "../../../src/runtime/rooms/commit/state-size.js";
 import { settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -140,6 +140,7 @@ describe("the state of a callback", () => {
     ["a small state", {}, 1_000],
     ["a large state", { padding }, 200],
     ["a state with an inherited name", { name: "isPrototypeOf" }, 1_000],
+    ["a state with a list of numbers", { name: "isPrototypeOf", pixels: Array(20).fill(0) }, 500],
     ["a wide state", Object.fromEntries(wide), 50],
     ["a wide state with __proto__", Object.fromEntries([...wide, ["__proto__", 7]]), 100],
   ])("behaves as a JSON copy of %s does, action after action", (_size, further, numRuns) => {
@@ -166,9 +167,9 @@ describe("the state of a callback", () => {
           expect(runs).toHaveLength(1);
           expect(JSON.stringify(next)).toBe(expected);
           deepStrictEqual(next, JSON.parse(expected));
-          expect(jsonBytes.after(state, next)).toBe(Buffer.byteLength(expected));
-          expect(partCount.after(state, next)).toBe(expected.match(/[[{]/g)?.length);
-          expect(heapBytes.after(state, next)).toBe(heapBytes.of(JSON.parse(expected)));
+          expect(sizeAfter(state, next).jsonBytes).toBe(Buffer.byteLength(expected));
+          expect(sizeAfter(state, next).parts).toBe(expected.match(/[[{]/g)?.length);
+          expect(sizeAfter(state, next).heapBytes).toBe(sizeOf(JSON.parse(expected)).heapBytes);
           expect(JSON.stringify(applyChanges(state, diff(state, next)))).toBe(expected);
           state = next;
         }
@@ -241,7 +242,19 @@ describe("the state of a callback", () => {
   );
 });
 
+it("gives a callback a long list of numbers without a proxy, and keeps the list if it is unchanged", () => {
+  const state = deepFreeze({ padding, count: 0 });
+  const { result, next } = change(state, (given) => {
+    given.count = given.padding.length;
+    return types.isProxy(given.padding);
+  });
+
+  expect(result).toBe(false);
+  expect(next.padding).toBe(state.padding);
+});
+
 describe("a callback that has used much of a large state", () => {
+  const padding = Array.from({ length: 1_001 }, () => ({}));
   const readAll = (state: Loose) => {
     for (let pass = 0; pass < 5; pass++) state.padding.includes(1);
     return types.isProxy(state);

@@ -1,6 +1,10 @@
 import { channel, socket } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { SLICE_MS } from "../../../src/runtime/pacer.js";
+import { z } from "zod";
+import type { Vsn } from "../../../src/core/protocol/vsn.js";
+import { systemClock } from "../../../src/edges/system/clock.js";
+import { decode, decodeInSteps, needsSteps } from "../../../src/runtime/delivery/serializer.js";
+import { Pacer, SLICE_MS } from "../../../src/runtime/pacer.js";
 import { type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -72,6 +76,45 @@ describe("large frames that each take a slice", () => {
     expect(handled).toEqual(["first"]);
   });
 
+  describe("with many objects", () => {
+    const rows = Array.from({ length: 20_000 }, () => ({}));
+    const asText = (json: string) => `["1","9","room:1","upload",${json}]`;
+
+    it("are parsed in pieces, and keep their order, also after a disconnect", async () => {
+      const { handled, ada } = await startTwoClients();
+      const parse = vi.spyOn(JSON, "parse");
+
+      void ada.push("upload", { name: rows });
+      void ada.push("upload", { name: "small" });
+      ada.session.onClose();
+
+      await vi.waitFor(() => expect(ada.session.isFinished).toBe(true));
+      expect(handled).toEqual([rows, "small"]);
+      expect(Math.max(...parse.mock.calls.map(([text]) => text.length))).toBeLessThan(20_000);
+    });
+
+    it("close the connection if they are invalid, and nothing after them is handled", async () => {
+      const { handled, ada, bob } = await startTwoClients();
+
+      ada.session.onText(asText(`${JSON.stringify(rows)},`));
+      void ada.push("upload", { name: "small" });
+      void bob.push("upload", { name: "of Bob", rows });
+
+      await vi.waitFor(() => expect(handled).toEqual(["of Bob"]));
+      expect([ada.closeCode, ada.session.isFinished]).toEqual([1011, true]);
+    });
+
+    it.each<[string, Vsn, (json: string) => string]>([
+      ["protocol 1", "1.0.0", (json) => `{"topic":"t","event":"e","ref":"1","payload":${json}}`],
+      ["Supabase", "2.0.0", (json) => `\x03\x01\x01\x01\x01\x02\x0112te{}${json}`],
+    ])("are decoded in steps also from the binary frames of %s", async (_kind, vsn, wrap) => {
+      const frame = Buffer.from(wrap(JSON.stringify({ rows, name: "é" })));
+
+      expect(needsSteps(vsn, frame)).toBe(true);
+      expect(await new Pacer(systemClock).runSteps(decodeInSteps(vsn, frame))).toEqual(decode(vsn, frame));
+    });
+  });
+
   it("take turns with those of other clients", async () => {
     const { handled, ada, bob } = await startTwoClients();
 
@@ -90,6 +133,67 @@ describe("large frames that each take a slice", () => {
     await vi.waitFor(() => expect(ada.session.isFinished).toBe(true));
     expect(handled).toEqual(["first", "second", "third"]);
   });
+});
+
+describe("an action with a large payload", () => {
+  const padding = "x".repeat(40_000);
+
+  async function startImports() {
+    const spendSlice = withSlices();
+    const events: string[] = [];
+    const slowSchema = z.object({ name: z.string() }).refine(() => {
+      spendSlice();
+      setImmediate(() => events.push("turn"));
+      return true;
+    });
+    const imports = channel()
+      .state(async () => ({ names: ["loaded"] }))
+      .join(() => {})
+      .action("import", slowSchema, ({ state }, { name }) => {
+        events.push(name);
+        return { count: state.names.push(name) };
+      });
+
+    return { events, room: (await cluster().start(imports)).endpoint.room("room:1") };
+  }
+
+  it("runs a turn after its check, and before the next action", async () => {
+    const { events, room } = await startImports();
+    await settled(room.call("import", { name: "first" }));
+    events.length = 0;
+
+    await settled(
+      Promise.all([room.call("import", { name: "large", padding }), room.call("import", { name: "small" })]),
+    );
+
+    expect(events.slice(0, 3)).toEqual(["turn", "large", "small"]);
+    expect(await settled(room.state())).toEqual({ names: ["loaded", "first", "large", "small"] });
+  });
+
+  it("can begin a room whose first state is loaded", async () => {
+    const { room } = await startImports();
+
+    expect((await settled(room.call("import", { name: "large", padding }))).response).toEqual({ count: 2 });
+  });
+});
+
+it("parses a change with many objects in pieces on the other nodes", async () => {
+  const rows = Array.from({ length: 30_000 }, (_, id) => ({ id }));
+  const table = channel()
+    .state(() => ({ rows: rows.slice(0, 0) }))
+    .join(() => {})
+    .action("fill", ({ state }) => {
+      state.rows = rows;
+    })
+    .view(({ rows }) => ({ last: rows.at(-1) }));
+  const nodes = await cluster().startThree(table);
+  const [, other] = await cluster().ownerAndOthers(() => nodes[0].join("room:1", "Bob"));
+  const ada = await other.join("room:1");
+  const parse = vi.spyOn(JSON, "parse");
+
+  expect((await ada.ask("fill")).status).toBe("ok");
+  expect(ada.state).toEqual({ last: { id: 29_999 } });
+  expect(Math.max(...parse.mock.calls.map(([text]) => text.length))).toBeLessThan(20_000);
 });
 
 describe("a fan-out that pauses", () => {

@@ -285,3 +285,17 @@ describe("the result of a view", () => {
       expect(() => viewToJson(result)).toThrow(expect.objectContaining({ code: "payload_not_json" }));
   });
 });
+
+it.each(["constructor", "toString", "__proto__"])(
+  "hides %s from a view that also calls hasOwnProperty",
+  async (user) => {
+    const room = channel<Record<never, never>, { name: string }>()
+      .state(() => ({ admins: {} }))
+      // biome-ignore lint/suspicious/noPrototypeBuiltins: programs do this.
+      .view(({ admins }, { name }) => ({ isOwn: admins.hasOwnProperty(name), isIn: name in admins }))
+      .join(() => {});
+    const client = await (await cluster().start(room)).join("room:1", user);
+
+    expect(client.state).toEqual({ isOwn: false, isIn: false });
+  },
+);

@@ -5,6 +5,7 @@ import {
   constants,
   fdatasync,
   fsync,
+  type NoParamCallback,
   open,
   openSync,
   readFileSync,
@@ -19,7 +20,7 @@ import { promisify } from "node:util";
 const openFile = promisify(open);
 const writeText = promisify(write);
 const syncData = promisify(fdatasync);
-const syncAll = promisify(fsync);
+const syncAll = promisify((file: number, done: NoParamCallback) => fsync(file, done));
 
 /** Most first lines are shorter. */
 const FIRST_READ_BYTES = 1_024;

@@ -4,7 +4,7 @@ import { isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import { endedTopicOf } from "../../../core/rooms/last-task-names.js";
 import { isMemberJob, type MemberJob, membersOf } from "../../../core/rooms/members.js";
 import type { Job, RoomHead } from "../../../core/rooms/record.js";
-import { jsonBytes } from "../commit/state-size.js";
+import { sizeOf } from "../commit/state-size.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { lastTaskNames } from "./room-names.js";
 import { type FoundRoom, readPage, readRooms } from "./room-pages.js";
@@ -55,7 +55,7 @@ function summaryOf({ name, record }: FoundRoom, nowMs: number): RoomSummary {
   return {
     topic: endedTopic ?? name,
     hasEnded: endedTopic !== undefined,
-    bytes: jsonBytes.of(record.state),
+    bytes: sizeOf(record.state).jsonBytes,
     stateVersion: record.stateVersion,
     revision: record.revision,
     changedAtMs: record.committedAtMs,

@@ -1,13 +1,13 @@
 import {
   type ChangesRecord,
   dueAtOf,
-  parseRecord,
   ROOM_FORMAT,
   type RoomRecord,
   silentCommit,
+  toRecord,
 } from "../../../core/rooms/record.js";
 import { SimurghError } from "../../errors.js";
-import { DamagedRoom, parsing } from "../store/damaged-room.js";
+import { DamagedRoom, parseStored } from "../store/damaged-room.js";
 import type { AdminHost } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
 
@@ -36,8 +36,7 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
 
   while (clock.monotonic() < untilMs) {
     const { record: text, epoch: storeEpoch } = await store.read(room);
-    const base =
-      text === undefined ? undefined : await pacer.run(() => parsing(room, () => parseRecord(text)));
+    const base = text === undefined ? undefined : toRecord(await parseStored(room, text, pacer));
 
     const record = await revise(base, { version: (base?.version ?? 0) + 1, tag: ids.next(), storeEpoch });
     if (record === undefined) return { base, record };

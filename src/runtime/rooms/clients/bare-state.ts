@@ -6,24 +6,39 @@ import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
-const BARE_PROTOTYPE = prototypeWithout(Object.getOwnPropertyNames(Object.prototype));
+/** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged parts. */
+class BareStates {
+  readonly #prototype: object;
+  readonly #parts = new WeakMap<object, Json>();
 
-const bareParts = new WeakMap<object, Json>();
+  constructor(hidden: readonly string[]) {
+    this.#prototype = prototypeWithout(hidden);
+  }
 
-/** An equal frozen state whose objects inherit no names. Successive states still share their unchanged parts. */
-export function bareStateOf(state: Json): Json {
-  if (!isPart(state)) return state;
+  of(state: Json): Json {
+    if (!isPart(state)) return state;
 
-  const known = bareParts.get(state);
-  if (known !== undefined) return known;
+    const known = this.#parts.get(state);
+    if (known !== undefined) return known;
 
-  const bare = Object.freeze(isList(state) ? [...state].map(bareStateOf) : bareObjectOf(state));
-  bareParts.set(state, bare);
-  return bare;
+    const bare = Object.freeze(
+      isList(state) ? [...state].map((item) => this.of(item)) : this.#objectOf(state),
+    );
+    this.#parts.set(state, bare);
+    return bare;
+  }
+
+  #objectOf(object: JsonObject): JsonObject {
+    const bare: Record<string, Json> = Object.create(this.#prototype);
+    for (const key of keysOf(object)) bare[key] = this.of(object[key] ?? null);
+    return bare;
+  }
 }
 
-function bareObjectOf(object: JsonObject): JsonObject {
-  const bare: Record<string, Json> = Object.create(BARE_PROTOTYPE);
-  for (const key of keysOf(object)) bare[key] = bareStateOf(object[key] ?? null);
-  return bare;
-}
+const NAMES = Object.getOwnPropertyNames(Object.prototype);
+
+/** In the order in which a view tries them. Programs call `hasOwnProperty` on their data, and hardly any other inherited method. */
+export const BARE_STATES = [
+  new BareStates(NAMES),
+  new BareStates(NAMES.filter((name) => name !== "hasOwnProperty")),
+];

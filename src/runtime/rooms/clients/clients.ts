@@ -6,7 +6,7 @@ import type { Json } from "../../../core/shared/json.js";
 import type { Pacer } from "../../pacer.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { reportCrash } from "../commit/crashes.js";
-import { jsonBytes } from "../commit/state-size.js";
+import { sizeOf } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
 import { type KnownDiff, Snapshot } from "./snapshot.js";
 
@@ -100,7 +100,7 @@ export class Clients {
   ): Promise<object | undefined> {
     if (last.stateVersion > this.definition.stateVersion) return undefined;
 
-    await this.#pacer.reserve(jsonBytes.of(last.state) / BYTES_PER_MS);
+    await this.#pacer.reserve(sizeOf(last.state).jsonBytes / BYTES_PER_MS);
     const snapshot = new Snapshot(this.definition, last, undefined);
     if (!mayShow(snapshot, client)) return undefined;
 
@@ -118,7 +118,7 @@ export class Clients {
    */
   async prepareToAdd(): Promise<void> {
     await this.#pacer.run(() => this.#snapshot?.views());
-    await this.#pacer.reserve(jsonBytes.of(this.#snapshot?.record.state ?? null) / BYTES_PER_MS);
+    await this.#pacer.reserve(sizeOf(this.#snapshot?.record.state ?? null).jsonBytes / BYTES_PER_MS);
   }
 
   add(client: Client, hasGap: boolean): void {

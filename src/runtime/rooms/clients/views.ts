@@ -1,10 +1,11 @@
-import { hasInheritedName, namesIn } from "../../../core/rooms/inherited-names.js";
+import { hasInheritedName } from "../../../core/rooms/inherited-names.js";
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import type { Viewer } from "../../session/room-types.js";
 import { isFailedCall } from "../commit/state.js";
-import { bareStateOf } from "./bare-state.js";
+import { sizeOf } from "../commit/state-size.js";
+import { BARE_STATES } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
 /** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
@@ -37,7 +38,8 @@ export class Views {
 
     if (this.#sight.kind === "common") return this.#sight.result;
 
-    return this.#run(this.#sight.view, this.#stateFor(assigns, viewer), assigns, viewer);
+    const { view } = this.#sight;
+    return this.#run((state) => view(state, assigns, viewer), this.#hasName(assigns, viewer));
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -62,12 +64,9 @@ export class Views {
     );
 
     try {
-      const state = this.#stateFor({}, undefined);
       const result = this.#run(
-        view,
-        state,
-        new Proxy(assigns, traps),
-        viewer && new Proxy<Viewer>(viewer, traps),
+        (state) => view(state, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps)),
+        this.#hasName({}, undefined),
       );
       return wasRead ? { kind: "personal", view } : { kind: "common", result };
     } catch {
@@ -75,23 +74,27 @@ export class Views {
     }
   }
 
-  #run(view: View, state: Json, assigns: object, viewer: Viewer | undefined): Json {
-    try {
-      return viewToJson(requireSync("view", view(state, assigns, viewer)) ?? null);
-    } catch (cause) {
-      if (state === this.#state || !isFailedCall(cause)) throw cause;
+  #run(view: (state: Json) => unknown, hasName: boolean): Json {
+    const runOn = (state: Json): Json => viewToJson(requireSync("view", view(state)) ?? null);
+    if (!hasName) return runOn(this.#state);
 
-      // The view may have called a method that a bare state lacks, such as `hasOwnProperty`.
-      return this.#run(view, this.#state, assigns, viewer);
+    for (const bareStates of BARE_STATES) {
+      try {
+        return runOn(bareStates.of(this.#state));
+      } catch (cause) {
+        // The view may have called a method that this state lacks.
+        if (!isFailedCall(cause)) throw cause;
+      }
     }
+    return runOn(this.#state);
   }
 
-  /** The bare state if any argument of the view contains an inherited name, which the view could use as a key. */
-  #stateFor(assigns: object, viewer: Viewer | undefined): Json {
+  /** Whether any argument of the view contains an inherited name, which the view could use as a key. */
+  #hasName(assigns: object, viewer: Viewer | undefined): boolean {
     this.#membersHaveName ??= viewer && hasInheritedName(viewer.members);
 
-    const roomHasName = this.#membersHaveName || namesIn(this.#state).length > 0;
+    const roomHasName = this.#membersHaveName || sizeOf(this.#state).names.size > 0;
     const clientHasName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
-    return roomHasName || clientHasName ? bareStateOf(this.#state) : this.#state;
+    return roomHasName || clientHasName;
   }
 }

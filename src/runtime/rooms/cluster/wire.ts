@@ -10,11 +10,15 @@ import {
   type SnapshotName,
   type StoredReply,
 } from "../../../core/rooms/record.js";
+import { isDense } from "../../../core/shared/json-in-steps.js";
 import type { Broadcast } from "../../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../../delivery/pubsub.js";
 import { stackOf } from "../../errors.js";
 import type { Forwardable } from "../operations.js";
 import type { Claim } from "./claims.js";
+
+/** A dense notice of this length would take too long to parse. The node reads the store instead, which it does with pauses. */
+const HEAVY_FROM_LENGTH = 300_000;
 
 const commitsTopic = (room: string): string => `phx_room:${room}`;
 const inboxTopic = (node: string): string => `phx_rooms:${node}`;
@@ -96,9 +100,16 @@ export class CommitLink implements Subscriber {
     this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
   }
 
-  receive({ event, payload }: Broadcast): void {
+  receive(broadcast: Broadcast): void {
+    const { event, content } = broadcast;
+    const isHeavy = typeof content === "string" && content.length >= HEAVY_FROM_LENGTH && isDense(content);
+    if (isHeavy && event === "changes") {
+      this.#listener.onNotice(undefined);
+      return;
+    }
+
     // Only nodes can publish on this topic. A later format of notices gets another event.
-    const notice = payload as unknown as Notice & WholeNotice & SentClaim & SentReplies;
+    const notice = broadcast.payload as unknown as Notice & WholeNotice & SentClaim & SentReplies;
 
     if (event === "changes") this.#listener.onNotice(notice);
     else if (event === "commit") this.#listener.onNotice(asChanges(notice));

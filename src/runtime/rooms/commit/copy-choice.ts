@@ -1,7 +1,3 @@
-import { isList } from "../../../core/rooms/changes.js";
-import { keysOf, valuesOf } from "../../../core/rooms/large-objects.js";
-import { isPart } from "../../../core/rooms/plain-json.js";
-import type { Json } from "../../../core/shared/json.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 
 /** A state with up to this many values is always worth a copy, which costs less than a commit. */
@@ -34,10 +30,9 @@ export class CopyChoice {
     return choice;
   }
 
-  /** Call it once for each run. */
-  choosesCopy(state: Json): boolean {
+  /** Call it once for each run, with the number of values in the state. */
+  choosesCopy(values: number): boolean {
     const valuesMax = Math.max(this.#draftCost, SMALL_VALUES_MAX);
-    const values = countValues(state, valuesMax);
 
     this.#draftCost -= Math.min(values, valuesMax) * DECAY;
     return values <= valuesMax;
@@ -47,17 +42,4 @@ export class CopyChoice {
   noteUses(uses: number): void {
     this.#draftCost = Math.max(this.#draftCost, uses * VALUES_PER_USE);
   }
-}
-
-/** The values inside of a value. Above `limit`, it stops early. */
-function countValues(value: Json | undefined, limit: number): number {
-  if (!isPart(value)) return 0;
-
-  let count = isList(value) ? value.length : keysOf(value).length;
-  if (count > limit) return count;
-
-  const items = valuesOf(value);
-  for (let index = 0; index < items.length && count <= limit; index++)
-    count += countValues(items[index], limit - count);
-  return count;
 }

@@ -15,8 +15,8 @@ import {
 } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import { Refusal } from "../../delivery/refusal.js";
-import { SLICE_MS } from "../../pacer.js";
-import { isPromise, onRejection, type Reply, requireSync } from "../../result.js";
+import { LARGE_FROM_LENGTH, SLICE_MS } from "../../pacer.js";
+import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../result.js";
 import type { UntypedRoom } from "../../session/room-definition.js";
 import { check } from "../../session/schema.js";
 import { failures } from "../failures.js";
@@ -25,9 +25,16 @@ import type { RoomContext } from "../room-context.js";
 import { JobChanges, type JobWriter } from "./job-changes.js";
 import { idOf } from "./jobs.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
-import { jsonBytes } from "./state-size.js";
+import { sizeOf } from "./state-size.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
-import { COPIED_STATE_SHARE, type CommitHead, DONE, type StateLimits, WorkingCopy } from "./working-copy.js";
+import {
+  type ChangeOptions,
+  COPIED_STATE_SHARE,
+  type CommitHead,
+  DONE,
+  type StateLimits,
+  WorkingCopy,
+} from "./working-copy.js";
 
 /** Maximum timers of one commit, and maximum operations. It has fewer of each if they take a whole slice of time. */
 const STEPS_MAX = 200;
@@ -81,6 +88,8 @@ export interface Proposal {
 export class NextCommit {
   /** The replies to joins that could not begin the room. They are not stored, so that such a join leaves no record. */
   readonly refusedJoins: StoredReply[] = [];
+  /** Set if the last action takes pauses. Wait for it before `finish`. */
+  slowAction: Promise<void> | undefined = undefined;
   readonly #writer: Writer;
   readonly #context: RoomContext;
   readonly #base: RoomRecord | undefined;
@@ -125,17 +134,21 @@ export class NextCommit {
 
   /** Whether an operation that has waited since this monotonic time can run in this commit. */
   takes(queuedAtMs: number): boolean {
-    return queuedAtMs < this.#unfiredSinceMs && !this.#isFull;
+    return this.slowAction === undefined && queuedAtMs < this.#unfiredSinceMs && !this.#isFull;
   }
 
   get #isFull(): boolean {
     const { status, outputBytes, removed } = this.#room;
     const isLarge = outputBytes > this.#room.outputBytesMax;
     const steps = this.#steps - this.#turn.firstStep;
-    const isSlow = steps > 0 && this.#context.clock.monotonic() - this.#turn.beganAtMs >= SLICE_MS;
+    const isSlow = steps > 0 && this.#isSliceOver();
     // Clients get all broadcasts of the commit that closes their channels, so later actions must not share it.
     const closesChannels = status === "ending" || removed.length > 0;
     return closesChannels || isLarge || isSlow || steps >= STEPS_MAX;
+  }
+
+  #isSliceOver(): boolean {
+    return this.#context.clock.monotonic() - this.#turn.beganAtMs >= SLICE_MS;
   }
 
   fireDueTimers(): void {
@@ -169,9 +182,15 @@ export class NextCommit {
 
   run(operation: Operation): void {
     const reply = this.#replyTo(operation);
-    const stored = toStored(operation.id, reply);
 
-    if (operation.kind === "use" && reply.status !== "ok") this.refusedJoins.push(stored);
+    if (reply instanceof Reply) this.#answer(operation, reply);
+    else this.slowAction = reply.then((given) => this.#answer(operation, given));
+  }
+
+  #answer({ id, kind }: Operation, reply: Reply): void {
+    const stored = toStored(id, reply);
+
+    if (kind === "use" && reply.status !== "ok") this.refusedJoins.push(stored);
     else this.#addReply(stored);
   }
 
@@ -240,7 +259,7 @@ export class NextCommit {
       this.#jobs.retryLater({ ...job, attempts: job.attempts + 1, lastError: this.#room.explain(reply) });
   }
 
-  #replyTo(operation: Operation): Reply {
+  #replyTo(operation: Operation): MaybePromise<Reply> {
     switch (operation.kind) {
       case "action":
         return this.#refusalOf(operation) ?? this.#tryAction(operation);
@@ -278,7 +297,7 @@ export class NextCommit {
     return needsRoom && !isOpen ? failures.notFound : undefined;
   }
 
-  #tryAction(call: ActionCall): Reply {
+  #tryAction(call: ActionCall): MaybePromise<Reply> {
     try {
       return this.#runAction(call);
     } catch (cause) {
@@ -287,7 +306,7 @@ export class NextCommit {
   }
 
   /** Throws what the schema throws. */
-  #runAction({ name, payload, assigns, member: memberId }: ActionCall): Reply {
+  #runAction({ name, payload, assigns, member: memberId }: ActionCall): MaybePromise<Reply> {
     const action = this.#writer.definition.actions.get(name);
     if (action === undefined) return failures.unknownAction;
 
@@ -317,13 +336,29 @@ export class NextCommit {
     const member = caller && visibleOf(caller);
 
     let runs = 0;
-    return this.#room.change({ kind: "action", name, input: [payload, assigns], member }, (room) => {
+    const callback = (room: UntypedRoom): unknown => {
       // An earlier run may have changed its payload.
       const fresh = runs++ === 0 ? checked : check(action.schema, JSON.parse(payload));
       const value = "value" in fresh ? fresh.value : checked.value;
 
       return action.run(room, value, JSON.parse(assigns));
-    });
+    };
+
+    const change = () => this.#change({ kind: "action", name, input: [payload, assigns], member }, callback);
+
+    // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
+    const needsPause =
+      payload.length >= LARGE_FROM_LENGTH && this.#room.status === "open" && this.#isSliceOver();
+    return needsPause ? this.#context.pacer.later(change) : change();
+  }
+
+  /** After a slow callback, the node pauses before it measures the new state. */
+  #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): MaybePromise<Reply> {
+    const room = this.#room;
+    const outcome = room.attempt(options, callback);
+    if (outcome instanceof Reply) return outcome;
+
+    return this.#isSliceOver() ? this.#context.pacer.later(() => room.accept(outcome)) : room.accept(outcome);
   }
 
   #endIfIdle(): void {
@@ -414,7 +449,7 @@ export class NextCommit {
     const { state, stateVersion } = this.#room.state === undefined ? (this.#base ?? changed) : changed;
 
     // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
-    const fitsTwice = jsonBytes.of(state) <= recordBytesMax * COPIED_STATE_SHARE;
+    const fitsTwice = sizeOf(state).jsonBytes <= recordBytesMax * COPIED_STATE_SHARE;
     const needsState = status === "absent" || (mayHaveOldNodes && fitsTwice);
 
     const last = { tasks, state: needsState ? state : undefined, stateVersion };

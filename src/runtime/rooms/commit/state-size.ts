@@ -1,81 +1,184 @@
-/** Three sizes of a state. Each is measured once, and then follows each change at the cost of that change. */
+/** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
-import { isList, isObject } from "../../../core/rooms/changes.js";
-import { keysOf, valuesOf } from "../../../core/rooms/large-objects.js";
-import { isPart } from "../../../core/rooms/plain-json.js";
+import { isList, isObject, ownValue } from "../../../core/rooms/changes.js";
+import { asInheritedName, NAME_LENGTH_MAX } from "../../../core/rooms/inherited-names.js";
+import { keysOf } from "../../../core/rooms/large-objects.js";
+import { isPart, isPlainText } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
-/** If more items of a list differ from those at their index, the list is measured anew. */
-const COMPARED_ITEMS_MAX = 20_000;
+export interface StateSize {
+  readonly jsonBytes: number;
+  /** An estimate of the memory for the state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
+  readonly heapBytes: number;
+  /** Objects and lists. */
+  readonly parts: number;
+  /** All that is inside of the objects and lists. */
+  readonly values: number;
+  /** How often each inherited name, such as `constructor`, is a key or a text. Only those that occur. */
+  readonly names: ReadonlyMap<string, number>;
+}
 
-/** A size that adds up as the length of JSON does: from the parts, and from each comma and colon. */
-class Size {
-  readonly #measure: (value: Json) => number;
-  readonly #separatorSize: number;
-  readonly #known = new WeakMap<object, number>();
+const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, parts: 0, values: 0, names: new Map() };
 
-  constructor(measure: (value: Json) => number, separatorSize = 0) {
-    this.#measure = measure;
-    this.#separatorSize = separatorSize;
+const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
+
+/** Following a change reads both its old and its new values. After this many, measuring the new state alone is likely to be faster. */
+const FOLLOWED_VALUES_MAX = 20_000;
+
+const sizes = new WeakMap<object, StateSize>();
+
+export function sizeOf(state: Json): StateSize {
+  const known = isPart(state) ? sizes.get(state) : undefined;
+  if (known !== undefined) return known;
+
+  const tally = new Tally(NOTHING, Number.POSITIVE_INFINITY);
+  tally.count(state, 1);
+  if (isPart(state)) sizes.set(state, tally);
+  return tally;
+}
+
+/** The same, for a state that shares most of its parts with an earlier one. */
+export function sizeAfter(before: Json, after: Json): StateSize {
+  if (!isPart(before) || !isPart(after) || sizes.has(after)) return sizeOf(after);
+
+  const tally = new Tally(sizeOf(before), FOLLOWED_VALUES_MAX);
+  tally.follow(before, after);
+  if (tally.hasGivenUp) return sizeOf(after);
+
+  sizes.set(after, tally);
+  return tally;
+}
+
+/** 1 adds a value, and -1 takes it away. */
+type Sign = 1 | -1;
+
+class Tally implements StateSize {
+  jsonBytes: number;
+  heapBytes: number;
+  parts: number;
+  values: number;
+  names: ReadonlyMap<string, number>;
+  #ownNames: Map<string, number> | undefined = undefined;
+  #readsLeft: number;
+
+  constructor(start: StateSize, readsMax: number) {
+    this.jsonBytes = start.jsonBytes;
+    this.heapBytes = start.heapBytes;
+    this.parts = start.parts;
+    this.values = start.values;
+    this.names = start.names;
+    this.#readsLeft = readsMax;
   }
 
-  of(state: Json): number {
-    if (!isPart(state)) return this.#measure(state);
-
-    const size = this.#known.get(state) ?? this.#measure(state);
-    this.#known.set(state, size);
-    return size;
+  /** If true, the figures are incomplete. */
+  get hasGivenUp(): boolean {
+    return this.#readsLeft < 0;
   }
 
-  /** The same, for a state that shares most of its parts with an earlier one. */
-  after(before: Json, after: Json): number {
-    const size = this.of(before) + this.#growthOf(before, after);
-
-    if (isPart(after)) this.#known.set(after, size);
-    return size;
-  }
-
-  #growthOf(before: Json, after: Json): number {
-    if (before === after) return 0;
-    if (isList(before) && isList(after)) return this.#growthOfList([...before], [...after]);
-    if (isObject(before) && isObject(after)) return this.#growthOfObject(before, after);
-
-    if (typeof before === "string" && typeof after === "string" && after.slice(0, before.length) === before) {
-      // The last character may be the first half of a pair.
-      const from = Math.max(before.length - 1, 0);
-      if (!/[\udc00-\udfff]/.test(before.slice(from)))
-        return this.#measure(after.slice(from)) - this.#measure(before.slice(from));
-      return this.#measure(after.slice(before.length)) - this.#measure("");
+  count(value: Json, sign: Sign): void {
+    if (typeof value === "string") this.#countText(value, sign);
+    else if (isList(value)) this.#countList(value, sign);
+    else if (isObject(value)) this.#countObject(value, sign);
+    else {
+      this.jsonBytes += sign * `${value}`.length;
+      this.heapBytes += sign * HEAP_BYTES.leaf;
     }
-
-    return this.#measure(after) - this.#measure(before);
   }
 
-  #growthOfObject(before: JsonObject, after: JsonObject): number {
+  #countList(list: readonly Json[], sign: Sign): void {
+    if (!this.#mayRead(list.length)) return;
+
+    this.#countBrackets(list.length, sign);
+    // A copy, because V8 is slow to read a frozen list.
+    const items = [...list];
+    for (let index = 0; index < items.length; index++) this.count(items[index] ?? null, sign);
+  }
+
+  #countObject(object: JsonObject, sign: Sign): void {
+    const keys = keysOf(object);
+    if (!this.#mayRead(keys.length)) return;
+
+    this.#countBrackets(keys.length, sign);
+    for (const key of keys) this.#countEntry(key, object[key] ?? null, sign);
+  }
+
+  #countEntry(key: string, value: Json, sign: Sign): void {
+    this.jsonBytes += sign * ":".length;
+    this.#countText(key, sign);
+    this.count(value, sign);
+  }
+
+  /** An object or list with its commas, but without its content. */
+  #countBrackets(length: number, sign: Sign): void {
+    this.jsonBytes += sign * ("[]".length + Math.max(length - 1, 0));
+    this.heapBytes += sign * HEAP_BYTES.part;
+    this.parts += sign;
+    this.values += sign * length;
+  }
+
+  #countText(text: string, sign: Sign): void {
+    this.#countCharacters(text, sign);
+
+    const name = asInheritedName(text);
+    if (name === undefined) return;
+
+    // The earlier state keeps its map.
+    this.#ownNames ??= new Map(this.names);
+    this.names = this.#ownNames;
+
+    const count = (this.names.get(name) ?? 0) + sign;
+    if (count === 0) this.#ownNames.delete(name);
+    else this.#ownNames.set(name, count);
+  }
+
+  #countCharacters(text: string, sign: Sign): void {
+    const bytes = isPlainText(text) ? text.length + '""'.length : Buffer.byteLength(JSON.stringify(text));
+
+    this.jsonBytes += sign * bytes;
+    this.heapBytes += sign * (HEAP_BYTES.leaf + HEAP_BYTES.character * text.length);
+  }
+
+  /** Replaces one value by another, without reading the parts that they share. */
+  follow(before: Json, after: Json): void {
+    if (before === after || !this.#mayRead(1)) return;
+
+    if (isList(before) && isList(after)) this.#followList([...before], [...after]);
+    else if (isObject(before) && isObject(after)) this.#followObject(before, after);
+    else if (typeof before === "string" && typeof after === "string" && isLongerText(before, after)) {
+      // The last character may be the first half of a pair.
+      this.#countCharacters(before.slice(-1), -1);
+      this.#countCharacters(after.slice(before.length - 1), 1);
+    } else {
+      this.count(before, -1);
+      this.count(after, 1);
+    }
+  }
+
+  #followObject(before: JsonObject, after: JsonObject): void {
     const oldKeys = keysOf(before);
     const keys = keysOf(after);
-    let growth = this.#commasOf(keys.length) - this.#commasOf(oldKeys.length);
     let kept = 0;
 
+    this.#countBrackets(oldKeys.length, -1);
+    this.#countBrackets(keys.length, 1);
+
     for (const key of oldKeys) {
-      const old = before[key] ?? null;
-      const value = Object.hasOwn(after, key) ? after[key] : undefined;
-      if (value !== undefined) kept++;
-      growth += value === undefined ? -this.#measureEntry(key, old) : this.#growthOf(old, value);
+      const value = keys[kept] === key ? after[key] : ownValue(after, key);
+      if (value !== undefined) {
+        kept++;
+        this.follow(before[key] ?? null, value);
+      } else if (this.#mayRead(1)) this.#countEntry(key, before[key] ?? null, -1);
     }
-    if (kept === keys.length) return growth;
+    if (kept === keys.length || !this.#mayRead(keys.length - kept)) return;
 
-    for (const key of keys)
-      if (!Object.hasOwn(before, key)) growth += this.#measureEntry(key, after[key] ?? null);
-    return growth;
-  }
-
-  #measureEntry(key: string, value: Json): number {
-    return this.#measure(key) + this.#separatorSize + this.#measure(value);
+    for (const key of keys) if (!Object.hasOwn(before, key)) this.#countEntry(key, after[key] ?? null, 1);
   }
 
   /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read it. */
-  #growthOfList(before: readonly Json[], after: readonly Json[]): number {
+  #followList(before: readonly Json[], after: readonly Json[]): void {
+    this.#countBrackets(before.length, -1);
+    this.#countBrackets(after.length, 1);
+
     const shorter = Math.min(before.length, after.length);
     let end = 0;
     while (end < shorter && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
@@ -86,63 +189,33 @@ class Size {
       const old = index < before.length - end ? before[index] : undefined;
       const item = index < after.length - end ? after[index] : undefined;
       if (old === item) continue;
+      if (!this.#mayRead(1)) return;
 
       if (old !== undefined) removed.push(old);
       if (item !== undefined) added.push(item);
-      if (added.length > COMPARED_ITEMS_MAX) return this.#measure(after) - this.#measure(before);
     }
 
     // An item that has only moved is in both lists. The others are mostly changed versions of each other.
     const [gone, come] = withoutCommonParts(removed, added);
 
-    const commas = this.#commasOf(after.length) - this.#commasOf(before.length);
-    if (gone.length !== come.length) return commas + this.#measureItems(come) - this.#measureItems(gone);
-    return gone.reduce<number>((sum, item, index) => sum + this.#growthOf(item, come[index] ?? null), commas);
+    if (gone.length === come.length) {
+      for (const [index, old] of gone.entries()) this.follow(old, come[index] ?? null);
+      return;
+    }
+
+    for (const old of gone) this.count(old, -1);
+    for (const item of come) this.count(item, 1);
   }
 
-  #measureItems(items: readonly Json[]): number {
-    return this.#measure(items) - this.#measure([]) - this.#commasOf(items.length);
-  }
-
-  #commasOf(count: number): number {
-    return Math.max(count - 1, 0) * this.#separatorSize;
+  #mayRead(count: number): boolean {
+    this.#readsLeft -= count;
+    return !this.hasGivenUp;
   }
 }
 
-export const jsonBytes = new Size(countBytes, ",".length);
-
-/** The objects and lists of a state. */
-export const partCount = new Size(countParts);
-
-/** An estimate of the memory for a state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
-export const heapBytes = new Size(weigh);
-
-const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
-
-function countBytes(value: Json): number {
-  return typeof value === "number" ? String(value).length : Buffer.byteLength(JSON.stringify(value));
-}
-
-function weigh(value: Json): number {
-  if (typeof value === "string") return HEAP_BYTES.leaf + HEAP_BYTES.character * value.length;
-  if (!isPart(value)) return HEAP_BYTES.leaf;
-
-  let bytes: number = HEAP_BYTES.part;
-  if (isList(value)) {
-    for (const item of [...value]) bytes += weigh(item);
-    return bytes;
-  }
-
-  for (const key of keysOf(value)) bytes += weigh(key) + weigh(value[key] ?? null);
-  return bytes;
-}
-
-function countParts(value: Json): number {
-  if (!isPart(value)) return 0;
-
-  let count = 1;
-  for (const part of valuesOf(value).filter(isPart)) count += countParts(part);
-  return count;
+/** Whether a text that is too long for an inherited name has grown at its end. */
+function isLongerText(before: string, after: string): boolean {
+  return before.length > NAME_LENGTH_MAX && after.slice(0, before.length) === before;
 }
 
 function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {

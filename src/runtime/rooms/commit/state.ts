@@ -1,7 +1,7 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
 import { Drafts } from "../../../core/rooms/draft.js";
-import { hasInheritedName, InheritedNames } from "../../../core/rooms/inherited-names.js";
+import { InheritedNames } from "../../../core/rooms/inherited-names.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import { Settler } from "../../../core/rooms/settle.js";
@@ -11,6 +11,7 @@ import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 import type { CopyChoice } from "./copy-choice.js";
+import { sizeOf } from "./state-size.js";
 
 /** What V8 and JavaScriptCore say about a change of a frozen object. */
 const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
@@ -47,9 +48,10 @@ interface Run<Result> extends Edit<Result, Json> {
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   const { state, input, choice, needsCopy } = request;
-  const names = new InheritedNames(state, input);
-  const prefersCopy = needsCopy || choice.choosesCopy(state);
-  const needsDraft = !prefersCopy || names.areInInput || hasInheritedName(state);
+  const size = sizeOf(state);
+  const names = new InheritedNames(input, size.names);
+  const prefersCopy = needsCopy || choice.choosesCopy(size.values);
+  const needsDraft = !prefersCopy || names.areInInput || size.names.size > 0;
 
   try {
     const first = run(request, needsDraft ? onDraft : onCopy, names);

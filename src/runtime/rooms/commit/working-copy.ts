@@ -16,8 +16,8 @@ import { CopyChoice } from "./copy-choice.js";
 import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
-import { edit, migratedStateOf } from "./state.js";
-import { jsonBytes, partCount } from "./state-size.js";
+import { type Edit, edit, migratedStateOf } from "./state.js";
+import { sizeAfter, sizeOf } from "./state-size.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
@@ -63,7 +63,7 @@ export interface CommitHead {
   firstState(): Json | Reply;
 }
 
-interface ChangeOptions {
+export interface ChangeOptions {
   readonly kind: CallbackKind;
   /** Of the action, timer or task. */
   readonly name?: string;
@@ -75,6 +75,13 @@ interface ChangeOptions {
   readonly needsCopy?: boolean | undefined;
   /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
   readonly lagMs?: number;
+}
+
+/** What a callback has done, before the limits are checked. */
+interface Outcome
+  extends Edit<{ readonly effects: Effects; readonly reply: Reply; readonly replyBytes: number }, Json> {
+  readonly options: ChangeOptions;
+  readonly before: Json;
 }
 
 /** A room while callbacks change it. Each change is applied as a whole, or not at all. */
@@ -140,8 +147,14 @@ export class WorkingCopy {
 
   /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
   change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
+    const outcome = this.attempt(options, callback);
+    return outcome instanceof Reply ? outcome : this.accept(outcome);
+  }
+
+  /** The first half of `change`, which only runs the callback. Returns the reply if that has failed. */
+  attempt(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Outcome | Reply {
     try {
-      return this.#change(options, callback);
+      return this.#run(options, callback);
     } catch (cause) {
       if (cause instanceof TooDeep) return this.refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
       if (cause instanceof TooManyKeys)
@@ -168,7 +181,7 @@ export class WorkingCopy {
   /** What the record can take of errors and given-up jobs. They never keep the room from growing. */
   get spareBytes(): number {
     const { recordBytesMax = Number.POSITIVE_INFINITY } = this.#next.limits;
-    const stateBytes = jsonBytes.of(this.state ?? this.#base?.state ?? null);
+    const stateBytes = sizeOf(this.state ?? this.#base?.state ?? null).jsonBytes;
     // The record of an ended room can have its state twice.
     const copies = this.status === "ending" && stateBytes <= recordBytesMax * COPIED_STATE_SHARE ? 2 : 1;
     const usedBytes = copies * stateBytes + this.#bytesBesideState({ jobs: new Map(), broadcasts: [] });
@@ -176,7 +189,7 @@ export class WorkingCopy {
     return Math.min(FAILURES_BYTES_MAX, recordBytesMax - usedBytes);
   }
 
-  #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
+  #run(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Outcome | Reply {
     const {
       kind,
       name,
@@ -207,6 +220,20 @@ export class WorkingCopy {
         return { result: { effects, reply, replyBytes }, change: reply.status === "ok" ? room : undefined };
       },
     });
+    return { options, before, result, change };
+  }
+
+  /** The second half of `change`. Nothing else may have changed this copy since the first. */
+  accept(outcome: Outcome): Reply {
+    try {
+      return this.#checkAndApply(outcome);
+    } catch (cause) {
+      return this.crash(outcome.options, cause);
+    }
+  }
+
+  #checkAndApply({ options, before, result, change }: Outcome): Reply {
+    const { kind, member } = options;
     const { effects, reply, replyBytes } = result;
 
     const outputBytes = effects.broadcasts.reduce(
@@ -259,19 +286,19 @@ export class WorkingCopy {
 
   #exceededByState(before: Json, after: Json, effects: Effects, addsMember: boolean): Reply | undefined {
     const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
-    const bytes = jsonBytes.after(before, after);
+    const old = sizeOf(before);
+    const { jsonBytes: bytes, parts } = sizeAfter(before, after);
     // After a limit was lowered, a room that is above it can still shrink.
-    const hasGrown = this.status === "absent" || bytes > jsonBytes.of(before);
+    const hasGrown = this.status === "absent" || bytes > old.jsonBytes;
 
     if (hasGrown && bytes > stateBytesMax)
       return this.refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
 
-    if (this.#addsTooManyParts(before, after, bytes))
+    if (!this.#context.hasOwnStateLimit && parts > Math.max(PARTS_MAX, old.parts))
       return this.refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
 
     // The end of a room frees its record, even if that grows by a result first.
-    const freesRecord =
-      effects.endsRoom && this.status === "open" && bytes - jsonBytes.of(before) <= RECORD_BYTES;
+    const freesRecord = effects.endsRoom && this.status === "open" && bytes - old.jsonBytes <= RECORD_BYTES;
     if (isStoreFull && !freesRecord && (hasGrown || addsMember || this.#countAddedJobs(effects) > 0)) {
       this.#context.memory.reportFullStore();
       return failures.storeFull;
@@ -292,12 +319,6 @@ export class WorkingCopy {
     )
       return undefined;
     return this.refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
-  }
-
-  #addsTooManyParts(before: Json, after: Json, bytes: number): boolean {
-    if (this.#context.hasOwnStateLimit || bytes < PARTS_MAX * "[]".length) return false;
-
-    return partCount.after(before, after) > Math.max(PARTS_MAX, partCount.of(before));
   }
 
   #bytesBesideState({ jobs, broadcasts }: Pick<Effects, "jobs" | "broadcasts">): number {
@@ -386,7 +407,7 @@ function inputOfMembers(members: ReadonlyMap<string, MemberJob>): string[] {
   for (const { member } of members.values()) {
     if (!inputs.has(member.assigns)) {
       const text = JSON.stringify(member);
-      inputs.set(member.assigns, new InheritedNames(null, [text]).areInInput ? text : "");
+      inputs.set(member.assigns, new InheritedNames([text]).areInInput ? text : "");
     }
 
     const text = inputs.get(member.assigns);

@@ -1,4 +1,6 @@
+import { isDense, parseInSteps } from "../../../core/shared/json-in-steps.js";
 import { SimurghError } from "../../errors.js";
+import type { Pacer } from "../../pacer.js";
 
 /** What the store has of a room cannot be read. A refusal, because the other rooms of the store are not affected. */
 export class DamagedRoom extends SimurghError {
@@ -9,11 +11,14 @@ export class DamagedRoom extends SimurghError {
   }
 }
 
-/** The message of the parser would quote the state, and not name the room. */
-export function parsing<Result>(room: string, parse: () => Result): Result {
+/** Parses a record or a snapshot, with pauses. */
+export async function parseStored<Stored>(room: string, text: string, pacer: Pacer): Promise<Stored> {
   try {
-    return parse();
+    // Only nodes write to the store.
+    if (isDense(text)) return (await pacer.runSteps(parseInSteps(text))) as Stored;
+    return await pacer.run(() => JSON.parse(text));
   } catch (cause) {
+    // The message of the parser would quote the state, and not name the room.
     throw cause instanceof SyntaxError ? new DamagedRoom(`the record of ${room} is damaged`) : cause;
   }
 }

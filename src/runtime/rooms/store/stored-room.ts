@@ -11,11 +11,11 @@ import {
   headOf,
   lineageOf,
   parseCommit,
-  parseRecord,
   ROOM_FORMAT,
   type RoomRecord,
   type Slot,
   type SnapshotName,
+  toRecord,
 } from "../../../core/rooms/record.js";
 import {
   derive,
@@ -29,9 +29,9 @@ import {
   slotVersionOf,
 } from "../../../core/rooms/snapshots.js";
 import type { Json } from "../../../core/shared/json.js";
-import { jsonBytes } from "../commit/state-size.js";
+import { sizeOf } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
-import { DamagedRoom, parsing } from "./damaged-room.js";
+import { DamagedRoom, parseStored } from "./damaged-room.js";
 
 /** What the store has for a room. */
 export interface Reading {
@@ -60,15 +60,17 @@ export class StoredRoom {
 
   /** `known` saves work: the result is that very record if it is still current. */
   async read(known?: RoomRecord): Promise<Reading> {
+    const { pacer } = this.#context;
     let tagWithoutSnapshot: string | undefined;
 
     for (;;) {
       const { record: text, epoch: storeEpoch } = await this.#store.read(this.#topic);
       if (text === undefined) return { record: undefined, storeEpoch };
 
-      const stored = await this.#context.pacer.run(() => parsing(this.#topic, () => parseRecord(text)));
-      if (stored.tag === known?.tag) return { record: known, storeEpoch };
+      const parsed = await parseStored<RoomRecord | ChangesRecord>(this.#topic, text, pacer);
+      if (parsed.tag === known?.tag) return { record: known, storeEpoch };
 
+      const stored = await pacer.run(() => toRecord(parsed));
       const record = stored.format === ROOM_FORMAT ? stored : await this.#withState(stored, known);
       if (record !== undefined) return { record: inStoreEpoch(record, storeEpoch), storeEpoch };
 
@@ -100,7 +102,7 @@ export class StoredRoom {
 
   /** Returns `record` in format 2 if that is cheaper, and stores a snapshot for it if one is due. */
   async asChanges(base: RoomRecord, record: RoomRecord, changes: readonly Change[]): Promise<RoomRecord> {
-    const stateBytes = jsonBytes.of(record.state);
+    const stateBytes = sizeOf(record.state).jsonBytes;
     const length = await this.#context.pacer.run(() => JSON.stringify(changes).length);
     if (isTooLong(length, stateBytes)) return record;
 
@@ -163,12 +165,9 @@ export class StoredRoom {
     const { record: text } = await this.#store.read(slotKey(this.#topic, slot));
     if (text === undefined) return undefined;
 
-    return this.#context.pacer.run(() => {
-      const found: { readonly tag: string; readonly state: Json } = parsing(this.#topic, () =>
-        JSON.parse(text),
-      );
-      return found.tag === tag ? deepFreeze(found.state) : undefined;
-    });
+    const { pacer } = this.#context;
+    const found = await parseStored<{ readonly tag: string; readonly state: Json }>(this.#topic, text, pacer);
+    return found.tag === tag ? pacer.run(() => deepFreeze(found.state)) : undefined;
   }
 
   /** Puts the state of `base` into the slot that it does not name. Resolves with undefined if another writer is ahead. */

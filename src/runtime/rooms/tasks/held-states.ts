@@ -4,7 +4,7 @@ import type { RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import { migratedStateOf } from "../commit/state.js";
-import { heapBytes } from "../commit/state-size.js";
+import { sizeOf } from "../commit/state-size.js";
 import type { RoomMemory } from "../limits/memory.js";
 
 /** The memory for a place in a list or an object, without its value. */
@@ -52,7 +52,7 @@ export class HeldStates {
   /** Call it with each state of the room. */
   follow(state: Json): void {
     const newest = this.#held.at(-1);
-    const canGrow = newest !== undefined && newest.bytes < heapBytes.of(newest.stored);
+    const canGrow = newest !== undefined && newest.bytes < sizeOf(newest.stored).heapBytes;
 
     if (canGrow) this.#charge(newest, replacedBytes(this.#current, state));
     this.#current = state;
@@ -82,7 +82,7 @@ export class HeldStates {
   }
 
   #charge(held: HeldState, bytes: number): void {
-    const added = Math.min(bytes, heapBytes.of(held.stored) - held.bytes);
+    const added = Math.min(bytes, sizeOf(held.stored).heapBytes - held.bytes);
     held.bytes += added;
     this.#memory.hold(added);
   }
@@ -114,5 +114,5 @@ function replacedBytes(before: Json, after: Json | undefined): number {
     return bytes;
   }
 
-  return heapBytes.of(before);
+  return sizeOf(before).heapBytes;
 }

@@ -1,5 +1,5 @@
 import { copyOf, isChangeOfFrozen } from "../commit/state.js";
-import { heapBytes, jsonBytes } from "../commit/state-size.js";
+import { sizeOf } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
 import type { HeldState } from "./held-states.js";
 
@@ -29,7 +29,7 @@ export class TaskState {
     if (this.#given !== undefined) return this.#given.state;
 
     const state = this.held.migrated;
-    const isShared = !this.#takeFromBudget(jsonBytes.of(state));
+    const isShared = !this.#takeFromBudget(sizeOf(state).jsonBytes);
 
     this.#given = { state: isShared ? state : copyOf(state), isShared };
     return this.#given.state;
@@ -68,7 +68,7 @@ export class TaskState {
     if (!memory.takesTasks) return false;
 
     const state = this.held.migrated;
-    const bytes = heapBytes.of(state);
+    const bytes = sizeOf(state).heapBytes;
     memory.hold(bytes);
     this.#giveBack = () => memory.hold(-bytes);
 
