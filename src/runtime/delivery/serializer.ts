@@ -50,6 +50,11 @@ export function* decodeInSteps(vsn: Vsn, frame: string | Uint8Array): Steps<Mess
   return decode(vsn, frame, () => parsed);
 }
 
+/** The JSON text of a frame, or else its bytes. */
+export function contentOf(vsn: Vsn, frame: string | Uint8Array): string | Uint8Array {
+  return jsonOf(vsn, frame).toString() || frame;
+}
+
 /** Empty if the frame has no JSON. */
 function jsonOf(vsn: Vsn, frame: string | Uint8Array): string | Buffer {
   if (typeof frame === "string") return frame;

@@ -7,6 +7,7 @@ import { readOptions } from "../options/read-options.js";
 import { type BudgetNode, BufferBudget } from "./buffer-budget.js";
 import { compileProxies, limitConnections } from "./connection-limiter.js";
 import { LimitReports } from "./limit-reports.js";
+import { MessageMemory } from "./message-memory.js";
 import { PermitQueue } from "./permit-queue.js";
 import { createWorkQueue } from "./work-queue.js";
 
@@ -34,6 +35,7 @@ export function createGuards(options: GuardOptions, node: BudgetNode & { readonl
     reports,
     connections: limitConnections(limits, reports, compileProxies(options.trustedProxies)),
     buffers: new BufferBudget(limits.bufferedBytesMax, node),
+    messages: new MessageMemory(options.memoryBytes),
     handshakes: new PermitQueue("handshake", limits, clock, reports),
     joins: new PermitQueue("join", limits, clock, reports),
     /** Closes the channels of disconnected clients. Thousands may disconnect at once. */

@@ -1,3 +1,4 @@
+import { countPartsIn } from "../limits/message-memory.js";
 import type { UntypedRoom } from "../session/room-definition.js";
 import type { CallOptions } from "../session/room-types.js";
 
@@ -102,14 +103,3 @@ const OPERATION_BYTES = 500;
 
 /** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
 const PART_BYTES = 32;
-
-/** The objects and lists of a JSON text, or more if its strings have brackets. */
-export function countPartsIn(json: string): number {
-  return countOf("{", json) + countOf("[", json);
-}
-
-function countOf(character: string, text: string): number {
-  let count = 0;
-  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++;
-  return count;
-}

@@ -100,12 +100,11 @@ export class Join implements Subscriber {
   }
 
   /** Returns a promise if the reply has to wait. An error of the application is a reply, too. */
-  run(): MaybePromise<void> {
+  run(frame: string | Uint8Array): MaybePromise<void> {
     this.#replaced?.end({ kind: "rejoined" });
 
-    const { clock, guards } = this.#session.mount;
-    this.#startedMs = clock.monotonic();
-    const outcome = andThen(guards.joins.acquire(), (isGranted) => this.#withPermit(isGranted));
+    this.#startedMs = this.#session.mount.clock.monotonic();
+    const outcome = andThen(this.#acquirePermit(frame), (isGranted) => this.#withPermit(isGranted));
     return andThen(outcome, (settled) => this.#answer(settled));
   }
 
@@ -127,19 +126,31 @@ export class Join implements Subscriber {
   /** This join only holds the subscription to the topic, until the channel's feed has its own. */
   receive(): void {}
 
-  #withPermit(isGranted: boolean): MaybePromise<JoinOutcome> {
-    const { joins, limits } = this.#session.mount.guards;
-
-    // The client may have disconnected while the join waited for the permit.
-    if (!isGranted || this.#isAbandoned) {
-      if (isGranted) joins.release();
-      return this.#outcome(new Refusal("too many joins", { retry_after_ms: limits.joinWaitMs }), "limited");
+  #acquirePermit(frame: string | Uint8Array): MaybePromise<boolean> {
+    const { joins, messages, reports } = this.#session.mount.guards;
+    if (!messages.takes(frame)) {
+      reports.exceeded("messageMemory", { topic: this.#message.topic });
+      return false;
     }
 
-    const outcome = this.#decideOrCrash();
+    messages.hold(this.#message, frame);
+    return joins.acquire();
+  }
+
+  #withPermit(isGranted: boolean): MaybePromise<JoinOutcome> {
+    const { joins, limits, messages } = this.#session.mount.guards;
+
+    // The client may have disconnected while the join waited for the permit.
+    const outcome =
+      isGranted && !this.#isAbandoned
+        ? this.#decideOrCrash()
+        : this.#outcome(new Refusal("too many joins", { retry_after_ms: limits.joinWaitMs }), "limited");
+
+    // The steps keep the params in memory, even if the join is answered early.
+    void andThen(outcome, () => messages.release(this.#message));
     if (isPromise(outcome)) return this.#inTime(outcome).finally(() => joins.release());
 
-    joins.release();
+    if (isGranted) joins.release();
     return outcome;
   }
 

@@ -200,7 +200,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   #refuse(): void {
     const wasAlive = this.alive;
     this.#transition("refuse");
-    this.#mailbox.clear();
+    this.#dropWaiting();
     if (wasAlive) this.#endAttachments();
   }
 
@@ -254,7 +254,34 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
   postPush(push: Message, frame: string | Uint8Array): void {
     const refusal = this.#runner?.holdPush(push, frame);
-    this.post(refusal === undefined ? push : this.#refusalOf(push, refusal));
+
+    if (refusal !== undefined) this.post(this.#refusalOf(push, refusal));
+    else if (this.#isAction(push)) this.post(push);
+    else this.#postForHandler(push, frame);
+  }
+
+  #postForHandler(push: Message, frame: string | Uint8Array): void {
+    const { messages } = this.session.mount.guards;
+    const waiting = this.#mailbox.length;
+    if (!messages.takes(frame, waiting)) {
+      this.#overflow("messageMemory");
+      return;
+    }
+
+    const mustWait = waiting > 0 || this.#call !== undefined;
+    this.post(push);
+
+    // Most handlers are done by now, so their pushes are never measured.
+    const isKept = mustWait ? this.alive : this.#call?.message === push;
+    if (isKept) messages.hold(push, frame, waiting);
+  }
+
+  #dropWaiting(): void {
+    for (const task of this.#mailbox.clear()) this.#release(task);
+  }
+
+  #release(task: Task | undefined): void {
+    if (typeof task === "object") this.session.mount.guards.messages.release(task);
   }
 
   post(task: Task): void {
@@ -274,8 +301,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     if (acceptsTasks(this.#state)) this.#mailbox.postFirst(task);
   }
 
-  #overflow(): void {
-    this.session.mount.guards.reports.exceeded("inboxMax", { topic: this.topic });
+  #overflow(limit = "inboxMax"): void {
+    this.session.mount.guards.reports.exceeded(limit, { topic: this.topic });
     this.end({ kind: "stopped", reason: "inbox full" });
   }
 
@@ -308,6 +335,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     } catch (cause) {
       this.#crash(call, cause);
     }
+
+    this.#release(task);
     return undefined;
   }
 
@@ -318,6 +347,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     } catch (cause) {
       this.#crash(call, cause);
     }
+
+    this.#release(call.message);
   }
 
   /** Sends the reply of a callback that has returned. Throws if the reply cannot be encoded. */
@@ -594,7 +625,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   /** `notice` is undefined if the client is gone. The messages that it has sent before are still handled then. */
   #endJoined(notice: EndNotice | undefined): void {
     this.#transition(notice === undefined ? "lose" : "stop");
-    if (notice !== undefined) this.#mailbox.clear();
+    if (notice !== undefined) this.#dropWaiting();
 
     this.route.metrics.channels--;
     this.session.mount.feeds.leave(this);
@@ -628,7 +659,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     }
 
     this.#endReason = reason;
-    this.#mailbox.clear();
+    this.#dropWaiting();
   }
 
   /** For the mailbox. */

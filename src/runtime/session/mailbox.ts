@@ -68,9 +68,11 @@ export class Mailbox<Task extends object> {
     for (const task of waiting) this.#waiting.push(replace(task));
   }
 
-  /** Drops the tasks that wait. The running one completes. */
-  clear(): void {
+  /** Drops the tasks that wait, and returns them. The running one completes. */
+  clear(): Iterable<Task> {
+    const dropped = this.#waiting ?? [];
     this.#waiting = undefined;
+    return dropped;
   }
 
   #runWaiting(): void {

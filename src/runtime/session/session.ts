@@ -8,7 +8,7 @@ import type { Broadcast } from "../delivery/broadcast.js";
 import { ChannelSet } from "../delivery/channel-set.js";
 import type { Subscriber } from "../delivery/pubsub.js";
 import { Refusal } from "../delivery/refusal.js";
-import { decode, decodeInSteps, needsSteps } from "../delivery/serializer.js";
+import { contentOf, decode, decodeInSteps, needsSteps } from "../delivery/serializer.js";
 import { SessionWriter } from "../delivery/session-writer.js";
 import { stackOf } from "../errors.js";
 import { HISTORY_REQUEST } from "../internal-events.js";
@@ -164,7 +164,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
     this.mount.counters.messages_in_total++;
     try {
-      this.#route(message, frame);
+      this.#route(message, contentOf(this.vsn, frame));
     } catch (cause) {
       this.#closeAfterError(cause);
     }
@@ -187,7 +187,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
   #route(message: Message, frame: string | Uint8Array): void {
     const channel = this.writer.channels?.get(message.topic);
-    if (message.event === phx.join) this.#join(message, channel);
+    if (message.event === phx.join) this.#join(message, channel, frame);
     else if (channel === undefined) this.#answerWithoutChannel(message);
     else this.#passToChannel(message, channel, frame);
   }
@@ -301,12 +301,12 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     return this.#pending?.answered ?? this.#held?.turn;
   }
 
-  #join(message: Message, replaced: JoinedChannel | undefined): void {
+  #join(message: Message, replaced: JoinedChannel | undefined, frame: string | Uint8Array): void {
     const route = routeJoin(this, message, replaced !== undefined);
     if (route === undefined) return;
 
     const join = new Join(this, route, message, replaced);
-    const running = join.run();
+    const running = join.run(frame);
     if (!isPromise(running)) return;
 
     const answered = running
