@@ -56,6 +56,15 @@ describe("messages that fill the memory of a node", () => {
     },
   );
 
+  it("end the channel of the client that holds most, before those of others", async () => {
+    const { joined, takesHeavy } = await startSmallNode();
+    const { push } = await joined();
+
+    expect(await push("slow", { text: "[".repeat(2_500) })).toBe("[]");
+    expect(await push("slow")).toContain("phx_error");
+    expect(await takesHeavy()).toBe(true);
+  });
+
   it("count while they wait behind a handler", async () => {
     const { finish, joined, takesHeavy } = await startSmallNode();
     const { push } = await joined();
@@ -85,7 +94,7 @@ describe("messages that fill the memory of a node", () => {
     await first.join("room:slow", "1", heavy);
     first.hangUp();
 
-    expect(await join()).toContain('"ok"');
+    expect(await join({ token: "x".repeat(4_000) })).toContain('"ok"');
     expect(await join(heavy)).toContain("too many joins");
 
     finish();

@@ -3,21 +3,33 @@ import type { Message } from "../../core/protocol/message.js";
 /** An estimate for a parsed message. A list of empty objects takes 20 times its text. */
 const HEAP_BYTES = { message: 100, character: 4, part: 64, key: 32 };
 
-/** A few messages of up to this size are never refused, so that a flood does not lock other clients out. */
+/** No JSON takes more, so brackets within strings cannot raise the estimate further. */
+const BYTES_PER_CHARACTER_MAX = 32;
+
+/** The only waiting message of a channel does not count against a limit if it is no larger than this. */
 export const SMALL_MESSAGE_BYTES = 4_000;
-const SMALL_MESSAGES_MAX = 4;
+
+/** A connection may always take this much, so that a flood does not lock it out. A join with a long token fits. */
+const GRANTED_BYTES = 32_000;
 
 /** Of the memory of the process. */
 const MEMORY_SHARE = 1 / 8;
 
+interface Account {
+  bytes: number;
+}
+
 interface Hold {
   bytes: number;
+  readonly account: Account;
 }
 
 /** The memory of the parsed joins and pushes of a node that wait, or whose handlers do. Rooms count their actions themselves. */
 export class MessageMemory {
   readonly #bytesMax: number;
   #bytes = 0;
+  /** By the connection. */
+  readonly #accounts = new WeakMap<object, Account>();
   readonly #holds = new WeakMap<Message, Hold>();
   /** A handler whose promise never settles releases nothing, although its message is collected in the end. */
   readonly #collected = new FinalizationRegistry<Hold>((hold) => this.#end(hold));
@@ -26,16 +38,26 @@ export class MessageMemory {
     this.#bytesMax = memoryBytes * MEMORY_SHARE;
   }
 
-  /** `waiting` is the number of messages that wait in the same channel. */
-  takes(frame: string | Uint8Array, waiting = 0): boolean {
-    return this.#bytes < this.#bytesMax || isModest(heapBytesOfMessage(frame), waiting);
+  /** A connection may add a message while it holds less than is free. So the largest holders are refused first. */
+  takes(connection: object, frame: string | Uint8Array): boolean {
+    const freeBytes = this.#bytesMax - this.#bytes;
+    if (this.#bytes < freeBytes) return true;
+
+    const heldBytes = this.#accounts.get(connection)?.bytes ?? 0;
+    return heldBytes < freeBytes || heldBytes + heapBytesOfMessage(frame) <= GRANTED_BYTES;
   }
 
-  hold(message: Message, frame: string | Uint8Array, waiting = 0): void {
-    const hold = { bytes: heapBytesOfMessage(frame) };
-    if (isModest(hold.bytes, waiting)) return;
+  /** `waiting` is the number of messages that wait in the same channel. */
+  hold(connection: object, message: Message, frame: string | Uint8Array, waiting = 0): void {
+    const bytes = heapBytesOfMessage(frame);
+    if (bytes <= SMALL_MESSAGE_BYTES && waiting === 0) return;
 
-    this.#bytes += hold.bytes;
+    const account = this.#accounts.get(connection) ?? { bytes: 0 };
+    this.#accounts.set(connection, account);
+    account.bytes += bytes;
+    this.#bytes += bytes;
+
+    const hold = { bytes, account };
     this.#holds.set(message, hold);
     this.#collected.register(message, hold, hold);
   }
@@ -51,12 +73,9 @@ export class MessageMemory {
 
   #end(hold: Hold): void {
     this.#bytes -= hold.bytes;
+    hold.account.bytes -= hold.bytes;
     hold.bytes = 0;
   }
-}
-
-function isModest(bytes: number, waiting: number): boolean {
-  return bytes <= SMALL_MESSAGE_BYTES && waiting < SMALL_MESSAGES_MAX;
 }
 
 /** A binary frame with JSON MUST be given as that text. */
@@ -64,7 +83,8 @@ export function heapBytesOfMessage(frame: string | Uint8Array): number {
   const { message, character, part, key } = HEAP_BYTES;
   if (typeof frame !== "string") return message + frame.length;
 
-  return message + character * frame.length + part * countPartsIn(frame) + key * countOf(":", frame);
+  const bytes = character * frame.length + part * countPartsIn(frame) + key * countOf(":", frame);
+  return message + Math.min(bytes, BYTES_PER_CHARACTER_MAX * frame.length);
 }
 
 /** The objects and lists of a JSON text, or more if its strings have brackets. */

@@ -128,12 +128,12 @@ export class Join implements Subscriber {
 
   #acquirePermit(frame: string | Uint8Array): MaybePromise<boolean> {
     const { joins, messages, reports } = this.#session.mount.guards;
-    if (!messages.takes(frame)) {
+    if (!messages.takes(this.#session, frame)) {
       reports.exceeded("messageMemory", { topic: this.#message.topic });
       return false;
     }
 
-    messages.hold(this.#message, frame);
+    messages.hold(this.#session, this.#message, frame);
     return joins.acquire();
   }
 

@@ -263,7 +263,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   #postForHandler(push: Message, frame: string | Uint8Array): void {
     const { messages } = this.session.mount.guards;
     const waiting = this.#mailbox.length;
-    if (!messages.takes(frame, waiting)) {
+    if (!messages.takes(this.session, frame)) {
       this.#overflow("messageMemory");
       return;
     }
@@ -273,7 +273,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     // Most handlers are done by now, so their pushes are never measured.
     const isKept = mustWait ? this.alive : this.#call?.message === push;
-    if (isKept) messages.hold(push, frame, waiting);
+    if (isKept) messages.hold(this.session, push, frame, waiting);
   }
 
   #dropWaiting(): void {
