@@ -13,7 +13,7 @@ import { HistorySender } from "./clients/history-sender.js";
 import { Calls, type Silence } from "./cluster/calls.js";
 import { Claims } from "./cluster/claims.js";
 import { codeFor, codeOf, type Need } from "./cluster/peers.js";
-import { CommitLink, type Notice } from "./cluster/wire.js";
+import { type BareNotice, CommitLink, type Notice } from "./cluster/wire.js";
 import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
@@ -73,7 +73,7 @@ export class OpenRoom {
   readonly #link: CommitLink;
   readonly #announcer: Announcer;
   readonly #historySender: HistorySender;
-  readonly #notices = new Fifo<Notice>();
+  readonly #notices = new Fifo<Notice | BareNotice>();
   readonly #turns = new WriteTurns();
   readonly #claims = new Claims((claim) => this.#link.claim(claim));
 
@@ -391,12 +391,11 @@ export class OpenRoom {
     return format.writesChanges ? derived : record;
   }
 
-  /** Undefined: there is a commit that only the store can tell. */
-  #hear(notice: Notice | undefined): void {
-    if (notice?.from !== undefined && this.#host.peers.hasOtherStore(notice.from)) return;
-    if (notice?.from !== undefined) this.#host.peers.sawCommit(notice.from);
+  #hear(notice: Notice | BareNotice): void {
+    if (notice.from !== undefined && this.#host.peers.hasOtherStore(notice.from)) return;
+    if (notice.from !== undefined) this.#host.peers.sawCommit(notice.from);
 
-    if (notice !== undefined && this.#notices.length < NOTICES_MAX) this.#notices.push(notice);
+    if (this.#notices.length < NOTICES_MAX) this.#notices.push(notice);
     else this.#markDoubtful();
 
     this.#start();
@@ -405,6 +404,11 @@ export class OpenRoom {
   async #followNotices(): Promise<void> {
     for (let notice = this.#notices.shift(); notice !== undefined; notice = this.#notices.shift()) {
       const heard = notice;
+      if (!("commit" in heard)) {
+        this.#markDoubtful();
+        continue;
+      }
+
       const advance = await this.#host.context.pacer.run(() => this.#follow(heard));
       if (advance !== undefined) await this.#host.context.pacer.run(() => this.#advance(advance));
     }
@@ -478,7 +482,8 @@ export class OpenRoom {
 
   /** Reads the store soon. */
   doubt(): void {
-    this.#hear(undefined);
+    this.#markDoubtful();
+    this.#start();
   }
 
   #markDoubtful(): void {

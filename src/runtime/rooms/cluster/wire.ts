@@ -35,6 +35,9 @@ export interface Notice {
   readonly from?: string;
 }
 
+/** There is a commit that only the store can tell. */
+export type BareNotice = Pick<Notice, "from">;
+
 /** A notice as nodes of 0.3.0 send and understand it. */
 interface WholeNotice {
   readonly record: RoomRecord;
@@ -42,8 +45,7 @@ interface WholeNotice {
 }
 
 interface CommitListener {
-  /** Undefined: there is a commit that only the store can tell. */
-  onNotice(notice: Notice | undefined): void;
+  onNotice(notice: Notice | BareNotice): void;
   onClaim(node: string, claim: Claim): void;
   /** A writer has given replies without a commit. */
   onReplies(replies: readonly StoredReply[]): void;
@@ -104,7 +106,8 @@ export class CommitLink implements Subscriber {
     const { event, content } = broadcast;
     const isHeavy = typeof content === "string" && content.length >= HEAVY_FROM_LENGTH && isDense(content);
     if (isHeavy && event === "changes") {
-      this.#listener.onNotice(undefined);
+      // `publish` writes this field last.
+      this.#listener.onNotice(JSON.parse(`{${content.slice(content.lastIndexOf('"from":'))}`));
       return;
     }
 
@@ -115,7 +118,7 @@ export class CommitLink implements Subscriber {
     else if (event === "commit") this.#listener.onNotice(asChanges(notice));
     else if (event === "claim") this.#listener.onClaim(notice.from, notice);
     else if (event === "replies") this.#listener.onReplies(notice.replies);
-    else this.#listener.onNotice(undefined);
+    else this.#listener.onNotice({});
   }
 
   close(): void {
