@@ -74,10 +74,11 @@ export class Drafts {
 
   /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
   #plainItemsOf(list: readonly Json[]): Json[] | undefined {
-    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || this.names.areInInput) return undefined;
+    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || this.names.areInData) return undefined;
 
     const items = [...list];
-    return items.some(isPart) ? undefined : items;
+    for (let index = 0; index < items.length; index++) if (isPart(items[index])) return undefined;
+    return items;
   }
 
   /** The callback has put a value into a draft. */

@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from "../shared/json.js";
-import { isList, isObject, ownValue } from "./changes.js";
+import { isContainer, isList, isObject, ownValue } from "./changes.js";
 
 /** In nested lists, each level writes the same values as text again. After this many characters, items are paired by their order. */
 const TEXT_LENGTH_MAX = 4_000_000;
@@ -31,7 +31,9 @@ export function keepEqualParts(oldState: Json | undefined, newState: Json): Json
     return areSame(items, oldItems) ? before : items;
   }
 
-  function keepItems(before: readonly Json[], after: readonly Json[]): Json[] {
+  function keepItems(before: readonly Json[], after: Json[]): Json[] {
+    if (!after.some(isContainer)) return after;
+
     const [oldItems, newItems] = [new Set(before), new Set(after)];
     const gone = before.filter((item) => !newItems.has(item));
 

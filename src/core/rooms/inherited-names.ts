@@ -18,7 +18,7 @@ const ANY_NAME = new RegExp([...NAMES, CONSTRUCTOR.source].join("|"), "i");
 const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
 
 /** The inherited names that are keys or texts of a state. */
-type NamesOfState = Pick<ReadonlySet<string>, "has">;
+type NamesOfState = Pick<ReadonlySet<string>, "has" | "size">;
 
 /** The inherited names that are ordinary keys for one run of a callback. */
 export class InheritedNames {
@@ -58,8 +58,8 @@ export class InheritedNames {
     return NAME_SET.has(key) && !this.hides(key);
   }
 
-  get areInInput(): boolean {
-    return this.#inInput().length > 0;
+  get areInData(): boolean {
+    return (this.#ofState?.size ?? 0) > 0 || this.#inInput().length > 0;
   }
 
   /** Hides the names of the input in an object of the application, too, until `restore`. `isOwn` tells such objects from drafts. */

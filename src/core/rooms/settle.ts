@@ -115,22 +115,24 @@ function settleList(
   old: readonly Json[] | undefined,
   settleValue: SettleValue,
 ): Json {
-  // A copy, because V8 is slow to read a frozen list.
-  const oldItems = old === undefined ? [] : [...old];
-  // `map` would skip holes, and a spread would fill millions of them before the first one is refused.
-  const items: Json[] = [];
-  let isSame = list.length === oldItems.length;
+  // It begins as a copy of the old list, because V8 is slow to read a frozen one, and most items stay.
+  const items = old === undefined ? [] : [...old];
+  const oldLength = items.length;
+  let isSame = list.length === oldLength;
 
+  // `map` would skip holes, and a spread would fill millions of them before the first one is refused.
   for (let index = 0; index < list.length; index++) {
     const value = list[index];
-    const oldItem = oldItems[index];
+    const oldItem = index < oldLength ? items[index] : undefined;
     const isKeptLeaf = value === oldItem && oldItem !== undefined && !isPart(oldItem);
-    const item = isKeptLeaf ? oldItem : settleValue(index, value, oldItem);
+    if (isKeptLeaf) continue;
 
+    const item = settleValue(index, value, oldItem);
     if (item !== oldItem) isSame = false;
-    items.push(item);
+    items[index] = item;
   }
 
+  if (old !== undefined && isSame) return old;
   // A list that has grown has spare places.
-  return old !== undefined && isSame ? old : Object.freeze(items.slice());
+  return Object.freeze(list.length === oldLength ? items : items.slice(0, list.length));
 }

@@ -140,7 +140,7 @@ describe("the state of a callback", () => {
     ["a small state", {}, 1_000],
     ["a large state", { padding }, 200],
     ["a state with an inherited name", { name: "isPrototypeOf" }, 1_000],
-    ["a state with a list of numbers", { name: "isPrototypeOf", pixels: Array(20).fill(0) }, 500],
+    ["a state with a list of numbers", { pixels: Array(20).fill(0), more: { padding } }, 200],
     ["a wide state", Object.fromEntries(wide), 50],
     ["a wide state with __proto__", Object.fromEntries([...wide, ["__proto__", 7]]), 100],
   ])("behaves as a JSON copy of %s does, action after action", (_size, further, numRuns) => {
@@ -240,6 +240,12 @@ describe("the state of a callback", () => {
       );
     },
   );
+});
+
+it("keeps a name from the state away from the prototype of a long list", () => {
+  const state = deepFreeze({ seats: Array(20).fill(null), pick: "__proto__" });
+
+  expect(change(state, ({ seats, pick }) => seats[pick]).result).toBeUndefined();
 });
 
 it("gives a callback a long list of numbers without a proxy, and keeps the list if it is unchanged", () => {

@@ -51,7 +51,7 @@ export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   const size = sizeOf(state);
   const names = new InheritedNames(input, size.names);
   const prefersCopy = needsCopy || choice.choosesCopy(size.values);
-  const needsDraft = !prefersCopy || names.areInInput || size.names.size > 0;
+  const needsDraft = !prefersCopy || names.areInData;
 
   try {
     const first = run(request, needsDraft ? onDraft : onCopy, names);

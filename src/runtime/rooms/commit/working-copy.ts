@@ -407,7 +407,7 @@ function inputOfMembers(members: ReadonlyMap<string, MemberJob>): string[] {
   for (const { member } of members.values()) {
     if (!inputs.has(member.assigns)) {
       const text = JSON.stringify(member);
-      inputs.set(member.assigns, new InheritedNames([text]).areInInput ? text : "");
+      inputs.set(member.assigns, new InheritedNames([text]).areInData ? text : "");
     }
 
     const text = inputs.get(member.assigns);
