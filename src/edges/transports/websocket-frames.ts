@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { Frame, FrameBatch } from "../../contracts/frame.js";
 
 const FIN_TEXT = 0x81;

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { Frame, FrameBatch } from "../../contracts/frame.js";
 
 /** Escapes in JSON. The group matches an unpaired surrogate. */

@@ -25,7 +25,7 @@ export function toJson(value: unknown): string {
     });
   }
   if (text === undefined) throw new SimurghError("payload_not_json", `${typeof value} is not a JSON value`);
-  if (!text.includes("{}")) return text;
+  if (text === "{}" || !text.includes("{}")) return text;
   // JSON writes promises and errors as `{}`.
   const parts = Object.values(Object(value));
   for (const part of parts) requireAwaited(part);

@@ -347,8 +347,8 @@ export class OpenRoom {
     const record = mayUseChanges ? await this.#inStoreFormat(base, proposal) : proposal.record;
 
     const beganAtMs = clock.monotonic();
-    const entryBytes = await gatherer.track(this.#stored.write(base, record, commit));
-    if (entryBytes === undefined) {
+    const entry = await gatherer.track(this.#stored.write(base, record, commit));
+    if (entry === undefined) {
       // Without an operation in the queue, the loop would withdraw its claim before the alarm asks again.
       this.#hasDueWork ||= proposal.hasLeases;
       counters.conflicts_total++;
@@ -362,13 +362,16 @@ export class OpenRoom {
     counters.commits_total++;
     counters.late_timers_total += proposal.lateTimers;
     counters.given_up_total += proposal.givenUp;
-    memory.logged(entryBytes);
+    memory.logged(entry.length);
     this.#hasDueWork ||= hasLastTasks(record);
 
     await pacer.run(() => {
       if (this.#loop === "closed") return;
 
-      this.#advance({ record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } });
+      this.#advance(
+        { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } },
+        entry,
+      );
       if (!peers.isAlone)
         this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
       this.#claims.withdraw();
@@ -437,7 +440,8 @@ export class OpenRoom {
 
   // 4. On every node.
 
-  #advance(advance: Advance): void {
+  /** `entry` is the JSON of the only commit, if this node has written it. */
+  #advance(advance: Advance, entry?: string): void {
     const { record, commits, hasGap } = advance;
     // The store has answered after the node has stopped.
     if (this.#loop === "closed") return;
@@ -450,7 +454,7 @@ export class OpenRoom {
 
     for (const commit of commits) {
       if (commit.erasesRoom) this.#replies.forget();
-      this.#replies.add(commit);
+      this.#replies.add(commit, entry);
       for (const [id] of commit.replies) this.#queue.delete(id);
     }
 

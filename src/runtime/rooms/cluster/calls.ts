@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { Cancel } from "../../../contracts/clock.js";
 import type { StoredReply } from "../../../core/rooms/record.js";
 import type { Reply } from "../../result.js";

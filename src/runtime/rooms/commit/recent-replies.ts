@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { type Commit, LOG_MS, lineageOf, parseCommit, type StoredReply } from "../../../core/rooms/record.js";
 import { Fifo } from "../../../core/shared/fifo.js";
 import type { Pacer } from "../../pacer.js";
@@ -15,9 +16,20 @@ export interface LoggedReplies extends Pick<Commit, "tag" | "parent"> {
   readonly text: string;
 }
 
-function loggedRepliesOf({ tag, parent, replies, repeated }: Commit): LoggedReplies {
+/** `entry` is the JSON of the commit. If that has little more than the replies, it saves encoding them again. */
+function loggedRepliesOf(
+  { tag, parent, broadcasts, replies, repeated }: Commit,
+  entry?: string,
+): LoggedReplies {
   const first = repeated === undefined ? replies : replies.filter(([id]) => !repeated.includes(id));
-  return { tag, parent, ids: first.map(([id]) => id), text: JSON.stringify(first) };
+  const isLean = entry !== undefined && broadcasts.length === 0 && repeated === undefined;
+
+  return {
+    tag,
+    parent,
+    ids: first.map(([id]) => id),
+    text: isLean ? entry : JSON.stringify({ replies: first }),
+  };
 }
 
 function bytesOf({ ids, text }: LoggedReplies): number {
@@ -61,13 +73,13 @@ export class RecentReplies {
     const text = this.#byId.get(id)?.text;
     if (text === undefined) return undefined;
 
-    const replies: StoredReply[] = JSON.parse(text);
+    const { replies }: Pick<Commit, "replies"> = JSON.parse(text);
     return replies.find(([repliedId]) => repliedId === id);
   }
 
   /** Adds the replies of the newest commit, unless this node does not keep any. */
-  add(commit: Commit): void {
-    if (this.#status !== "unknown" && commit.replies.length > 0) this.#add(loggedRepliesOf(commit));
+  add(commit: Commit, entry?: string): void {
+    if (this.#status !== "unknown" && commit.replies.length > 0) this.#add(loggedRepliesOf(commit, entry));
   }
 
   /** For a room without a record. */

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { type GivenUpJob, isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import { historyIdOf } from "../../../core/rooms/history-id.js";
 import { InheritedNames } from "../../../core/rooms/inherited-names.js";

@@ -22,10 +22,19 @@ export async function openStore(store: Store, { clock, logger, options }: RoomCo
 function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomStore {
   const limited = <Result>(request: () => Promise<Result>): Promise<Result> =>
     new Promise<Result>((resolve, reject) => {
-      const answer = Promise.resolve(request());
-      const cancel = clock.after(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs} ms`)));
+      let isAnswered = false;
+      const answered = Promise.resolve(request()).then((result) => {
+        isAnswered = true;
+        resolve(result);
+      }, reject);
 
-      void answer.then(resolve, reject).then(cancel);
+      // By then a store in memory has answered, and needs no timer.
+      void Promise.resolve().then(() => {
+        if (isAnswered) return;
+
+        const cancel = clock.after(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs} ms`)));
+        void answered.then(cancel);
+      });
     });
 
   const now = store.now?.bind(store);

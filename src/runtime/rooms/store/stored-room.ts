@@ -114,8 +114,8 @@ export class StoredRoom {
     return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, changes) };
   }
 
-  /** Resolves with the length of the entry in the log, or with undefined if `base` is no longer the current record. */
-  async write(base: RoomRecord | undefined, record: RoomRecord, commit: Commit): Promise<number | undefined> {
+  /** Resolves with the entry in the log, or with undefined if `base` is no longer the current record. */
+  async write(base: RoomRecord | undefined, record: RoomRecord, commit: Commit): Promise<string | undefined> {
     const entry = JSON.stringify(commit);
 
     const isWritten = await this.#store.write({
@@ -127,7 +127,7 @@ export class StoredRoom {
       entry,
       dueAtMs: dueAtOf(record),
     });
-    return isWritten ? entry.length : undefined;
+    return isWritten ? entry : undefined;
   }
 
   /** Removes the snapshots that no record will name. `known` saves work, as in `read`. */
