@@ -36,7 +36,8 @@ function knownRecord(
   { head, sequence }: Pick<StreamMessage<RecordHead>, "head" | "sequence">,
   record: string | Buffer,
 ): KnownRecord {
-  return { ...head, sequence, isLarge: record.length > REREAD_BYTES_MAX };
+  // V8 is much slower if fields follow a spread.
+  return { sequence, isLarge: record.length > REREAD_BYTES_MAX, ...head };
 }
 
 const subjectOf = topicNames("room", ".");

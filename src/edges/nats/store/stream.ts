@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { RequestOptions } from "@nats-io/transport-node";
 import { Batcher } from "../../servers/batcher.js";
 import { SERVER_TIMEOUT_MS } from "../../servers/server-connection.js";
 import { jetStreamCodes, unlessCode } from "../connection/nats-errors.js";
@@ -223,10 +224,11 @@ export class Stream<Head> {
     bytes: Buffer,
     fields: Readonly<Record<string, string>>,
   ): Promise<Acknowledgement> {
-    const headers = this.#client.createHeaders();
-    for (const [name, value] of Object.entries(fields)) headers.set(name, value);
-
-    const options = { headers, timeout: SERVER_TIMEOUT_MS };
+    const options: RequestOptions = { timeout: SERVER_TIMEOUT_MS };
+    for (const [name, value] of Object.entries(fields)) {
+      options.headers ??= this.#client.createHeaders();
+      options.headers.set(name, value);
+    }
 
     for (let attempt = 1; ; attempt++) {
       try {
