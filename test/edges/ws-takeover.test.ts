@@ -52,6 +52,29 @@ describe("a connection that the package ws has taken over", () => {
   });
 });
 
+describe("large messages", () => {
+  const large = (ref: string) => frame(heartbeat(ref, "x".repeat(100_000)));
+
+  it("of many connections are read in several turns", async () => {
+    const { port, endpoint } = await start({ sockets: { "/socket": socket() } });
+    const clients = await Promise.all(Array.from({ length: 40 }, () => RawWebSocket.open(port)));
+    const messagesRead = () => Math.round(endpoint.stats().bytes_in_total / 100_000);
+
+    for (const client of clients) client.send(large("1"));
+
+    let inOneTurnMax = 0;
+    for (let turns = 0; turns < 10_000 && messagesRead() < clients.length; turns++) {
+      const before = messagesRead();
+      await new Promise((resolve) => setImmediate(resolve));
+      inOneTurnMax = Math.max(inOneTurnMax, messagesRead() - before);
+    }
+
+    await until(() => clients.every(({ messages }) => messages.length === 1), "all have their replies");
+    expect(inOneTurnMax).toBeLessThanOrEqual(10);
+    for (const client of clients) client.destroy();
+  });
+});
+
 it("a frame that arrives together with the handshake is read", async () => {
   const { port } = await start({ sockets: { "/socket": socket() } });
   const client = new RawWebSocket(port);

@@ -1,14 +1,48 @@
 import { WebSocket } from "ws";
+import { LARGE_FROM_LENGTH } from "../../runtime/pacer.js";
 import { NO_STATUS, type NodeSink } from "./node-sink.js";
 import { serverSideArguments, type WsOptions } from "./ws-internals.js";
+
+/** Reading, unmasking and decoding this many bytes takes about this long. */
+const PORTION = { bytes: 1_000_000, ms: 2 };
 
 /** A connection that `ws` reads. It handles its events itself, because listeners would use more memory. */
 export class SessionSocket extends WebSocket {
   readonly #sink: NodeSink;
+  /** Both the session and the pacer can pause the connection. */
+  #pauses = 0;
+  /** What is left of the portion that the pacer has granted. */
+  #portionBytes = 0;
 
   constructor(sink: NodeSink, options: WsOptions) {
     super(...serverSideArguments(options));
     this.#sink = sink;
+  }
+
+  /** Call it after `ws` has handled a chunk. */
+  countReceived(bytes: number): void {
+    this.#sink.transport.mount.guards.buffers.addAndEnforce(bytes);
+    if (bytes < LARGE_FROM_LENGTH) return;
+
+    this.#portionBytes -= bytes;
+    if (this.#portionBytes < 0) this.#awaitPortion();
+  }
+
+  /** Without this pause, Node would read up to 2 MB from each connection in one turn. */
+  #awaitPortion(): void {
+    this.#portionBytes += PORTION.bytes;
+    this.pause();
+    void this.#sink.transport.mount.pacer.reserve(PORTION.ms).then(() => this.resume());
+  }
+
+  override pause(): void {
+    this.#pauses++;
+    super.pause();
+  }
+
+  override resume(): void {
+    this.#pauses = Math.max(this.#pauses - 1, 0);
+    if (this.#pauses === 0) super.resume();
   }
 
   /**

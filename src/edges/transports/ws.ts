@@ -14,8 +14,6 @@ export class WsTransport {
   readonly mount: Mount;
   readonly settings: NonNullable<Mount["websocket"]>;
   readonly #wsOptions: WsOptions;
-  /** Counts what `ws` buffers until a message is complete. One function serves all connections, to save memory. */
-  readonly #countReceived: (bytes: Buffer) => void;
 
   constructor(mount: Mount, settings: NonNullable<Mount["websocket"]>) {
     this.mount = mount;
@@ -24,7 +22,6 @@ export class WsTransport {
       maxPayload: settings.frameBytesMax,
       closeTimeout: CLOSE_TIMEOUT_MS,
     });
-    this.#countReceived = ({ length }) => mount.guards.buffers.addAndEnforce(length);
   }
 
   /** Completes an accepted handshake, which is valid, and opens the session. `head`: what has arrived after the request. */
@@ -58,7 +55,7 @@ export class WsTransport {
     });
 
     // This listener is added after that of `ws`, so a message that the data completes is not counted as buffered.
-    sink.socket.on("data", this.#countReceived);
+    sink.socket.on("data", ({ length }) => ws.countReceived(length));
     return ws;
   }
 }

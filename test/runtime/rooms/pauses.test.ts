@@ -5,6 +5,8 @@ import type { Vsn } from "../../../src/core/protocol/vsn.js";
 import { systemClock } from "../../../src/edges/system/clock.js";
 import { decode, decodeInSteps, needsSteps } from "../../../src/runtime/delivery/serializer.js";
 import { Pacer, SLICE_MS } from "../../../src/runtime/pacer.js";
+import { Peers } from "../../../src/runtime/rooms/cluster/peers.js";
+
 import { type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -177,7 +179,7 @@ describe("an action with a large payload", () => {
   });
 });
 
-it("parses a change with many objects in pieces on the other nodes", async () => {
+describe("a change with many objects", () => {
   const rows = Array.from({ length: 30_000 }, (_, id) => ({ id }));
   const table = channel()
     .state(() => ({ rows: rows.slice(0, 0) }))
@@ -186,14 +188,19 @@ it("parses a change with many objects in pieces on the other nodes", async () =>
       state.rows = rows;
     })
     .view(({ rows }) => ({ last: rows.at(-1) }));
-  const nodes = await cluster().startThree(table);
-  const [, other] = await cluster().ownerAndOthers(() => nodes[0].join("room:1", "Bob"));
-  const ada = await other.join("room:1");
-  const parse = vi.spyOn(JSON, "parse");
 
-  expect((await ada.ask("fill")).status).toBe("ok");
-  expect(ada.state).toEqual({ last: { id: 29_999 } });
-  expect(Math.max(...parse.mock.calls.map(([text]) => text.length))).toBeLessThan(20_000);
+  it("is parsed in pieces on the other nodes, which still learn who has written it", async () => {
+    const nodes = await cluster().startThree(table);
+    const [owner, other] = await cluster().ownerAndOthers(() => nodes[0].join("room:1", "Bob"));
+    const ada = await other.join("room:1");
+    const parse = vi.spyOn(JSON, "parse");
+    const sawCommit = vi.spyOn(Peers.prototype, "sawCommit");
+
+    expect((await ada.ask("fill")).status).toBe("ok");
+    expect(ada.state).toEqual({ last: { id: 29_999 } });
+    expect(Math.max(...parse.mock.calls.map(([text]) => text.length))).toBeLessThan(20_000);
+    expect(sawCommit).toHaveBeenCalledWith(owner.name);
+  });
 });
 
 describe("a fan-out that pauses", () => {
