@@ -24,6 +24,7 @@ import { bunApi } from "./edges/transports/bun/api.js";
 import type { HttpServer } from "./edges/transports/http-server.js";
 import { NodeHttp } from "./edges/transports/node-http.js";
 import { NodeServer } from "./edges/transports/node-server.js";
+import { onSlowClose } from "./edges/transports/shared-server.js";
 import type {
   Endpoint,
   EndpointOptions,
@@ -229,6 +230,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     if (!(server instanceof NetServer))
       throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
     new NodeHttp(server, this, this.#app, false);
+    onSlowClose(server, () => this.#warnAboutClose());
 
     // The server keeps its listeners, so there is no second attempt.
     await this.start().catch(async (cause: unknown) => {
@@ -236,6 +238,16 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
       throw cause;
     });
     await this.#warnAboutStore();
+  }
+
+  #warnAboutClose(): void {
+    const { connections } = this.counters;
+    if (this.state !== "ready" || connections === 0) return;
+
+    this.logger.warn("the HTTP server cannot close while clients are connected", {
+      connections,
+      fix: "call endpoint.stop() before server.close(); with Fastify, in a preClose hook",
+    });
   }
 
   /** Not a part of `start`, which `simurgh/testing` calls. */

@@ -8,7 +8,8 @@ import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.
 import type { AnyEvents } from "../support/any-events.js";
 import { ask, askRaw, nextMessage, openSocket } from "../support/http.js";
 import { MemoryLogger } from "../support/node.js";
-import { handshakeText } from "../support/raw-websocket.js";
+import { handshakeText, RawWebSocket } from "../support/raw-websocket.js";
+import { until } from "../support/wait.js";
 
 const users = socket();
 const room = channel<AnyEvents>()
@@ -209,4 +210,23 @@ it("answers requests over HTTP/2", async () => {
   running.push(async () => client.destroy());
   const [headers] = await once(client.request({ ":path": "/health" }), "response");
   expect(headers).toMatchObject({ ":status": 200, "x-simurgh-node": "n1@test" });
+});
+
+it("says why a server that is closed before its endpoint keeps waiting", async () => {
+  const logger = new MemoryLogger();
+  const endpoint = createEndpoint({ sockets: { "/socket": users }, logger });
+  const server = createServer();
+  await endpoint.attach(server);
+  const client = await RawWebSocket.open(await listen(server));
+  running.push(() => endpoint.stop());
+
+  const closed = new Promise((resolve) => server.close(resolve));
+  await until(() => logger.at("warn").length > 0, "the warning");
+  client.destroy();
+
+  expect(logger.lines.at(-1)?.fields).toEqual({
+    connections: 1,
+    fix: expect.stringContaining("endpoint.stop()"),
+  });
+  expect(await closed).toBeUndefined();
 });

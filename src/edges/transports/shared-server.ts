@@ -6,6 +6,8 @@ import type { NodeHttp } from "./node-http.js";
 type RequestEvent = readonly [IncomingMessage, ServerResponse];
 type UpgradeEvent = readonly [IncomingMessage, Socket, Buffer];
 
+const SLOW_CLOSE_MS = 1_000;
+
 const handlersOf = new WeakMap<Server, NodeHttp[]>();
 
 /** Without an upgrade listener, Node emits no upgrades. */
@@ -31,6 +33,17 @@ export function addHandler(server: Server, handler: NodeHttp): void {
   Object.assign(server, { emit: offer });
   server.on("upgrade", ignoreUpgrade);
   keepRequestsWithBodyPlain(server);
+}
+
+/** Calls back if `server.close()` keeps waiting for connections. Node has no event for the call itself. */
+export function onSlowClose(server: Server, callback: () => void): void {
+  const { close } = server;
+
+  server.close = (...args) => {
+    const timer = setTimeout(callback, SLOW_CLOSE_MS).unref();
+    server.once("close", () => clearTimeout(timer));
+    return close.apply(server, args);
+  };
 }
 
 /** One listener is `ignoreUpgrade`. Any other belongs to the application. */
