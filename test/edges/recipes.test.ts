@@ -189,6 +189,19 @@ describe("the recipes, on three nodes", () => {
       ]);
     });
 
+    it("saves the whole text again after the store has lost it", async () => {
+      const cluster = await RecipeCluster.start("yjs");
+      const ada = await openEditor(cluster, "Ada");
+      ada.text.insert(0, "Hello");
+      await eventually(ada.status).toBe("Saved");
+
+      await cluster.loseStore();
+      ada.text.insert(5, "!");
+
+      const late = await openEditor(cluster, "Lee");
+      await eventually(() => late.text.toString()).toBe("Hello!");
+    });
+
     it("reports a paste above the limit of a message or of a state, and saves the rest after it is deleted", async () => {
       const cluster = await RecipeCluster.start("yjs");
       const ada = await openEditor(cluster, "Ada");

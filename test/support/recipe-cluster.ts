@@ -28,7 +28,7 @@ interface RecipeNode {
 export class RecipeCluster {
   readonly #folder: string;
   readonly #serverFile: string;
-  readonly #store = memoryStore();
+  #store = memoryStore();
   readonly #balancer = net.createServer((client) => this.#forward(client));
   /** The nodes that get new connections, oldest first. */
   readonly #nodes: RecipeNode[] = [];
@@ -87,6 +87,13 @@ export class RecipeCluster {
       await endpoint.drain();
       await endpoint.stop();
     }
+  }
+
+  /** Stops all nodes, and starts one with an empty store. */
+  async loseStore(): Promise<void> {
+    await Promise.all(this.#nodes.splice(0).map(({ endpoint }) => endpoint.stop()));
+    this.#store = memoryStore();
+    await this.#addNode();
   }
 
   #takeOldest(): RecipeNode {
