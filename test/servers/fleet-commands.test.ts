@@ -75,6 +75,7 @@ describe("commands for a fleet whose drains take long", () => {
       "2",
     ]);
     await refused("short-lived-app.mjs", "n6@127.0.0.1 died after its start: exit code 7");
+    await refused("throws-after-listen-app.mjs", "n7@127.0.0.1 did not start: app_load_failed");
     const missing = await runSimurgh(["deploy", fixture("nowhere.mjs"), "--port", String(port)]);
     expect(missing).toMatchObject({ code: 1, stderr: expect.stringContaining("app_load_failed") });
     expect(clients.members.every(({ joins }) => joins.length === 1)).toBe(true);

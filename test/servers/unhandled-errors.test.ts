@@ -49,6 +49,16 @@ describe("unhandled errors", () => {
     expect(times(node.stderr, "unhandled rejection"), "the first one of each of two errors").toBe(2);
   });
 
+  test("end a node whose program fails soon after listen", async () => {
+    const args = ["node", fixture("throws-after-listen-app.mjs"), "--port", "0"];
+    const node = simurgh(args, { TEST_DELAY_MS: "100" });
+    ends.push(async () => node.child.kill("SIGKILL"));
+
+    await node.ended;
+    expect(node.child.exitCode).toBe(1);
+    expect(node.stderr).toMatch(/app_load_failed.*the settings are missing/);
+  });
+
   test("do not stop a node of a fleet", async () => {
     const fleet = await startFleet(["--nodes", "1", "--balancer", "embedded"], "faulty-app.mjs");
     ends.push(() => fleet.end());

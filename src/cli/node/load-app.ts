@@ -2,7 +2,17 @@ import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type { AppEndpoint, NodeContext } from "../../app-host.js";
 import { type AppHost, type LoadedApp, setAppHost } from "../../app-host.js";
+import { systemClock } from "../../edges/system/clock.js";
 import { appFrames, SimurghError, stackOf } from "../../runtime/errors.js";
+import { settlesWithin } from "../../runtime/settles-within.js";
+
+/** A program that throws this soon after `listen` has not started. Later, it may be in an endless loop, and the node keeps its clients. */
+const START_MS = 10_000;
+
+interface Program extends LoadedApp {
+  /** Call it when the endpoint listens. Rejects with `app_load_failed` if the rest of the program fails to start. */
+  watchStart(): Promise<void>;
+}
 
 /**
  * Loads the module at an absolute path, and returns the endpoint for which it calls `listen`, or which its default export
@@ -12,7 +22,7 @@ export async function loadApp(
   path: string,
   context: NodeContext,
   aboutStore?: Pick<AppHost, "storeWait" | "storeSource">,
-): Promise<LoadedApp> {
+): Promise<Program> {
   await enableTypeScript(path);
 
   return new Promise((resolve, reject) => {
@@ -21,14 +31,15 @@ export async function loadApp(
       ...aboutStore,
       takeOver(app) {
         host.takeOver = undefined;
-        resolve(app);
+        resolve({ ...app, watchStart: () => watchStart(finished, context) });
       },
     };
     setAppHost(host);
-    create(path, host).catch((error) => {
-      // The program has failed after it had called `listen`.
-      if (host.takeOver === undefined)
-        return context.logger.error("application failed", { error: stackOf(error) });
+
+    const finished = create(path, host);
+    finished.catch((error) => {
+      // After the call of `listen`, `watchStart` reports the error.
+      if (host.takeOver === undefined) return;
 
       reject(error);
       // Node tells the file and line of a syntax error only if nothing catches it. Errors of invalid JSON have a place already.
@@ -39,6 +50,11 @@ export async function loadApp(
         });
     });
   });
+}
+
+async function watchStart(finished: Promise<void>, { logger }: NodeContext): Promise<void> {
+  await settlesWithin(systemClock, START_MS, finished);
+  finished.catch((error) => logger.error("application failed", { error: stackOf(error) }));
 }
 
 /** Imports the module. Calls its default export if it has not called `listen`. */

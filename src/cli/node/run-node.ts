@@ -54,7 +54,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
   });
 
   const serve = async (): Promise<number> => {
-    const node = await startNode(app, options, await engine, logger, supervisor);
+    const { started, ...node } = await startNode(app, options, await engine, logger, supervisor);
     // Earlier exceptions end the process: a partly started application must not accept clients.
     logUnhandled("uncaughtException", logger);
 
@@ -69,6 +69,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
     lifecycle.report();
     setInterval(() => lifecycle?.report(), statusPeriodMs).unref();
 
+    await started;
     return ended;
   };
 

@@ -1,4 +1,5 @@
 import { createHmac } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Logger } from "../../contracts/logger.js";
 import type { PubSubAdapter } from "../../contracts/pubsub-adapter.js";
 import { formatHostPort } from "../../core/cluster/node-address.js";
@@ -25,14 +26,14 @@ const STORE_WAIT_MS = 60_000;
 /** Only the mesh connects to nodes. */
 type Engine = PubSubAdapter & Partial<Pick<MeshAdapter, "connect" | "disconnect">>;
 
-/** Loads the application, and lets it listen. */
+/** Loads the application, and lets it listen. `started` rejects if the program fails soon afterwards. */
 export async function startNode(
   app: string,
   options: NodeOptions,
   pubsub: Engine,
   logger: Logger,
   supervisor: Supervisor | undefined,
-): Promise<StartedNode> {
+): Promise<StartedNode & { readonly started: Promise<void> }> {
   const { name } = options;
   const { env } = process;
   const supervised = supervisor !== undefined;
@@ -59,6 +60,7 @@ export async function startNode(
     endpoint,
     listenOptions: ofApp,
     onListening,
+    watchStart,
   } = await loadApp(path, context, { storeWait, storeSource });
 
   const balancer = env[variables.balancer] ?? "";
@@ -78,11 +80,15 @@ export async function startNode(
   });
   onListening?.(listening);
 
+  const started = watchStart();
+  await Promise.race([started, nextTurn()]);
+
   const { port, healthPort } = listening;
   if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort });
   else createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
 
   return {
+    started,
     endpoint,
     takeOver: listening.takeOver ?? ((client) => forward(client, { host, port })),
   };
