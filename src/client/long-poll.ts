@@ -111,7 +111,11 @@ export class LongPoll implements SocketLike {
     const url = this.#session ? `${this.#url}&token=${encodeURIComponent(this.#session)}` : this.#url;
     const post = body && { method: "POST", body, keepalive: body.length <= keepaliveLengthMax };
     const response = await fetch(url, { headers: this.#headers, signal, ...post });
-    return (await response.json()) as PollAnswer; // The protocol has no other answers.
+    // The error page of a proxy is not JSON.
+    const answer = await response.json().catch((cause) => {
+      throw response.ok ? cause : new Error(`status ${response.status}`);
+    });
+    return answer as PollAnswer; // The protocol has no other answers.
   }
 
   #fail(cause: unknown): void {

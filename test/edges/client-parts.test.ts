@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
+import { LongPoll } from "../../src/client/long-poll.js";
 import { type Client, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/endpoints.js";
@@ -205,4 +206,14 @@ describe("several parts of a page", () => {
     expect(unhandled).not.toHaveBeenCalled();
     process.off("unhandledRejection", unhandled);
   });
+});
+
+it("long poll reports the status of a proxy's error page", async ({ onTestFinished }) => {
+  const fetching = vi.spyOn(globalThis, "fetch").mockResolvedValue(new Response("<html>", { status: 502 }));
+  onTestFinished(() => fetching.mockRestore());
+
+  const closed = new Promise((resolve) => {
+    new LongPoll("ws://127.0.0.1/socket/websocket?vsn=2.0.0", "").onclose = resolve;
+  });
+  expect(await closed).toEqual({ reason: "Error: status 502" });
 });
