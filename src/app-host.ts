@@ -34,7 +34,10 @@ export interface NodeContext {
  * - without `rebalance`, the node keeps its clients when new nodes start.
  */
 export type AppEndpoint = Pick<Endpoint, "listen" | "drain" | "stop"> &
-  Partial<Pick<Endpoint, "behind" | "cancelDrain" | "fleet" | "rebalance">>;
+  Partial<Pick<Endpoint, "behind" | "cancelDrain" | "fleet" | "rebalance">> & {
+    /** How long `stop` may wait for running handlers. The commands allow 3 s more for the stop, and at least 8 s. */
+    readonly handlersMs?: number;
+  };
 
 /**
  * The default export of an application that does not call `listen`. Creates the endpoint of one node, for which `name`,

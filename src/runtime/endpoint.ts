@@ -506,6 +506,11 @@ export class EndpointCore {
     await this.pubsub.stop();
   }
 
+  /** For the commands, which limit the time of a stop. */
+  get handlersMs(): number {
+    return this.#drainOptions.handlersMs;
+  }
+
   /** Waits for running callbacks, so that their last messages are sent. `drain.handlersMs` is the limit. */
   async #waitForCallbacks(): Promise<void> {
     const { handlersMs } = this.#drainOptions;

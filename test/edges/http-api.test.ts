@@ -12,6 +12,7 @@ import { actionOf, apiDocument, expectDocumented } from "../support/api-document
 import { connectChannels } from "../support/channel-client.js";
 import { type AskOptions, ask } from "../support/http.js";
 import { type MeasuredEndpoint, startMeasured } from "../support/metrics.js";
+import { MemoryLogger } from "../support/node.js";
 import { until } from "../support/wait.js";
 
 const key = "key-of-at-least-20-bytes";
@@ -325,6 +326,20 @@ describe("the HTTP API", () => {
     expect(answers[0]?.status).toBe(401);
     expect(shown[0]).not.toContain(endpoint.name);
     expect(received).toEqual([]);
+  });
+
+  it.each([
+    ["no Authorization header", {}],
+    ["the scheme is not Bearer", { authorization: `apikey ${key}` }],
+    ["unknown key or invalid token", { authorization: `Bearer ${key}x` }],
+  ])("logs the reason for a 401: %s", async (reason, headers) => {
+    const logger = new MemoryLogger();
+    const { healthPort } = await start({ logger });
+
+    await ask(healthPort, "/api/nodes", { headers });
+
+    expect(logger.lines.at(-1)).toMatchObject({ level: "warn", fields: { reason, keys: 2 } });
+    expect(JSON.stringify(logger.lines)).not.toContain(key);
   });
 
   it("responds with 404 if the endpoint has no API keys", async () => {

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { readApiKeys } from "../../src/cli/fleet/messages.js";
 import type { NodeOptions } from "../../src/cli/node/node-options.js";
 import { automaticHost } from "../../src/cli/node/platform.js";
 import { warnAboutSettings, warnOnPlatform } from "../../src/cli/node/settings-check.js";
@@ -34,6 +35,7 @@ describe("a node warns at its start", () => {
     ["a broker without a secret", { SIMURGH_SECRET: "" }, { engine: "redis" }, "set SIMURGH_SECRET"],
     ["all addresses without a secret", { SIMURGH_SECRET: "" }, { host: "::" }, "set SIMURGH_SECRET"],
     ["a platform without an engine", { DYNO: "web.1" }, { host: "::" }, "SIMURGH_ENGINE=postgres"],
+    ["a short secret", { SIMURGH_SECRET: "1" }, {}, "forge tokens"],
     ["peers beside a broker", {}, { engine: "nats", peers: ["a:1"] }, "have no effect"],
     ["--idle-period without a broker", {}, { idlePeriod: 90 }, "has no effect"],
   ])("about %s", (_name, env, options, warning) => {
@@ -70,4 +72,16 @@ test("--host auto is all addresses only on a platform", () => {
 
   vi.stubEnv("K_SERVICE", "chat");
   expect(["::", "0.0.0.0"]).toContain(automaticHost());
+});
+
+test.each([
+  ["a-key\n", ["a-key"], 0],
+  [' ["one","two"]\n', ["one", "two"], 0],
+  ["one,two", ["one,two"], 1],
+  ['"a-key"', ['"a-key"'], 1],
+])("SIMURGH_API_KEYS=%j gives %j, with %i warnings", (value, keys, warnings) => {
+  const logger = new MemoryLogger();
+
+  expect(readApiKeys(value, logger)).toEqual(keys);
+  expect(logger.at("warn")).toHaveLength(warnings);
 });

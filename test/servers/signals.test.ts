@@ -15,6 +15,7 @@ interface Case {
   /** Begins the line that says that the program is ready. */
   readonly ready: string;
   readonly signal: NodeJS.Signals;
+  readonly env?: NodeJS.ProcessEnv;
   readonly isSkipped?: boolean;
 }
 
@@ -27,13 +28,20 @@ const cases: readonly Case[] = [
     signal: "SIGTERM",
     isSkipped: haproxy.missing,
   },
+  {
+    name: "simurgh up, with a handlersMs above its own limits",
+    args: [main, "up", app, "--nodes", "1", "--balancer", "embedded"],
+    ready: "ready ",
+    signal: "SIGTERM",
+    env: { TEST_HANDLER_MS: "13000" },
+  },
 ];
 
 describe.concurrent("after a signal to every process, a running handler finishes and its client gets 1012", () => {
-  for (const { name, args, ready, signal, isSkipped } of cases) {
+  for (const { name, args, ready, signal, env, isSkipped } of cases) {
     test.skipIf(isSkipped)(`${name}, ${signal}`, async ({ onTestFinished }) => {
       const port = await freePort();
-      const program = startProgram(process.execPath, args, { PORT: String(port) });
+      const program = startProgram(process.execPath, args, { PORT: String(port), ...env });
       onTestFinished(() => void program.child.kill("SIGKILL"));
       await program.line(ready);
 

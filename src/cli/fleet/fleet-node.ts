@@ -57,6 +57,7 @@ export class FleetNode {
   #end: "drain" | "stop" | undefined;
   /** Extends the time for the start, if the process waits for its store. */
   #storeWaitMs = 0;
+  #stopMsMax = stopMsMax;
   #restart: NodeJS.Timeout | undefined;
   #onReady: (() => void)[] = [];
 
@@ -128,7 +129,7 @@ export class FleetNode {
     const isOver = this.#untilReady();
     if (!sendCommand(child, { type: "simurgh:drain", limitMs })) child.kill("SIGTERM");
     this.#events.changed();
-    await this.#killAfter(limitMs + stopMsMax, child, isOver);
+    await this.#killAfter(limitMs + this.#stopMsMax, child, isOver);
     if (this.#end === undefined)
       throw new SimurghError("drain_failed", `the drain of ${this.name} was cancelled by another command`);
 
@@ -180,7 +181,7 @@ export class FleetNode {
     const child = this.#child;
     if (child === undefined) return;
     if (!sendCommand(child, { type: "simurgh:stop" })) child.kill("SIGTERM");
-    await this.#killAfter(stopMsMax, child, this.exited);
+    await this.#killAfter(this.#stopMsMax, child, this.exited);
   }
 
   /** Call `stop` first; otherwise the node is restarted. */
@@ -252,7 +253,8 @@ export class FleetNode {
         this.#storeWaitMs = message.limitMs;
         return;
       case "simurgh:listening": {
-        const { port, healthPort } = message;
+        const { port, healthPort, extraStopMs = 0 } = message;
+        this.#stopMsMax = stopMsMax + extraStopMs;
         this.clients.setProcess(this.#child);
         this.listening = { address: { host: loopback, port }, healthPort };
         this.#events.log(`ready at http://${loopback}:${port}`);

@@ -1,3 +1,4 @@
+import type { Logger } from "../../contracts/logger.js";
 import type { NodeStage, SignalValues } from "../../core/cluster/node-report.js";
 import { isRecord } from "../../core/shared/json.js";
 import type { ApiKey } from "../../edges/api/keys.js";
@@ -34,9 +35,21 @@ export const variables = {
  * Reads the keys of the HTTP API: one key, or a JSON list as the option `apiKeys` takes it. Returns undefined if
  * there is none. Throws `endpoint_config_invalid`; the message does not contain the keys.
  */
-export function readApiKeys(text: string | undefined): readonly (string | ApiKey)[] | undefined {
-  if (text === undefined || text === "") return undefined;
-  if (!text.startsWith("[")) return [text];
+export function readApiKeys(
+  value: string | undefined,
+  logger: Logger,
+): readonly (string | ApiKey)[] | undefined {
+  // A secret from a file often ends with a line break.
+  const text = value?.trim() ?? "";
+  if (text === "") return undefined;
+
+  if (!text.startsWith("[")) {
+    const fix = 'write one key without quotes, or a JSON list: ["first-key","second-key"]';
+    if (/^["']|,/.test(text))
+      logger.warn(`${variables.apiKeys} is read as one key, with its commas and quotes`, { fix });
+    return [text];
+  }
+
   try {
     return JSON.parse(text);
   } catch {
@@ -49,7 +62,13 @@ export type NodeMessage =
   /** The store is away. The node waits for it up to `limitMs`. */
   | { readonly type: "simurgh:waiting"; readonly limitMs: number }
   /** The node is ready. */
-  | { readonly type: "simurgh:listening"; readonly port: number; readonly healthPort?: number | undefined }
+  | {
+      readonly type: "simurgh:listening";
+      readonly port: number;
+      readonly healthPort?: number | undefined;
+      /** The node may take this much longer than usual to stop. */
+      readonly extraStopMs?: number;
+    }
   /** Sent once a second, and when the stage changes. */
   | { readonly type: "simurgh:status"; readonly stage: NodeStage; readonly values: SignalValues }
   /**

@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import type { AppEndpoint } from "../../app-host.js";
 import type { Logger } from "../../contracts/logger.js";
 import { systemClock } from "../../edges/system/clock.js";
+import { optionTables } from "../../runtime/options/option-tables.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 import type { LifecycleCommand, NodeMessage } from "../fleet/messages.js";
 
@@ -23,6 +24,16 @@ export interface NodeLifecycleOptions extends StartedNode {
 export const stopMsMax = 8_000;
 /** Maximum duration of a stop after a second Ctrl-C, or without a supervisor. */
 const fastStopMsMax = 1_000;
+
+/** By how much the application has extended the time for a stop. */
+export function extraStopMsOf({ handlersMs = 0 }: AppEndpoint): number {
+  return Math.max(0, handlersMs - optionTables.drain.defaults.handlersMs);
+}
+
+const fixes = {
+  drain: "raise --drain-timeout, or --timeout of simurgh drain",
+  stop: "raise the option drain.handlersMs",
+};
 
 /** Drains and stops a node after a signal or a command of `simurgh up`. */
 export class NodeLifecycle {
@@ -141,7 +152,7 @@ export class NodeLifecycle {
     if (this.#stage === "stopping") return;
     this.#stage = "stopping";
 
-    await this.#call("stop", stopMsMax);
+    await this.#call("stop", stopMsMax + extraStopMsOf(this.#options.endpoint));
     this.#options.onEnd();
   }
 
@@ -150,7 +161,7 @@ export class NodeLifecycle {
     const { endpoint, logger } = this.#options;
     try {
       const isDone = await settlesWithin(systemClock, limitMs, endpoint[method]());
-      if (!isDone) logger.warn(`${method} not complete`, { limitMs });
+      if (!isDone) logger.warn(`${method} not complete`, { limitMs, fix: fixes[method] });
     } catch (error) {
       logger.error(`${method} failed`, { error: String(error) });
     }

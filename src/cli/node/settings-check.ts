@@ -1,4 +1,5 @@
 import type { Logger } from "../../contracts/logger.js";
+import { secretBytesMin } from "../../edges/pubsub/mesh/options.js";
 import { currentPlatform } from "../../edges/system/platform.js";
 import { variables } from "../fleet/messages.js";
 import { isLoopback } from "../support/ports.js";
@@ -22,6 +23,10 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
   if (!process.env[variables.secret] && (hasBroker || isPublic)) {
     logger.warn(RANDOM_KEY, { fix: SET_SECRET });
   }
+
+  const secretBytes = Buffer.byteLength(process.env[variables.secret] ?? "");
+  if (secretBytes > 0 && secretBytes < secretBytesMin)
+    logger.warn(`${variables.secret} is so short that others can forge tokens`, { fix: SET_SECRET });
 
   if (platform !== undefined && !hasBroker && !isLinked(options)) {
     const fix = `before you run a second instance, set ${variables.engine}=postgres and DATABASE_URL`;

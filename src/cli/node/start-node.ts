@@ -14,7 +14,7 @@ import { portDefault } from "../options.js";
 import { createStore, storeFolder } from "../store.js";
 import { loopback } from "../support/ports.js";
 import { createPrinter } from "../support/printer.js";
-import type { StartedNode } from "./lifecycle.js";
+import { extraStopMsOf, type StartedNode } from "./lifecycle.js";
 import { loadApp } from "./load-app.js";
 import { idlePeriodMsOf, isLinked, type NodeOptions } from "./node-options.js";
 import { warnAboutSettings } from "./settings-check.js";
@@ -75,7 +75,7 @@ export async function startNode(
     host,
     port: options.port ?? ofApp?.port ?? portDefault,
     healthPort: options.healthPort ?? ofApp?.healthPort ?? 0,
-    apiKeys: readApiKeys(env[variables.apiKeys]) ?? ofApp?.apiKeys,
+    apiKeys: readApiKeys(env[variables.apiKeys], logger) ?? ofApp?.apiKeys,
     dashboardToken: env[variables.dashboard] || ofApp?.dashboardToken,
   });
   onListening?.(listening);
@@ -84,7 +84,8 @@ export async function startNode(
   await Promise.race([started, nextTurn()]);
 
   const { port, healthPort } = listening;
-  if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort });
+  const extraStopMs = extraStopMsOf(endpoint);
+  if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort, extraStopMs });
   else createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
 
   return {

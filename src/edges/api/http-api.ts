@@ -62,7 +62,10 @@ export function httpApi(
 
   async function answer(request: ApiRequest): Promise<HttpAnswer> {
     const caller = await findCaller(request);
-    if (caller === undefined) throw unauthorized();
+    if (caller === undefined) {
+      core.logger.warn("http api refused a request", { reason: refusalOf(request), keys: keys.length });
+      throw unauthorized();
+    }
 
     const path = pathOf(request.target).slice(base.length);
     const bytesMax = bodyBytesMaxOf(path, caller);
@@ -99,6 +102,15 @@ export function httpApi(
       core.logger.error("http api crashed", { path: pathOf(request.target), error: stackOf(cause) });
       return new ApiFailure(500, "failed", "the server has a fault").answer;
     });
+}
+
+/** Only for the log. The response is the same for all reasons. */
+function refusalOf(request: ApiRequest): string {
+  const authorization = header(request, "authorization");
+
+  if (!authorization && !header(request, "apikey")) return "no Authorization header";
+  if (/^(?!Bearer )\S+ /i.test(authorization ?? "")) return "the scheme is not Bearer";
+  return "unknown key or invalid token";
 }
 
 /** The name of the action, and the segments after it. */

@@ -37,7 +37,9 @@ function readKey(name: string, given: string | ApiKey): ServerCaller {
   const { key, actions: allowed = actions, topics = ["*"], events = ["*"] } = options;
 
   if (typeof key !== "string" || key.length < KEY_BYTES_MIN || !VISIBLE_ASCII.test(key)) {
-    throw invalid(`${name} must have at least ${KEY_BYTES_MIN} visible ASCII characters`);
+    throw invalid(
+      `${name} must have at least ${KEY_BYTES_MIN} visible ASCII characters, and no spaces or line breaks`,
+    );
   }
 
   return {
