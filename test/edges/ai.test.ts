@@ -8,6 +8,7 @@ import { chatTransport } from "../../src/ai-client.js";
 import { connect } from "../../src/client-node.js";
 import { channel, createEndpoint, memoryStore, socket } from "../../src/index.js";
 import { openReactPage } from "../support/react-page.js";
+import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
 import { until } from "../support/wait.js";
 
 const base = channel()
@@ -308,5 +309,75 @@ describe("withAnswers", () => {
     expect(() => withAnswers(base, { answer: options.answer })).toThrow("readUIMessageStream");
     // @ts-expect-error The channel has no state.
     expect(() => withAnswers(channel(), options)).toThrow(".state(");
+  });
+});
+
+describe("the task that writes an answer", () => {
+  const cluster = useRoomCluster();
+
+  async function startHalfAnswer() {
+    const cancel = vi.fn();
+    const stream = new ReadableStream<UIMessageChunk>({
+      cancel,
+      start(output) {
+        for (const chunk of saying("Half")) output.enqueue(chunk);
+      },
+    });
+    const node = await cluster().start(withAnswers(base, { readUIMessageStream, answer: () => stream }));
+    const ada = await node.join("room:1");
+    await ada.ask("chat_ask", question);
+    await pass(1_000);
+    expect(JSON.stringify(ada.state)).toContain("Half");
+
+    return { node, ada, cancel };
+  }
+
+  it("cancels the stream of the model when the user stops", async () => {
+    const { ada, cancel } = await startHalfAnswer();
+
+    await ada.ask("chat_stop", { questionId: question.id });
+    await pass(1_000);
+
+    expect(cancel).toHaveBeenCalledOnce();
+  });
+
+  it("removes the unfinished text of a dead node before the model answers again", async () => {
+    (await startHalfAnswer()).node.kill();
+
+    const silent = withAnswers(base, { readUIMessageStream, answer: () => new ReadableStream() });
+    const bob = await (await cluster().start(silent)).join("room:1", "Bob");
+    await pass(60_000);
+
+    expect(bob.state).toMatchObject({ answer: "writing", messages: [question, { parts: [] }] });
+  });
+
+  it("does not ask the model again if its node dies after the last save", async () => {
+    const answer = vi.fn(
+      () =>
+        new ReadableStream<UIMessageChunk>({
+          start(output) {
+            for (const chunk of saying("1")) output.enqueue(chunk);
+            output.close();
+          },
+        }),
+    );
+    const assistant = withAnswers(base, { readUIMessageStream, answer });
+    const first = await cluster().start(assistant);
+    first.writeFault = ({ record }, passOn) =>
+      passOn().finally(() => {
+        if (JSON.parse(record).state?.answer === "done") first.kill();
+      });
+    await settled(first.endpoint.room("room:1").call("chat_ask", question));
+    await pass(1_000);
+    expect(first.isDead).toBe(true);
+
+    const ada = await (await cluster().start(assistant)).join("room:1");
+    await pass(60_000);
+
+    expect(answer).toHaveBeenCalledOnce();
+    expect(ada.state).toMatchObject({
+      answer: "done",
+      messages: [question, { parts: [{ text: "1", state: "done" }] }],
+    });
   });
 });

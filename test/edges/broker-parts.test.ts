@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { clientOptionsOf, parseServer } from "../../src/edges/nats/connection/nats-driver.js";
 import { nats } from "../../src/edges/nats/nats-engine.js";
+import { decodeBatch, encodeBatch } from "../../src/edges/postgres/engine/batch.js";
 import { connectClient } from "../../src/edges/redis/connection/redis-client.js";
 import { isRefusedCommand } from "../../src/edges/redis/connection/redis-errors.js";
 import { createPublisherId } from "../../src/edges/redis/connection/redis-link.js";
@@ -158,4 +159,21 @@ describe("docs/engines.md", () => {
       expect(rows[0]?.split("|").at(-2)?.trim()).toBe(shown(value));
     },
   );
+});
+
+describe("a batch of the postgres engine", () => {
+  const original = { name: "room.1", data: Buffer.from("hello"), isCopy: false };
+
+  it("tells a copy from its original, so that a node with history delivers only one", () => {
+    const messages = [original, { ...original, isCopy: true }, original];
+
+    expect([...decodeBatch(encodeBatch(messages))]).toEqual(messages);
+  });
+
+  it("is refused wherever a message is cut off", () => {
+    const batch = encodeBatch([original]);
+
+    for (let length = 1; length < batch.length; length++)
+      expect(() => [...decodeBatch(batch.subarray(0, length))]).toThrow(RangeError);
+  });
 });

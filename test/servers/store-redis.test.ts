@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { type Broker, startRedis } from "../support/brokers.js";
 import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
+import { Relay } from "../support/relay.js";
 import { createRooms, listAll, newPrefix, openerOf, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -91,6 +92,15 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
       return (await admin.zCount(key, first.version, first.version)) === 0;
     }, "the first entry is gone");
     expect(await rooms.log(first.room, 0)).toContain(last.entry);
+  });
+
+  it("leaves no connection open if the server refuses its scripts", async () => {
+    const { port } = await start(["--rename-command", "SCRIPT", ""]);
+    const relay = await Relay.start(`127.0.0.1:${port}`);
+
+    await expect(openRooms(redisStore({ url: `redis://${relay.address}` }))).rejects.toThrow("SCRIPT");
+
+    await until(() => relay.connections === 0, "the connections are closed");
   });
 
   it("finds its server in a Redis Cluster", async () => {

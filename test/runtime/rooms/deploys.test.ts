@@ -133,3 +133,25 @@ describe("without its code", () => {
     expect(await stateAt(third)).toEqual({ isSent: true });
   });
 });
+
+describe("a room that a later release of Simurgh has written", () => {
+  it.each([
+    ["record", 3],
+    ["entry", 2],
+  ] as const)("takes no action if its %s has format %i, and the log names the fix", async (part, format) => {
+    const later = await cluster().start(release(1));
+    const store = await cluster().open();
+    later.writeFault = (write, passOn) => {
+      if (write.room !== "room:1") return passOn();
+      return store.write({ ...write, [part]: JSON.stringify({ ...JSON.parse(write[part]), format }) });
+    };
+    await run(later);
+    later.kill();
+
+    const node = await cluster().start(release(1));
+    const reply = await settled(node.endpoint.room("room:1").call("run", {}, { id: "1" }));
+
+    expect(reply.status).toBe("error");
+    expect(node.log.join()).toContain(`format ${format}: upgrade Simurgh`);
+  });
+});

@@ -1,5 +1,6 @@
-import { memoryStore, type Store } from "simurgh";
+import { channel, memoryStore, type Store } from "simurgh";
 import { describe, expect, it } from "vitest";
+import { z } from "zod";
 import { counter } from "../../support/room-apps.js";
 import { pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 
@@ -33,6 +34,18 @@ describe("a client that has missed something", () => {
     expect(ada.payloads("room_state").map(({ recovered }) => recovered)).toEqual([true, true, false, true]);
   });
 
+  it("is the only one who is told, although others get the same state", async () => {
+    const node = await cluster().start(counter);
+    const ada = await node.join("room:1");
+    await ada.ask("add");
+    await loseRoom();
+
+    const bob = await node.join("room:1", "Bob");
+
+    expect(ada.payloads("room_state").at(-1)).toMatchObject({ recovered: false });
+    expect(bob.payloads("room_state")).toMatchObject([{ state: ada.state, recovered: true }]);
+  });
+
   it("is told before the next broadcast, also if it reads slowly", async () => {
     const { ada, add } = await joinCounter();
     ada.isReading = false;
@@ -51,6 +64,26 @@ describe("a client that has missed something", () => {
 });
 
 describe("a client that takes diffs", () => {
+  it("gets the changes of all commits that it has skipped by reading slowly", async () => {
+    const form = channel()
+      .state(() => ({ title: "long enough for a diff".repeat(20), a: "", b: "", c: "" }))
+      .join(() => {})
+      .action("fill", z.object({ field: z.enum(["a", "b", "c"]) }), (room, { field }) => {
+        room.state[field] = `value of ${field}`;
+      });
+    const node = await cluster().start(form);
+    const ada = await node.join("room:1");
+    await ada.ask("phx_room_diffs");
+
+    ada.isReading = false;
+    for (const field of ["a", "b", "c"]) await settled(node.endpoint.room("room:1").call("fill", { field }));
+    ada.isReading = true;
+    ada.session.writer.drained();
+    await pass(600);
+
+    expect(JSON.stringify(ada.payloads("room_diff").at(-1))).toMatch(/value of b.*value of c/);
+  });
+
   it("gets a whole state when the epoch changes, because a diff has none", async () => {
     const inner = memoryStore();
     let epoch = "before a restart";

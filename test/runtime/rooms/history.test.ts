@@ -5,7 +5,7 @@ import { pass, type RoomClient, settled, useRoomCluster } from "../../support/ro
 
 const cluster = useRoomCluster();
 
-/** Each change has a broadcast without history, and then one with history. */
+/** Each `add` has a broadcast without history, and then one with history. */
 const counter = channel<{ plain: { count: number }; kept: { count: number; text?: string } }>()
   .history("kept")
   .state(() => ({ count: 0 }))
@@ -15,6 +15,7 @@ const counter = channel<{ plain: { count: number }; kept: { count: number; text?
     room.broadcast("plain", { count });
     room.broadcast("kept", { count, text });
   })
+  .action("announce", (room) => room.broadcast("plain", { count: ++room.state.count }))
   .on("say", (ch) => ch.broadcast("kept", { count: 0 }));
 
 /** Three nodes with the counter at 1. */
@@ -181,6 +182,16 @@ describe("a room with history", () => {
     expect(await add()).toMatchObject({ status: "ok" });
     expect(await add()).toMatchObject({ status: "error", response: { reason: "history not available" } });
     expect(await settled(room.state())).toEqual({ count: 2 });
+  });
+
+  it("takes a change that needs no history while too many broadcasts wait", async () => {
+    const [owner] = await startCounter({ rooms: { stateBytesMax: 300 } });
+    const room = owner.endpoint.room("room:1");
+    cluster().split([owner]);
+    await settled(room.call("add", { text: "x".repeat(250) }));
+
+    expect(await settled(room.call("announce"))).toMatchObject({ status: "ok" });
+    expect((await settled(room.call("add"))).response).toEqual({ reason: "history not available" });
   });
 
   it("goes on after a broadcast that is too large for the history", async () => {

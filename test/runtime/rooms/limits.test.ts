@@ -4,7 +4,7 @@ import { z } from "zod";
 import { applyChanges } from "../../../src/core/rooms/changes.js";
 import { diff } from "../../../src/core/rooms/diff.js";
 import { counter } from "../../support/room-apps.js";
-import { delay, pass, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -221,3 +221,26 @@ describe("the objects and lists of a state", () => {
     expect(await settled(room.call("merge", { more: [] }))).toMatchObject({ status });
   });
 });
+
+it.each([2, 1])(
+  "lets a room with two timers replace one, but add none, if timersMax becomes %i",
+  async (timersMax) => {
+    const alarm = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .timer("ring", () => {})
+      .action("set", z.object({ key: z.string(), replaces: z.string() }), (room, { key, replaces }) => {
+        room.cancel("ring", replaces);
+        room.after(60_000, "ring", key);
+      });
+    const set = (node: RoomNode, key: string, replaces = "unknown") =>
+      settled(node.endpoint.room("room:1").call("set", { key, replaces }));
+    const old = await cluster().start(alarm);
+    for (const key of ["a", "b"]) await set(old, key);
+    await settled(old.endpoint.stop());
+
+    const node = await cluster().start(alarm, { rooms: { timersMax } });
+    expect((await set(node, "c")).response).toEqual({ reason: "too many timers" });
+    expect((await set(node, "c", "a")).status).toBe("ok");
+  },
+);

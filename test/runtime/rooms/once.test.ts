@@ -106,3 +106,22 @@ it.each([true, false])(
     expect(counts).toEqual([1, 1, 1, 1, 1, 2]);
   },
 );
+
+it("recognises an id that was used again, on a node that still knew its first use", async () => {
+  const first = await cluster().start(tally());
+  const second = await cluster().start(tally());
+  const add = async (node: RoomNode, id: string) =>
+    (await settled(node.endpoint.room("room:1").call("add", {}, { id }))).response;
+  cluster().split([second]);
+  await add(first, "reused");
+
+  // The second node reads the log late, so it remembers the id for 100 s longer than the first.
+  await passInLeaps(100_000);
+  await second.join("room:1");
+  await add(second, "other");
+  await passInLeaps(60_000);
+  expect(await add(first, "reused")).toEqual({ count: 3 });
+
+  await passInLeaps(100_000);
+  expect(await add(second, "reused")).toEqual({ count: 3 });
+});

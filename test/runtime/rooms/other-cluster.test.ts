@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { channel, socket } from "../../../src/index.js";
-import { pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 const secretOf = (name: string) => `the secret of the cluster ${name}`;
@@ -145,6 +145,54 @@ describe("a later cluster in the same store", () => {
     later.storeAccess = "ok";
     await pass(20_000);
     expect(await workOf(later)).toEqual([]);
+  });
+
+  it.each([
+    ["room:*", "room:ab", "first"],
+    ["room:ab", "room:*", "first"],
+    ["room:ab", "room:ab", "first"],
+    ["room:a", "room:ab", "later"],
+    ["room:abc", "room:ab", "later"],
+  ])(
+    "with %s in the first and %s in the later, leaves room:ab to the %s",
+    async (ofFirst, ofLater, runner) => {
+      function startWith(name: string, pattern: string): Promise<RoomNode> {
+        const sockets = { "/socket": socket().channel(pattern, app(name)) };
+        cluster().side++;
+        return cluster().start(app(name), { sockets, secretKeyBase: secretOf(name) });
+      }
+      await startWith("first", ofFirst);
+      const later = await startWith("later", ofLater);
+      await pass(4_000);
+
+      await call(later, "begin", "room:ab");
+      await pass(1_500);
+
+      expect(runs).toEqual(allBy(runner));
+      expect(later.log.join().includes("was in this store first")).toBe(runner === "first");
+    },
+  );
+
+  it("does not take over when only one node of the first stops", async () => {
+    const stopping = await startApart("first");
+    await cluster().start(app("first"), { secretKeyBase: secretOf("first") });
+    const later = await startApart("later");
+
+    await settled(stopping.endpoint.stop());
+    await pass(2_000);
+
+    expect(await workOf(later)).toEqual(allBy("first"));
+  });
+
+  it("does not give way if the first returns after more than five minutes", async () => {
+    const { first, later } = await startBoth();
+    await settled(first.endpoint.stop());
+    await passInLeaps(310_000);
+
+    await startApart("first");
+    await pass(15_000);
+
+    expect(await workOf(later)).toEqual(allBy("later"));
   });
 
   it("runs the channels that the first does not have", async () => {
