@@ -1,5 +1,6 @@
 import { WebSocket } from "ws";
 import { type connect as connectByDefault, createClient } from "./client/connect.js";
+import { BROKEN_WS, isWsBroken } from "./edges/transports/ws-bundling.js";
 
 export * from "./client.js";
 
@@ -13,8 +14,16 @@ function explain(): void {
 // Development servers load this module again after each change.
 if (!process.listeners("exit").some(({ name }) => name === explain.name)) process.once("exit", explain);
 
+/** It checks at each attempt, because a server that only renders a page never connects. */
+class CheckedWebSocket extends WebSocket {
+  constructor(url: string, protocols?: string[]) {
+    if (isWsBroken()) throw new Error(`${BROKEN_WS.message}: ${BROKEN_WS.fix}`);
+    super(url, protocols);
+  }
+}
+
 /** `connect` for Node, which has no `WebSocket` before version 22. */
 export const connect: typeof connectByDefault = (url, options) => {
   if (/^\/\w/.test(url) && !("location" in globalThis)) path = url;
-  return createClient(url, options ?? {}, globalThis.WebSocket ?? WebSocket);
+  return createClient(url, options ?? {}, globalThis.WebSocket ?? CheckedWebSocket);
 };

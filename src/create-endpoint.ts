@@ -25,6 +25,7 @@ import type { HttpServer } from "./edges/transports/http-server.js";
 import { NodeHttp } from "./edges/transports/node-http.js";
 import { NodeServer } from "./edges/transports/node-server.js";
 import { onSlowClose } from "./edges/transports/shared-server.js";
+import { BROKEN_WS, isWsBroken } from "./edges/transports/ws-bundling.js";
 import type {
   Endpoint,
   EndpointOptions,
@@ -79,6 +80,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     adapter.engine === "local" ? Buffer.from(systemRandom.bytes(32)).toString("base64url") : undefined;
   checkGroups(given, logger);
   warnOldNode(logger);
+  if (isWsBroken()) logger.error(BROKEN_WS.message, { fix: BROKEN_WS.fix });
   if (lone !== undefined) warnSeparateWorkers(logger);
   const secret = options.secretKeyBase ?? lone;
   const coreOptions = {

@@ -157,7 +157,9 @@ class Transport {
       const hasOwnOutput = (part: Part) =>
         part.state?.startsWith("output-") && this.#storedCall(part)?.state === "input-available";
       if (parts.some(hasOwnOutput))
-        throw new Error("addToolOutput is not supported: give the tool an execute function on the server");
+        throw new Error(
+          "addToolOutput is not supported: give the tool an execute function on the server, and ask the user with needsApproval",
+        );
 
       await this.#room.push(actions.continue, decisionsOf(last), { signal });
       return last;

@@ -46,6 +46,7 @@ export function createClient<App>(
   defaultTransport: ConnectOptions["transport"],
 ): Client<App> {
   if (typeof options.token === "string") throw new TypeError("`token` must be a function that returns it");
+  if (typeof options.params === "function") console.warn("simurgh: `params` must be an object");
 
   const transport = options.transport ?? defaultTransport;
   const socket = new Socket(addressOf(url, options.params), { ...options, ...(transport && { transport }) });

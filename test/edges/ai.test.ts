@@ -188,6 +188,20 @@ describe("chatTransport", () => {
     await eventually(chat).toMatchObject({ status: "ready", messages });
   });
 
+  it("passes the reason of an approval to the model's next call", async () => {
+    const { chat, answer } = await start();
+    const sent = chat().sendMessage({ text: "A" });
+    (await answer(askingForApproval)).output.close();
+    await sent;
+
+    await chat().addToolApprovalResponse({ id: "a", approved: true, reason: "blue" });
+    void chat().sendMessage();
+
+    const { messages, output } = await answer([]);
+    output.close();
+    expect(messages.at(-1)?.parts).toMatchObject([{ toolCallId: "c", approval: { reason: "blue" } }]);
+  });
+
   it("says that a page cannot give the output of a tool", async () => {
     const { chat, answer } = await start();
     const sent = chat().sendMessage({ text: "A" });
