@@ -15,6 +15,16 @@ describe("the changes of the dashboard", () => {
     return { atMs, monotonicMs: atMs, nodes };
   };
 
+  it("count a node that has died as missing, but not one that was drained", () => {
+    const fleet = new Fleet();
+    const before = figures(1, ["stays", "dies"]);
+    fleet.update({ ...before, nodes: [...before.nodes, { name: "replaced", stage: "draining" }] });
+    expect(fleet.countExpected()).toBe(3);
+
+    fleet.update(figures(2, ["stays"]));
+    expect(fleet.countExpected()).toBe(2);
+  });
+
   it("have one line for a node that comes back, and one for a restart that was not seen", () => {
     const fleet = new Fleet();
     fleet.update(figures(1, ["n1", "n2"]));

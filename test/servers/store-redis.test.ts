@@ -94,6 +94,16 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
     expect(await rooms.log(first.room, 0)).toContain(last.entry);
   });
 
+  it("says how to get out of a full server", async () => {
+    const server = await start();
+    const rooms = await openRooms(storeAt(server));
+    const admin = await createClient({ url: `redis://127.0.0.1:${server.port}` }).connect();
+    await admin.configSet("maxmemory", "1");
+    admin.destroy();
+
+    await expect(rooms.write(writeAfter())).rejects.toThrow(/store_refused.*raise maxmemory/);
+  });
+
   it("leaves no connection open if the server refuses its scripts", async () => {
     const { port } = await start(["--rename-command", "SCRIPT", ""]);
     const relay = await Relay.start(`127.0.0.1:${port}`);

@@ -66,6 +66,7 @@ export function showFigures(fleet: Fleet): void {
 
 function summaryOf(fleet: Fleet, names: readonly string[], rooms: FleetRooms | undefined): HTMLElement[] {
   const ready = names.filter((name) => /ready|busy/.test(fleet.conditionOf(name))).length;
+  const expected = fleet.countExpected();
   const nodes = [...fleet.nodes.values()];
   const busiest = Math.max(0, ...nodes.map(({ values }) => values?.eventLoop ?? 0));
   const clients = nodes.reduce((sum, { values }) => sum + (values?.connections ?? 0), 0);
@@ -74,7 +75,7 @@ function summaryOf(fleet: Fleet, names: readonly string[], rooms: FleetRooms | u
 
   const tiles = [
     ["Clients", countText(clients), "", ""],
-    ["Nodes ready", String(ready), ` of ${names.length}`, ready < names.length ? "wait" : ""],
+    ["Nodes ready", String(ready), ` of ${expected}`, ready < expected ? "wait" : ""],
     ["Messages received", perSecond("received"), " /s", ""],
     ["Messages sent", perSecond("sent"), " /s", ""],
     ["Busiest event loop", percent(busiest), "", busiest > 0.8 ? "bad" : ""],

@@ -87,6 +87,12 @@ export class Fleet {
     return [...names].sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, "en", { numeric: true }));
   }
 
+  /** Without the nodes that were drained and have left, as in a deploy. */
+  countExpected(): number {
+    return this.names().filter((name) => this.nodes.has(name) || this.figuresOf(name)?.stage !== "draining")
+      .length;
+  }
+
   /** The figures of a node; of one that is gone the last ones. */
   figuresOf(name: string): NodeReport | undefined {
     return this.#last.get(name)?.figures;

@@ -18,6 +18,8 @@ export interface Connector<Link> {
   /** Makes one attempt, and releases everything if it fails. `dropped`: nobody needs this link any more. */
   connect(request: BrokerConnect, dropped: AbortSignal): Promise<Link>;
   meaningOf(cause: unknown): Meaning;
+  /** The text for a refusal. Default: that of the server. */
+  explain?(cause: unknown): string;
   /** How long the requests of one call of `use` may take together. Undefined: the link limits each of its requests. */
   readonly workMs?: number;
 }
@@ -73,7 +75,9 @@ export class ServerConnection<Link extends { destroy(): void }> {
         this.#failures = 0;
         const mayRepeat = attempts < AGAIN.attemptsMax && this.#clock.monotonic() < untilMs;
         if (meaning === "refused" || !mayRepeat)
-          throw new SimurghError("store_refused", reasonOf(cause), { cause });
+          throw new SimurghError("store_refused", this.#connector.explain?.(cause) ?? reasonOf(cause), {
+            cause,
+          });
       }
     }
   }

@@ -124,7 +124,9 @@ export class BrokerEngine implements PubSubAdapter {
     const run = this.#run;
     const bytesMax = this.#bytesMax(run);
     if (data.length > bytesMax) {
-      const message = `the message needs ${data.length} bytes, more than ${bytesMax}`;
+      const isOwnLimit = bytesMax === this.#settings.limits.messageBytesMax;
+      const limit = isOwnLimit ? "limits.messageBytesMax of the engine" : "the limit of the broker";
+      const message = `the message needs ${data.length} bytes, more than ${bytesMax}, which is ${limit}`;
       throw new SimurghError("payload_too_large", message);
     }
 

@@ -19,6 +19,14 @@ export function meaningOf(error: unknown, request: "command" | "login" = "comman
   return error.message.startsWith("TRYAGAIN") ? "again" : "refused";
 }
 
+/** The reason for a refusal, with its fix if that is known. */
+export function explain(error: unknown): string {
+  const reason = reasonOf(error);
+  if (!/(^|: -)OOM /.test(reason)) return reason;
+
+  return `Redis is full; raise maxmemory, because even ending or erasing a room needs space (${reason})`;
+}
+
 /** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
 export function isRefusedCommand(error: unknown): boolean {
   return meaningOf(error) !== "away";

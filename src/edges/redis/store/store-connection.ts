@@ -3,7 +3,7 @@ import { answered } from "../../servers/connect-error.js";
 import type { BrokerConnect } from "../../servers/driver.js";
 import { SERVER_TIMEOUT_MS, ServerConnection } from "../../servers/server-connection.js";
 import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
-import { meaningOf, movedTo } from "../connection/redis-errors.js";
+import { explain, meaningOf, movedTo } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 
 /** The keys of rooms have the prefix as their hash tag, so that one server of a Redis Cluster has them all. */
@@ -42,5 +42,5 @@ export function connectToStore(
     }
   }
 
-  return new ServerConnection({ connect, meaningOf, workMs: SERVER_TIMEOUT_MS }, clock);
+  return new ServerConnection({ connect, meaningOf, explain, workMs: SERVER_TIMEOUT_MS }, clock);
 }
