@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { table } from "../../src/cli/commands/fleet.js";
 import { isOwnMessage } from "../../src/cli/fleet/messages.js";
 import { readBounds } from "../../src/cli/options.js";
+import { detailTables, listTable } from "../../src/cli/rooms/room-tables.js";
 import { createBackoff } from "../../src/cli/support/backoff.js";
 import { freePorts, tryBind } from "../../src/cli/support/ports.js";
 import { lineWriter } from "../../src/edges/system/output.js";
@@ -82,5 +83,39 @@ describe("the command line", () => {
     for (const text of ["", "2", "2,6", "6..2", "0..2", "1..65", "a..b"]) {
       expect(() => readBounds(text)).toThrow("MIN..MAX");
     }
+  });
+});
+
+describe("a table of rooms", () => {
+  const room = {
+    topic: "room:1",
+    hasEnded: false,
+    bytes: 2,
+    stateVersion: 1,
+    revision: 1,
+    changedAtMs: 0,
+    givenUp: 0,
+  };
+
+  test("escapes each control character of a topic", () => {
+    expect(listTable([{ ...room, topic: "room:\x1b[2J\n\x9b" }])).toContain("room:\\u001b[2J\\u000a\\u009b");
+  });
+
+  test("shows a timer that is due later than any date", () => {
+    const timer = {
+      name: "ring",
+      key: "",
+      status: "waiting",
+      atMs: Number.MAX_SAFE_INTEGER,
+      attempts: 0,
+      lastError: null,
+    } as const;
+
+    expect(detailTables({ ...room, state: {}, members: [], jobs: [timer] })).toMatch(/ring .* never/);
+  });
+
+  test("marks a room that has ended", () => {
+    expect(listTable([room])).not.toContain("(ended)");
+    expect(listTable([{ ...room, hasEnded: true }])).toContain("room:1 (ended)");
   });
 });

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
+import { Inbox } from "../../src/client/inbox.js";
 import { LongPoll } from "../../src/client/long-poll.js";
 import { type Client, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket } from "../../src/index.js";
@@ -216,4 +217,21 @@ it("long poll reports the status of a proxy's error page", async ({ onTestFinish
     new LongPoll("ws://127.0.0.1/socket/websocket?vsn=2.0.0", "").onclose = resolve;
   });
   expect(await closed).toEqual({ reason: "Error: status 502" });
+});
+
+describe("messages that a client holds back after a join", () => {
+  it("follow the postponed events of that join, also if the connection closes", () => {
+    const handled: unknown[] = [];
+    const inbox = new Inbox((message) => {
+      handled.push(message);
+      if (message === "state") inbox.postpone(() => handled.push("early event"));
+    });
+
+    inbox.yieldToApplication();
+    inbox.receive("state");
+    inbox.receive("later event");
+    inbox.flush();
+
+    expect(handled).toEqual(["state", "early event", "later event"]);
+  });
 });

@@ -81,6 +81,18 @@ describe("the store in files", () => {
     expect(new Set((await listAll(rooms, 3, cursor)).names).size).toBe(10);
   });
 
+  it("fills a page although stray files lie among the rooms", async () => {
+    const folder = newStoreFolder();
+    const rooms = await openRooms(fileStore({ folder }));
+    await createRooms(rooms, 10);
+    writeFileSync(join(folder, "rooms", ".DS_Store"), "");
+
+    const { names, cursor } = await firstPage(rooms, 100);
+
+    expect(names).toHaveLength(10);
+    expect(cursor).toBeUndefined();
+  });
+
   it("keeps few abandoned lists open, and none after it is closed", async () => {
     const rooms = await openRooms(fileStore({ folder: newStoreFolder() }));
     await createRooms(rooms, 3);

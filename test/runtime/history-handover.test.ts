@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { channel, memoryStore, socket } from "../../src/index.js";
+import { channel, memoryStore, type Store, socket } from "../../src/index.js";
 import { EndpointCore } from "../../src/runtime/endpoint.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeCluster } from "../support/fake-cluster.js";
@@ -10,6 +10,10 @@ const DAY_MS = 86_400_000;
 
 const chat = channel<{ new_msg: object }>()
   .history("new_msg")
+  .join(() => {});
+
+const game = channel()
+  .state(() => ({}))
   .join(() => {});
 
 /** A mark that expires, in a store that can fail. */
@@ -48,19 +52,21 @@ function newCluster({ statusPeriodMs = 1_000, idlePeriodMs = 0 } = {}) {
   const handoverMark = new Mark(clock);
   const store = { ...memoryStore(), history: async () => ({ ...unusedHistory, handoverMark }) };
 
-  /** Resolves when the node is ready. */
-  async function start(name: string, history: "in the store" | "in the engine") {
+  /** Resolves when the node is ready. With `roomStore`, the node also has rooms. */
+  async function start(name: string, history: "in the store" | "in the engine", roomStore?: Store) {
+    const chats = socket().channel("room:*", chat);
     const logger = new MemoryLogger();
     const core = new EndpointCore({
       name,
       host: undefined,
-      sockets: { "/socket": socket().channel("room:*", chat) },
+      sockets: { "/socket": roomStore ? chats.channel("game:*", game) : chats },
       adapter: { ...cluster.createAdapter(), idlePeriodMs, history: () => unusedHistory },
-      ...(history === "in the store" && { store }),
+      ...(roomStore && { store: roomStore }),
+      ...(history === "in the store" && { store: { ...store, ...roomStore } }),
       fleet: { statusPeriodMs, processLoad: { eventLoop: () => 0, rssBytes: () => 0 } },
       signerFor: undefined,
       clock,
-      random: { fraction: () => 0, bytes: (length) => new Uint8Array(length) },
+      random: { fraction: () => 0, bytes: (length) => Buffer.alloc(length, name) },
       logger,
     });
     onTestFinished(() => core.stop());
@@ -144,6 +150,19 @@ describe("a starting node whose history is in a store", () => {
     await old.stop();
     await pass(121_000);
     expect((await start("third", "in the store")).waitedMs).toBeLessThanOrEqual(AT_ONCE_MS);
+  });
+
+  it.each([
+    ["continues the handover beside an old node with the same rooms", true],
+    ["ends the handover beside an old node with other rooms", false],
+  ])("%s", async (_rule, sharesRooms) => {
+    const { handoverMark, start, pass } = newCluster();
+    const roomStore = memoryStore();
+    await start("new", "in the store", roomStore);
+    await start("old", "in the engine", sharesRooms ? roomStore : memoryStore());
+    await pass(125_000);
+
+    expect(await handoverMark.isSet()).toBe(!sharesRooms);
   });
 
   it("waits and warns if the store fails, and sets the mark later", async () => {

@@ -3,6 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installSql, postgres, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { Pool } from "../../src/edges/postgres/connection/pool.js";
+import { systemClock } from "../../src/edges/system/clock.js";
 import { Authority } from "../support/certificates.js";
 import { faultyPostgres } from "../support/faulty-servers.js";
 import { freePort } from "../support/http.js";
@@ -157,6 +159,18 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
 
     const lists = await Promise.all(Array.from({ length: 20 }, () => rooms.due(0, 1, 10)));
     expect(lists.flat()).toEqual([]);
+  });
+
+  it("reports a full database if it has no connection to share", async () => {
+    const { folder, url } = await newServer();
+    await psql(url, "create role app login connection limit 0");
+    const dropped = new AbortController();
+    onTestFinished(() => dropped.abort());
+
+    const access = { url: urlOf(folder, "postgres", "app"), client: undefined };
+    const pool = await Pool.create(access, systemClock, dropped.signal, () => {});
+
+    await expect(pool.query("select 1")).rejects.toThrow("too many connections");
   });
 
   // The server counts a closed connection until its process has ended, so it could refuse a second one.

@@ -80,6 +80,22 @@ describe("a canary with a new version of the state", () => {
     await expectRollbackToWork(canary, old[0]);
   });
 
+  it("writes no room without its links, if it is the first to wake after all nodes have stalled", async () => {
+    const { old, canary } = await start();
+    cluster().split([canary]);
+    await pass(40_000);
+
+    const thaws = old.map((node) => node.freeze());
+    await pass(1_000);
+    const thawCanary = canary.freeze();
+    await pass(3_500);
+    thawCanary();
+    await pass(1_500);
+    for (const thaw of thaws) thaw();
+
+    expect(await settled(runAll(canary))).toEqual(allOf({ reason: "store unavailable" }));
+  });
+
   it("takes over within the time of a call when the old nodes have died", async () => {
     const { old, canary } = await start();
 

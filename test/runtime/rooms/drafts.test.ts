@@ -259,6 +259,18 @@ it("gives a callback a long list of numbers without a proxy, and keeps the list 
   expect(next.padding).toBe(state.padding);
 });
 
+it("lets a callback change an object in a long list that begins with null, in one run", () => {
+  const state = deepFreeze({ seats: [...Array(20).fill(null), { score: 0 }], padding });
+  let runs = 0;
+  const { next } = change(state, ({ seats }) => {
+    runs++;
+    seats[20].score++;
+  });
+
+  expect(runs).toBe(1);
+  expect(next.seats[20]).toEqual({ score: 1 });
+});
+
 describe("a callback that has used much of a large state", () => {
   const padding = Array.from({ length: 1_001 }, () => ({}));
   const readAll = (state: Loose) => {
@@ -519,6 +531,22 @@ describe("an action", () => {
 
     expect(response).toEqual({ reason: "state too deep" });
   });
+
+  it.each([
+    [99, { result: "moved" }],
+    [100, { reason: "state too deep" }],
+  ])(
+    "counts the new place of a part of %i levels that it moves in a large state",
+    async (levels, expected) => {
+      const deep = JSON.parse(`${"[".repeat(levels)}${"]".repeat(levels)}`);
+      const { response } = await act({ deep, padding }, ({ state }) => {
+        state.deep = [state.deep];
+        return "moved";
+      });
+
+      expect(response).toEqual(expected);
+    },
+  );
 
   it("is refused with the reason if the key of a timer is too long", async () => {
     const { response } = await act({}, (room, name) => room.after(1, "ring", name), "x".repeat(201));

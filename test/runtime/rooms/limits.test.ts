@@ -180,6 +180,29 @@ describe("the payload of a push", () => {
     expect(node.log.join()).toContain("of a payload");
   });
 
+  it("is refused as invalid if it is binary, with few bytes or many", async () => {
+    const ada = await (await cluster().start(tally)).join("room:1");
+    const write = vi.spyOn(ada, "write");
+    const head = Buffer.concat([Buffer.from([0, 1, 1, 6, 4]), Buffer.from("19room:1look")]);
+
+    for (const bytes of [1, 31_000]) {
+      ada.session.onBinary(Buffer.concat([head, Buffer.alloc(bytes)]));
+      await pass(100);
+    }
+
+    const reasons = write.mock.calls.map(([{ text = "" }]) => JSON.parse(text).at(-1).response.reason);
+    expect(reasons).toEqual(["invalid payload", "invalid payload"]);
+  });
+
+  it("counts the keys of each kind of object once, if several kinds alternate", async () => {
+    const ada = await (await cluster().start(tally)).join("room:1");
+    const list = Array(9_000)
+      .fill([{ x: 0 }, { y: 0 }, { z: 0 }])
+      .flat();
+
+    expect(await ada.ask("look", { list })).toMatchObject({ status: "ok" });
+  });
+
   it.each([
     ["can have more if the application has raised", 1_000_000, "ok"],
     ["keeps its limit if the application has lowered", 10_000, "error"],

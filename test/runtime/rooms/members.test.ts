@@ -80,6 +80,16 @@ describe("a member", () => {
     expect(bob.state).toMatchObject({ log: ["+Ada", "+Bob", "-Ada"], members: ["Bob"] });
   });
 
+  it("stays connected if one of its two tabs at a node closes", async () => {
+    const node = await cluster().start(table());
+    const [first, second] = [await node.join("room:1"), await node.join("room:1")];
+
+    first.terminate();
+    await pass(11_000);
+
+    expect(second.state).toMatchObject({ log: ["+Ada"], members: ["Ada"] });
+  });
+
   it("stays if the news of its old connection arrives after its return", async () => {
     const [a, b] = await cluster().startThree(table());
     const old = await a.join("room:1");
@@ -246,6 +256,26 @@ describe("members through faults", () => {
     expect(await logAt(node)).toEqual(["+Ada", "-Ada"]);
   });
 
+  it("leave if their join has timed out, although the store has taken it", async () => {
+    const node = await cluster().start(table({ idleMs: 600_000 }));
+    node.writeFault = async ({ record }, passOn) => {
+      const isWritten = await passOn();
+      if (!record.includes("+Ada")) return isWritten;
+
+      node.writeFault = undefined;
+      node.storeAccess = "fails";
+      throw new Error("the answer is lost");
+    };
+
+    await expect(node.join("room:1")).rejects.toThrow("store unavailable");
+    // Long enough for the node to close a room that it does not need.
+    await pass(90_000);
+    node.storeAccess = "ok";
+
+    await pass(13_000);
+    expect(await logAt(node)).toEqual(["+Ada", "-Ada"]);
+  });
+
   it("are connected again when their node thaws, and are still found when it dies", async () => {
     const [a, b] = await cluster().startThree(table({ afterMs: 200_000 }));
     await a.join("room:1");
@@ -383,6 +413,20 @@ describe("the cost of members", () => {
     for (const client of clients) client.terminate();
     await pass(25_000);
     expect([await logAt(node), await ownRecords()]).toEqual([undefined, []]);
+  });
+
+  it("ends when a disconnect has been stored after an outage", async () => {
+    const node = await cluster().start(table());
+    const ada = await node.join("room:1");
+
+    node.storeAccess = "fails";
+    ada.terminate();
+    await pass(30_000);
+    node.storeAccess = "ok";
+    await pass(30_000);
+
+    expect(node.endpoint.stats().rooms?.open).toBe(0);
+    expect(await ownRecords()).toEqual([]);
   });
 
   it("has limits in bytes", async () => {

@@ -22,6 +22,18 @@ describe("actions that arrive together", () => {
     expect(replies.at(-1)?.response).toEqual({ reason: "room busy" });
   });
 
+  it("count with the memory of their assigns", async () => {
+    const node = await cluster().start(room, options);
+    const longName = "x".repeat(300_000);
+    const clients = [];
+    for (let id = 0; id < 5; id++) clients.push(await node.join(`room:${id}`, `${longName}${id}`));
+
+    const replies = await settled(Promise.all(clients.map((client) => client.push("ignore"))));
+
+    expect(replies.at(0)?.status).toBe("ok");
+    expect(replies.at(-1)?.response).toEqual({ reason: "room busy" });
+  });
+
   it("count with the memory of their parsed payloads", async () => {
     const node = await cluster().start(room, options);
     const clients = [];

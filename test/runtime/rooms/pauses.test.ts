@@ -304,3 +304,34 @@ describe("timers that each take a slice", () => {
     expect(Object(response).rounds).toBeLessThanOrEqual(2 * loops + 1);
   });
 });
+
+describe("work in steps", () => {
+  function* inTwoSteps<Result>(step: () => Result) {
+    step();
+    yield;
+    return step();
+  }
+
+  it("runs although the work before it has thrown", async () => {
+    const pacer = new Pacer(systemClock);
+
+    await expect(pacer.runSteps(inTwoSteps(() => JSON.parse("[")))).rejects.toThrow(SyntaxError);
+    expect(await pacer.runSteps(inTwoSteps(() => "done"))).toBe("done");
+  });
+
+  it("pauses after a slice, and ends before the next such work begins", async () => {
+    const spendSlice = withSlices();
+    const pacer = new Pacer(systemClock);
+    const events: string[] = [];
+    const slowWork = (name: string) =>
+      inTwoSteps(() => {
+        spendSlice();
+        events.push(name);
+      });
+
+    setImmediate(() => events.push("turn"));
+    await Promise.all([pacer.runSteps(slowWork("first")), pacer.runSteps(slowWork("second"))]);
+
+    expect(events).toEqual(["first", "turn", "first", "second", "second"]);
+  });
+});

@@ -8,6 +8,7 @@ import {
   settled,
   useRoomCluster,
 } from "../../support/room-cluster.js";
+import { writeAfter } from "../../support/room-stores.js";
 
 const cluster = useRoomCluster();
 
@@ -208,6 +209,14 @@ describe("a room whose record is cut", () => {
     });
   });
 
+  it("is counted by the error of an export, which names 20 such rooms at most", async () => {
+    const store = await cluster().open();
+    for (let n = 0; n < 25; n++) await store.write(writeAfter(undefined, { room: `room:${n}`, record: "{" }));
+    const node = await cluster().start(notes());
+
+    await expect(on(node, exported)).rejects.toThrow(/lacks 25 .*(\n.*is damaged.*){20}$/);
+  });
+
   it.each<[string, (rooms: StoredRooms) => Promise<unknown>]>([
     ["restored", (rooms) => rooms.import(line("room:1", "restored"), { replace: true })],
     ["", (rooms) => rooms.erase("room:1")],
@@ -341,6 +350,21 @@ describe("export and import", () => {
 
     await pass(11_000);
     expect(ada.state).toMatchObject({ events: ["Ada enters", "Bo enters", "Bo leaves", "ring"] });
+  });
+
+  it("have one line for a room that the store lists on two pages", async () => {
+    const store = await cluster().open();
+    store.list = async ({ cursor }) =>
+      cursor === undefined
+        ? { names: ["room:1"], cursor: "second" }
+        : { names: ["room:1", "room:2"], cursor: undefined };
+    cluster().store = { name: "memory", rooms: async () => store };
+    const node = await cluster().start(notes());
+    for (const topic of ["room:1", "room:2"]) await call(node, "say", "hello", topic);
+
+    const lines = await on(node, exported);
+
+    expect(lines.map((text) => JSON.parse(text).topic)).toEqual(["room:1", "room:2"]);
   });
 
   it("give the rooms of an old backup their idle time anew", async () => {

@@ -122,6 +122,16 @@ describe("the record of a process", () => {
     }
   });
 
+  it("stays without a gap during a long task", async () => {
+    const node = await cluster().start(roomWithTask(forEver).room);
+    await startInAllRooms(node);
+
+    for (let elapsedMs = 0; elapsedMs < 15_000; elapsedMs += 100) {
+      await pass(100);
+      expect(await processRecords()).toHaveLength(1);
+    }
+  });
+
   it("is removed when the node stops", async () => {
     const node = await cluster().start(roomWithTask(forEver).room);
     await startInAllRooms(node);
