@@ -272,7 +272,11 @@ describe("a misconfigured client", () => {
 
   it("that uses long poll while it is off causes one log line", async () => {
     const { port, logger } = await watched();
-    for (let i = 0; i < 3; i++) expect((await ask(port, "/socket/longpoll?vsn=2.0.0")).status).toBe(404);
+    for (let i = 0; i < 3; i++)
+      expect(await ask(port, "/socket/longpoll?vsn=2.0.0")).toMatchObject({
+        status: 404,
+        body: expect.stringContaining("longpoll: true"),
+      });
     expect(logger.lines).toEqual([
       { level: "warn", message: "long poll is off", fields: { path: "/socket", fix: expect.any(String) } },
     ]);

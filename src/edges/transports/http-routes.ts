@@ -131,8 +131,8 @@ export class HttpRoutes {
     const mount = mounts.find((one) => isBelow(path, one));
 
     // A client with `longPollFallbackMs` repeats these requests until its page is reloaded.
-    if (path.endsWith("/longpoll") && mount !== undefined && mount.longpoll === undefined)
-      logger.warn("long poll is off", { path: mount.path, fix: LONG_POLL_FIX });
+    const lacksLongPoll = path.endsWith("/longpoll") && mount !== undefined && mount.longpoll === undefined;
+    if (lacksLongPoll) logger.warn("long poll is off", { path: mount.path, fix: LONG_POLL_FIX });
 
     const isBelowMount = mount !== undefined;
     const isRefused = isHandshake
@@ -143,7 +143,7 @@ export class HttpRoutes {
     const reason = "no socket at this path";
     const asked = path.slice(0, PATH_LOG_LENGTH);
     if (isHandshake) logger.warn("handshake refused", { reason, asked, fix: SOCKET_FIX });
-    return notFound(mounts);
+    return notFound(mounts, lacksLongPoll ? LONG_POLL_FIX : SOCKET_FIX);
   }
 
   /** Only local clients get details about the node. */
@@ -183,13 +183,13 @@ function isBelow(path: string, mount: Mount): boolean {
   return compilePath(mount.path)(pathOf(path.split("/").slice(0, depth).join("/"))) !== undefined;
 }
 
-function notFound(mounts: readonly Mount[]): HttpAnswer {
+function notFound(mounts: readonly Mount[], fix: string): HttpAnswer {
   const sockets = mounts.flatMap(({ path, websocket, longpoll }) =>
     [websocket, longpoll].flatMap((transport) => (transport ? [pathOf(path + transport.path)] : [])),
   );
   return {
     status: 404,
     headers: { "content-type": "text/plain; charset=utf-8" },
-    body: `Unknown path. Sockets: ${sockets.join(", ")}. Fix: ${SOCKET_FIX}.\n`,
+    body: `Unknown path. Sockets: ${sockets.join(", ")}. Fix: ${fix}.\n`,
   };
 }
