@@ -260,6 +260,7 @@ describe("the AI chat, on three nodes", () => {
     await askForRefund(first);
     await first.click("Approve");
     const { key } = await nextRefund();
+    expect(key, "a model may reuse its ids, so the key has the order").toMatch(/:17$/);
 
     // The task can move more than once, so only its latest attempt counts.
     await failAllNodes();

@@ -21,7 +21,7 @@ const toolsFor = (topic: string) => ({
     inputSchema: z.object({ order: z.string() }),
     needsApproval: true,
     execute: ({ order }, { toolCallId }) =>
-      refund(ownerOf(topic), order, `${topic}:${toolCallId}`),
+      refund(ownerOf(topic), order, `${topic}:${toolCallId}:${order}`),
   }),
 });
 
