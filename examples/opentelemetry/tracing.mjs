@@ -1,10 +1,21 @@
 import { tracingChannel } from "node:diagnostics_channel";
-import { context, propagation, SpanStatusCode, trace } from "@opentelemetry/api";
+import {
+  context,
+  DiagConsoleLogger,
+  DiagLogLevel,
+  diag,
+  propagation,
+  SpanStatusCode,
+  trace,
+} from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 
 /** Starts the tracer. Import this file before the application, and give it your span processors. */
 export function startTracing(spanProcessors) {
+  // By default, OpenTelemetry hides its errors, such as a 401 of the collector.
+  diag.setLogger(new DiagConsoleLogger(), DiagLogLevel.ERROR);
+
   const contextManager = new AsyncLocalStorageContextManager().enable();
   new NodeTracerProvider({ spanProcessors }).register({ contextManager });
   const tracer = trace.getTracer("simurgh");

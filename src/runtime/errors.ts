@@ -116,11 +116,16 @@ export function stackOf(thrown: unknown, causes = 3): string {
 }
 
 /** The error of a server that cannot listen. */
-export function bindFailed(port: number, host: string | undefined, cause: unknown): SimurghError {
+export function bindFailed(
+  port: number,
+  host: string | undefined,
+  cause: unknown,
+  whyTaken = "another program uses this port; stop it, or choose another port",
+): SimurghError {
   const what = `cannot listen on ${host ?? "*"}:${port}`;
   const { code, message = String(cause) } = Object(cause);
   const isTaken = code === "EADDRINUSE";
-  const why = isTaken ? "another program uses this port; stop it, or choose another port" : message;
+  const why = isTaken ? whyTaken : message;
   return new SimurghError("endpoint_bind_failed", `${what}: ${why}`, isTaken ? undefined : { cause });
 }
 

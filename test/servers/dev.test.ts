@@ -35,6 +35,7 @@ test("simurgh dev restarts the node after each change, also after an error", asy
   mkdirSync(join(folder, "volume"), { mode: 0 });
   symlinkSync(folder, join(folder, "link"));
   chmodSync(folder, 0o755);
+  for (let part = 0; part < 12; part++) mkdirSync(join(folder, `part-${part}`));
   mkdirSync(join(folder, "data"));
   chmodSync(join(folder, "data"), 0o777);
   const asUser = process.getuid?.() === 0 ? "setpriv --reuid=54321 --regid=54321 --clear-groups" : "";
@@ -55,6 +56,7 @@ test("simurgh dev restarts the node after each change, also after an error", asy
     await answers("one");
     save('export const text = "two";');
     await answers("two");
+    expect(dev.stderr).not.toContain("MaxListenersExceededWarning");
     save("export const text = ;");
     await dev.line("waiting for a change");
     save('export const text = "three";');

@@ -55,6 +55,7 @@ describe("a node at the limit of open files", () => {
     await until(() => node.stderr.includes("open files"), "the limit is logged");
     await expectServed(client, "hello");
     expect(node.stderr.match(/limit="open files"/g)).toHaveLength(1);
+    expect(node.stderr).toContain(`connectionsMax=${openFiles / 2}`);
     release();
     await until(async () => (await ask(port, "/ready")).status === 200, "the node accepts new connections");
   });

@@ -9,8 +9,8 @@ describe("the workers of node:cluster", () => {
     program?.child.kill("SIGTERM");
     await program?.ended;
   });
-  const start = async (engine: string) => {
-    program = startProgram(process.execPath, [fixture("workers-app.mjs"), String(await freePort()), engine]);
+  const start = async (...args: string[]) => {
+    program = startProgram(process.execPath, [fixture("workers-app.mjs"), String(await freePort()), ...args]);
     return program;
   };
   const warning = "the workers of node:cluster have separate rooms";
@@ -20,6 +20,12 @@ describe("the workers of node:cluster", () => {
     await until(() => running.stderr.split(" listening ").length > 2, "both workers listen");
     expect(running.stderr.split(warning)).toHaveLength(2);
     expect(running.stderr).toContain("discover: [gossip()]");
+  });
+
+  test("say why they cannot share a health port", async () => {
+    const running = await start("local", String(await freePort()));
+    await until(() => running.stderr.includes("endpoint_bind_failed"), "the second worker fails");
+    expect(running.stderr).toContain("workers cannot share a healthPort");
   });
 
   test("are connected by the mesh", async () => {

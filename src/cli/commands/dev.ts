@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { lstatSync, readdirSync, watch } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Command } from "commander";
@@ -69,6 +69,9 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
  */
 function changeIn(root: string): Promise<false> {
   const change = new AbortController();
+  // Each folder adds a listener.
+  setMaxListeners(0, change.signal);
+
   return new Promise((resolve) => {
     const add = (folder: string, isNew: boolean) => {
       try {

@@ -6,6 +6,7 @@ import type { Address } from "../../contracts/network.js";
 import { bindFailed, stackOf } from "../../runtime/errors.js";
 import type { HttpAnswer } from "../../runtime/http-answer.js";
 import { healthThread } from "./health-thread.js";
+import { whyHealthPortIsTaken } from "./workers.js";
 
 interface NumberedRequest extends RelayedRequest {
   readonly id: number;
@@ -80,7 +81,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
     const [listening] = await once(launched, "message");
     if (typeof listening !== "number") {
       await launched.terminate();
-      throw bindFailed(port, host, listening);
+      throw bindFailed(port, host, listening, whyHealthPortIsTaken());
     }
 
     launched.unref();

@@ -14,3 +14,9 @@ export function warnSeparateWorkers(logger: Logger): void {
   if (worker !== undefined && worker.id > 1)
     logger.warn("the workers of node:cluster have separate rooms", { worker: worker.id, fix });
 }
+
+/** Undefined unless this process is such a worker. */
+export function whyHealthPortIsTaken(): string | undefined {
+  if (!cluster.isWorker) return undefined;
+  return "workers cannot share a healthPort; give each its own, with pm2 by adding Number(process.env.NODE_APP_INSTANCE)";
+}

@@ -32,9 +32,10 @@ export class NodeServer implements HttpServer {
     });
 
     this.#server.maxConnections = connectionsMax;
-    const fix = "raise the number of open files that the process may have (ulimit -n)";
+    const fix =
+      "raise the number of open files that the process may have (ulimit -n); up to 256 of them are reserved";
     this.#server.on("drop", () => {
-      core.guards.reports.exceeded("open files", { fix });
+      core.guards.reports.exceeded("open files", { connectionsMax, fix });
     });
 
     this.#http = new NodeHttp(this.#server, core, app, true);

@@ -2,7 +2,7 @@ import { reconnectPauseMs } from "../../../core/shared/backoff.js";
 import { SimurghError } from "../../../runtime/errors.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import type { BrokerTiming } from "../broker-options.js";
-import { reasonOf } from "../connect-error.js";
+import { plainReasonOf, reasonOf } from "../connect-error.js";
 import type { BrokerDriver, BrokerLink, BrokerLinkHandler, BrokerMessage, LinkHost } from "../driver.js";
 import { type Candidate, prepareCandidate, stoppedError } from "./candidate.js";
 import { Handover } from "./handover.js";
@@ -93,7 +93,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
       } catch (error) {
         if (this.#closed.signal.aborted || isRefusal(error)) throw error;
         if (clock.monotonic() >= deadlineMs) {
-          const message = `no ${this.#driver.engine} within ${startTimeoutMs} ms: ${reasonOf(error)}`;
+          const message = `no ${this.#driver.engine} within ${startTimeoutMs} ms (timing.startTimeoutMs): ${plainReasonOf(error)}`;
           throw new SimurghError("engine_unreachable", message, { cause: error });
         }
         this.#logUnreachable(error);
