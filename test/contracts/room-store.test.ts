@@ -107,6 +107,30 @@ describe("the cases", () => {
     for (const { run } of roomStoreCases(open)) await run();
   });
 
+  it("fail for a store that keeps the last entry of a removed room", async () => {
+    const open: OpenRoomStores = async (count, logMs) => {
+      const stores = await opener(memoryStore)(count, logMs);
+      let kept: string[] = [];
+
+      for (const store of stores) {
+        const log = store.log.bind(store);
+        const remove = store.remove.bind(store);
+
+        store.log = async (room, after) => [...kept, ...(await log(room, after))];
+        store.remove = async (room, tag) => {
+          kept = (await log(room, 0)).slice(-1);
+          return remove(room, tag);
+        };
+      }
+      return stores;
+    };
+
+    const erasing = roomStoreCases(open).find(({ name }) =>
+      name.includes("erases the entries of a room that was removed"),
+    );
+    await expect(erasing?.run()).rejects.toThrow("versions that the log still has");
+  });
+
   it.each(Object.entries(faults))("fail for a store that %s", async (_name, fault) => {
     const spoil = (store: RoomStore) =>
       new Proxy(store, {

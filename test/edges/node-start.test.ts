@@ -1,9 +1,13 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { NodeServer } from "../../src/edges/transports/node-server.js";
 import { createEndpoint } from "../../src/index.js";
+import { StoreAwayError } from "../../src/runtime/errors.js";
+import { openStores } from "../../src/runtime/open-stores.js";
+import { FakeClock } from "../support/fake-clock.js";
 import { ask, freePort } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
+import { MemoryLogger, turn } from "../support/node.js";
 import { fixture } from "../support/program.js";
+import { systemParts } from "../support/pubsub-engines.js";
 import { deferred, until } from "../support/wait.js";
 
 const host = "127.0.0.1";
@@ -54,5 +58,52 @@ describe("a node that starts", () => {
     const { healthPort = 0 } = await endpoint.listen({ host, port: 0, healthPort: 0 });
 
     expect((await ask(healthPort, "/ready")).status).toBe(200);
+  });
+});
+
+describe("a node that waits for its store", () => {
+  const away = (reason: string) => new StoreAwayError(reason, undefined);
+
+  /** The store fails with each of the errors in turn, and then opens. */
+  async function openAfter(errors: Error[], limitMs = 60_000) {
+    const clock = new FakeClock();
+    const logger = new MemoryLogger();
+    const warn = vi.spyOn(logger, "warn");
+    const onWaiting = vi.fn();
+    const closeStore = vi.fn(async () => {});
+    const openStore = async () => {
+      if (errors.length > 0) throw errors.shift();
+    };
+
+    const random = { ...systemParts.random, fraction: () => 0.5 };
+    const context = { clock, random, logger, wait: { limitMs, onWaiting }, isStarting: () => true };
+    const opened = openStores([{ openStore, closeStore }], context).catch((cause: unknown) => cause);
+    await turn();
+    await clock.advance(60_000, turn);
+    return { failure: await opened, warn, onWaiting, closeStore };
+  }
+
+  test("reports the wait once, and logs it again only for another reason", async () => {
+    const { warn, onWaiting } = await openAfter(["refused", "refused", "loading", "loading"].map(away));
+
+    expect(onWaiting).toHaveBeenCalledOnce();
+    expect(warn.mock.calls).toEqual([
+      ["waiting for the store", { reason: "refused", limitS: 60 }],
+      ["waiting for the store", { reason: "loading", limitS: 60 }],
+    ]);
+  });
+
+  test("closes the store after each failed attempt", async () => {
+    const { failure, closeStore } = await openAfter([away("refused"), away("refused")]);
+
+    expect(failure).toBeUndefined();
+    expect(closeStore).toHaveBeenCalledTimes(2);
+  });
+
+  test("gives up at its time limit", async () => {
+    const refused = away("refused");
+    const { failure } = await openAfter([refused, refused, refused], 1);
+
+    expect(failure).toBe(refused);
   });
 });

@@ -64,6 +64,20 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("what the postgres engin
     expect(rows).toEqual([{ polls: "00:00:00.02" }]);
   });
 
+  it("no further notification or ping for a backlog that takes many reads", async () => {
+    const { admin, startNode } = await startCluster();
+    const [a, b] = [await startNode(atRest), await startNode(atRest)];
+    await send(a, b, "before");
+
+    await admin.query(`select pg_advisory_xact_lock('simurgh.engine_a'::regclass::oid::int, 0);
+      insert into simurgh.engine_a (n, at, busy_until, table_since, table_bytes, cluster, sender, data)
+      select n + step, at - interval '1 s', at, table_since, table_bytes, 'another cluster', sender, ''
+      from (select * from simurgh.engine_a order by n desc limit 1) newest, generate_series(1, 40000) step`);
+    await send(a, b, "after");
+
+    expect(b.texts(TOPIC)).toEqual(["before", "after"]);
+  });
+
   it("tables of a limited size, and no WAL for their content, also beside a long transaction", async () => {
     const { startNode, openSession, select } = await startCluster();
     const a = await startNode();

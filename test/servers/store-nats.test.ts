@@ -1,3 +1,4 @@
+import { connect } from "@nats-io/transport-node";
 import { natsStore } from "simurgh/nats";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -30,6 +31,27 @@ describe.skipIf(natsServer.missing)("the room store in JetStream", () => {
   afterAll(() => server.end());
 
   it.each(roomStoreCases(openerOf((prefix) => storeAt([server], prefix))))("$name", ({ run }) => run());
+
+  it("reads a long log in batches if the server limits their size", async () => {
+    const limited = await startNats(
+      natsServer,
+      "jetstream { store_dir: data, limits { max_request_batch: 20 } }",
+    );
+    onTestFinished(() => limited.end());
+    const rooms = await openRooms(storeAt([limited]));
+    const writes = [writeAfter()];
+    while (writes.length < 200) writes.push(writeAfter(writes.at(-1)));
+    for (const write of writes) await rooms.write(write);
+
+    const observer = await connect({ servers: `127.0.0.1:${limited.port}` });
+    onTestFinished(() => observer.close());
+    const singleReads = observer.subscribe("$JS.API.STREAM.MSG.GET.*");
+    await observer.flush();
+
+    expect(await rooms.log("room:1", 0)).toEqual(writes.map(({ entry }) => entry));
+    await observer.flush();
+    expect(singleReads.getReceived()).toBeLessThan(50);
+  });
 
   it("finds a room whose time was put off, with one marker however many nodes look", async () => {
     const store = storeAt([server], "postponed");

@@ -3,9 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installSql, postgres, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { reportFinding } from "../../src/edges/postgres/connection/findings.js";
 import { Pool } from "../../src/edges/postgres/connection/pool.js";
 import { systemClock } from "../../src/edges/system/clock.js";
 import { Authority } from "../support/certificates.js";
+import { FakeClock } from "../support/fake-clock.js";
 import { faultyPostgres } from "../support/faulty-servers.js";
 import { freePort } from "../support/http.js";
 import { startNotesNode, startUser } from "../support/notes-app.js";
@@ -159,6 +161,29 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
 
     const lists = await Promise.all(Array.from({ length: 20 }, () => rooms.due(0, 1, 10)));
     expect(lists.flat()).toEqual([]);
+  });
+
+  it("gives up its connections after a reconnect of the engine only if a query has waited for a second", async () => {
+    const { url } = await newDatabase();
+    const dropped = new AbortController();
+    onTestFinished(() => dropped.abort());
+
+    const access = { url, client: undefined };
+    const clock = new FakeClock();
+    const reasons: string[] = [];
+    const pool = await Pool.create(access, clock, dropped.signal, (reason) => reasons.push(reason));
+    await pool.query("select 1");
+    clock.pass(5_000);
+
+    const waiting = pool.query("select 1");
+    clock.pass(999);
+    reportFinding(access, "back");
+    expect(reasons).toEqual([]);
+
+    clock.pass(1);
+    reportFinding(access, "back");
+    expect(reasons).toEqual(["the database answers only on new connections"]);
+    await waiting;
   });
 
   it("reports a full database if it has no connection to share", async () => {

@@ -8,8 +8,11 @@ const topics = Array.from({ length: 20 }, (_, at) => `chat:${at}`);
 
 /** Linked nodes whose frames arrive within a tick. */
 class Nodes {
+  /** The frames of this topic wait until it is unset. */
+  slowTopic: string | undefined;
   readonly #running = new Map<string, TopicCopies>();
   readonly #inTransit: (() => void)[] = [];
+  readonly #held: (() => void)[] = [];
   #nowMs = 0;
   #epochs = 0;
 
@@ -23,7 +26,8 @@ class Nodes {
         isSearching: () => false,
         subscribed: () => [],
         send: (peer, topic, frame) => {
-          this.#inTransit.push(() => this.#running.get(peer)?.onFrame(name, topic, frame));
+          const queue = topic === this.slowTopic ? this.#held : this.#inTransit;
+          queue.push(() => this.#running.get(peer)?.onFrame(name, topic, frame));
         },
         deliver: () => {},
         missed: (topic) => expect.fail(`${name} has missed messages of ${topic}`),
@@ -45,6 +49,8 @@ class Nodes {
   }
 
   pass(durationMs: number): void {
+    if (this.slowTopic === undefined) this.#inTransit.push(...this.#held.splice(0));
+
     for (let passedMs = 0; passedMs < durationMs; passedMs += tickMs) {
       this.#nowMs += tickMs;
       for (const node of this.#running.values()) node.tick();
@@ -89,5 +95,24 @@ describe("when the nodes go that confirmed the last message of a quiet topic", (
     const added = nodes.start("e");
     nodes.pass(2_000);
     expect(added.isReady).toBe(true);
+  });
+});
+
+describe("a second node", () => {
+  it("is not ready until it has the recent history of a topic without clients", () => {
+    const nodes = new Nodes();
+    const first = nodes.start("a");
+    nodes.pass(10_000);
+    first.publish("chat:1", { id: "only", data: new Uint8Array(1) }, () => {});
+    nodes.pass(1_000);
+
+    nodes.slowTopic = "chat:1";
+    const second = nodes.start("b");
+    nodes.pass(2_000);
+    expect(second.isReady).toBe(false);
+
+    nodes.slowTopic = undefined;
+    nodes.pass(2_000);
+    expect(second.isReady).toBe(true);
   });
 });

@@ -80,6 +80,21 @@ describe("a member", () => {
     expect(bob.state).toMatchObject({ log: ["+Ada", "+Bob", "-Ada"], members: ["Bob"] });
   });
 
+  it("leaves although its node could not store the disconnect for minutes", async () => {
+    let leaves = 0;
+    const node = await cluster().start(table({ idleMs: 600_000, onLeave: () => void leaves++ }));
+    const ada = await node.join("room:1");
+
+    node.writeFault = (write, passOn) =>
+      write.room === "room:1" ? Promise.reject(new Error("away")) : passOn();
+    ada.terminate();
+    await pass(150_000);
+    node.writeFault = undefined;
+    await pass(30_000);
+
+    expect(leaves).toBe(1);
+  });
+
   it("stays connected if one of its two tabs at a node closes", async () => {
     const node = await cluster().start(table());
     const [first, second] = [await node.join("room:1"), await node.join("room:1")];

@@ -2,6 +2,8 @@ import { channel, error } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
+import { FakeClock } from "../../support/fake-clock.js";
+import { MemoryLogger } from "../../support/node.js";
 import {
   delay,
   pass,
@@ -285,5 +287,33 @@ describe("pushes that wait behind an action", () => {
     await pass(100);
 
     expect(await settled(burst(await node.join("room:1")))).toEqual(["ok", "ok", "ok", "room busy"]);
+  });
+});
+
+describe("the first reads of rooms", () => {
+  const memoryOf = (bytesMax: number) => new RoomMemory(bytesMax, new FakeClock(), new MemoryLogger());
+
+  it.each([
+    [4, 1_000_000],
+    [10, 80_000_000],
+  ])("run %i at a time with %i bytes, in each rush", async (readsMax, bytesMax) => {
+    const memory = memoryOf(bytesMax);
+
+    for (let rush = 0; rush < 2; rush++) {
+      const read = vi.fn(() => delay(100));
+      const loads = Array.from({ length: 30 }, () => memory.loadState(read));
+      await pass(50);
+      expect(read).toHaveBeenCalledTimes(readsMax);
+
+      expect(await settled(Promise.all(loads))).not.toContain(false);
+    }
+  });
+
+  it("are refused if the reads before them have filled the memory", async () => {
+    const memory = memoryOf(1_000_000);
+    const read = () => delay(100).then(() => memory.hold(1_250_000));
+    const loads = Array.from({ length: 6 }, () => memory.loadState(read));
+
+    expect(await settled(Promise.all(loads))).toEqual([true, true, true, true, false, false]);
   });
 });

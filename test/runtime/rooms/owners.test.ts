@@ -1,8 +1,9 @@
-import { memoryStore } from "simurgh";
-import { describe, expect, it, vi } from "vitest";
+import { channel, memoryStore } from "simurgh";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { rankNodes } from "../../../src/core/rooms/ranking.js";
+import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
 import { counter } from "../../support/room-apps.js";
-import { delay, pass, type RoomNode, settled, turn, useRoomCluster } from "../../support/room-cluster.js";
+import { delay, pass, RoomNode, settled, turn, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -155,5 +156,89 @@ describe("a commit while actions keep arriving", () => {
 
   it("waits at most 5 ms", async () => {
     expect(await commitsFor(20, 1)).toBeGreaterThanOrEqual(4);
+  });
+});
+
+describe("a node that is told to drain while it starts", () => {
+  it("becomes the owner of no room", async () => {
+    const running = await cluster().start(counter);
+    const leaving = new RoomNode(cluster(), "n2", counter, {});
+    cluster().nodes.push(leaving);
+
+    const started = leaving.core.start();
+    while (!leaving.topics.has("phx_rooms")) await pass(1);
+    void leaving.endpoint.drain();
+    await expect(settled(started)).rejects.toThrow("the endpoint is draining");
+    await pass(10);
+
+    const [topic = ""] = topicsOwnedBy(leaving);
+    const writesBefore = leaving.writes;
+    expect((await settled(running.endpoint.room(topic).call("add"))).status).toBe("ok");
+    expect(leaving.writes).toBe(writesBefore);
+  });
+});
+
+describe("an action for the owner on another node", () => {
+  it("waits until its node can hear the reply", async () => {
+    const [owner, second] = await cluster().startThree(counter);
+    const [topic = ""] = topicsOwnedBy(owner);
+    const ada = await owner.join(topic);
+    second.subscribeMs = 100;
+
+    const room = second.endpoint.room(topic);
+    const first = room.call("add");
+    await pass(20);
+    const next = room.call("add");
+    await pass(50);
+    expect(ada.state).toMatchObject({ count: 0 });
+
+    const replies = await settled(Promise.all([first, next]), 100);
+    expect(replies.map(({ response }) => response)).toEqual([{ count: 1 }, { count: 2 }]);
+  });
+
+  it("is not sent while its node has no memory to read the room", async () => {
+    const [owner, second] = await cluster().startThree(counter);
+    const [topic = ""] = topicsOwnedBy(owner);
+    const ada = await owner.join(topic);
+    const loadState = vi.spyOn(RoomMemory.prototype, "loadState").mockResolvedValue(false);
+    onTestFinished(() => loadState.mockRestore());
+
+    const reply = second.endpoint.room(topic).call("add");
+    await pass(50);
+    expect(ada.state).toMatchObject({ count: 0 });
+
+    loadState.mockRestore();
+    expect((await settled(reply)).response).toEqual({ count: 1 });
+  });
+});
+
+describe("the timer of a closed room", () => {
+  it("fires in time behind an overdue room of another node", async () => {
+    const rung: string[] = [];
+    const bell = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .timer("ring", (room) => void rung.push(room.topic))
+      .action("wind", (room) => room.after(30_000, "ring"));
+    const [owner, stuck] = await cluster().startThree(bell);
+    const [topic = ""] = topicsOwnedBy(owner);
+
+    for (const earlier of topicsOwnedBy(stuck)) await settled(stuck.endpoint.room(earlier).call("wind"));
+    await settled(owner.endpoint.room(topic).call("wind"));
+    stuck.storeAccess = "fails";
+    await pass(30_050);
+
+    expect(rung).toContain(topic);
+  });
+});
+
+describe("a node that no longer uses a room", () => {
+  it("stops listening to its commits", async () => {
+    const node = await cluster().start(counter);
+    await settled(node.endpoint.room("room:1").call("add"));
+    expect(node.topics).toContain("phx_room:room:1");
+
+    await pass(15_000);
+    expect(node.topics).not.toContain("phx_room:room:1");
   });
 });

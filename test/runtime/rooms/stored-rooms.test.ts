@@ -1,4 +1,4 @@
-import { channel, type ImportInput, memoryStore, type StoredRooms } from "simurgh";
+import { channel, type ImportInput, memoryStore, type RoomStore, type StoredRooms } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import {
   forEver,
@@ -434,5 +434,26 @@ describe("export and import", () => {
     const { failures } = await on(node, (rooms) => rooms.import(input));
     expect(failures).toEqual([{ line: 1, reason: expect.stringContaining(reason) }]);
     expect(await on(node, exported)).toEqual([]);
+  });
+});
+
+describe("a list of rooms", () => {
+  async function startWithList(list: NonNullable<RoomStore["list"]>) {
+    const rooms = Object.assign(await cluster().open(), { list });
+    return cluster().start(notes(), { store: { name: "memory", rooms: async () => rooms } });
+  }
+
+  it("reports a room once if the store does not know its name", async () => {
+    const node = await startWithList(async () => ({ names: [], unnamed: 1, cursor: undefined }));
+
+    expect((await on(node, (rooms) => rooms.list("room:*"))).unreadable).toHaveLength(1);
+  });
+
+  it("says so if the store refuses the cursor", async () => {
+    const node = await startWithList(() => Promise.reject(new RangeError("unknown")));
+
+    await expect(on(node, (rooms) => rooms.list("room:*", { cursor: "0.YQ" }))).rejects.toThrow(
+      "the cursor is not from a list of this store",
+    );
   });
 });
