@@ -14,16 +14,19 @@ function explain(): void {
 // Development servers load this module again after each change.
 if (!process.listeners("exit").some(({ name }) => name === explain.name)) process.once("exit", explain);
 
-/** It checks at each attempt, because a server that only renders a page never connects. */
-class CheckedWebSocket extends WebSocket {
-  constructor(url: string, protocols?: string[]) {
-    if (isWsBroken()) throw new Error(`${BROKEN_WS.message}: ${BROKEN_WS.fix}`);
-    super(url, protocols);
+/** It fails only when the client connects, which a server that renders a page never does. */
+class BrokenWebSocket {
+  constructor() {
+    throw new Error(`${BROKEN_WS.message}: ${BROKEN_WS.fix}`);
   }
 }
 
 /** `connect` for Node, which has no `WebSocket` before version 22. */
 export const connect: typeof connectByDefault = (url, options) => {
   if (/^\/\w/.test(url) && !("location" in globalThis)) path = url;
-  return createClient(url, options ?? {}, globalThis.WebSocket ?? CheckedWebSocket);
+  return createClient(
+    url,
+    options ?? {},
+    globalThis.WebSocket ?? (isWsBroken() ? BrokenWebSocket : WebSocket),
+  );
 };

@@ -80,6 +80,7 @@ export async function startNode(
   });
   onListening?.(listening);
 
+  // A program that throws at once is never reported as ready.
   const started = watchStart();
   await Promise.race([started, nextTurn()]);
 
