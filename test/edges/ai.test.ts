@@ -315,6 +315,33 @@ describe("withAnswers", () => {
     ]);
   });
 
+  it("drops a tool call whose input is half written when the user stops", async () => {
+    const { raw, stored, answer } = await start();
+    const parts = async () => (await stored()).messages[1]?.parts;
+    await raw.push("chat_ask", question);
+    await answer([
+      ...saying("Wait"),
+      { type: "tool-input-start", toolCallId: "c", toolName: "find" },
+      { type: "tool-input-delta", toolCallId: "c", inputTextDelta: '{"city":"Ro' },
+    ]);
+    await eventually(parts).toMatchObject([{ text: "Wait" }, { state: "input-streaming" }]);
+
+    await raw.push("chat_stop", { questionId: question.id });
+
+    expect(await parts()).toMatchObject([{ text: "Wait", state: "done" }]);
+  });
+
+  it("keeps no answer that is stopped before its first word", async () => {
+    const { raw, stored, answer } = await start();
+    await raw.push("chat_ask", question);
+    await answer([{ type: "start-step" }, { type: "text-start", id: "t" }]);
+    await eventually(async () => textsOf((await stored()).messages)).toEqual(["A", ""]);
+
+    await raw.push("chat_stop", { questionId: question.id });
+
+    expect(await stored()).toMatchObject({ answer: "stopped", messages: [question] });
+  });
+
   it("names what is wrong with its arguments", () => {
     const options = { readUIMessageStream, answer: () => new ReadableStream() };
 

@@ -36,6 +36,30 @@ describe("the start of a mesh node", () => {
     expect(await Promise.all(starting)).toEqual([["b"], ["a"]]);
   });
 
+  it.each(["before", "after"])("does not dial a peer that was disconnected %s the stop", async (when) => {
+    const a = await startNode("a");
+    const b = await startNode("b", { peers: [`a@${a.address}`] });
+    await untilMeshed([a, b]);
+
+    if (when === "before") b.mesh.disconnect("a");
+    await b.mesh.stop();
+    if (when === "after") b.mesh.disconnect("a");
+    await b.restart();
+
+    expect(b.mesh.peers()).toEqual([]);
+  });
+
+  it("dials a peer that was added while the node was stopped", async () => {
+    const [a, b] = [await startNode("a"), await startNode("b")];
+    await b.mesh.stop();
+
+    b.mesh.connect(a.address);
+    await b.restart();
+
+    expect(b.mesh.peers()).toHaveLength(1);
+    await untilMeshed([a, b]);
+  });
+
   it("can be repeated after a stop", async () => {
     const a = await startNode("a", { timing: quick });
     const b = await startNode("b", { timing: quick, peers: [a.address] });

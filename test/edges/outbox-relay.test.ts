@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { OutboxMessage } from "../../src/contracts/outbox-relay.js";
 import { Cursor } from "../../src/edges/postgres/outbox/cursor.js";
 import { postgres } from "../../src/edges/postgres/outbox/relay.js";
@@ -101,6 +101,44 @@ it("a refused connection is closed, and a password that is a function is used wi
   expect(clients).toMatchObject([{ password }]);
   await relay.stop();
   refusal = undefined;
+});
+
+it("a standby that has failed reports no recovery while it leaves the messages to others", async () => {
+  const clock = new FakeClock();
+  const logger = { ...silentLogger, info: vi.fn(), error: vi.fn() };
+  const nextLook = () =>
+    until(() => {
+      if (pending.length === 0) clock.pass(500);
+      return pending.shift();
+    }, "the relay looks for messages");
+
+  const relay = postgres({ url: "postgresql://u@127.0.0.1/d" });
+  onTestFinished(() => {
+    refusal = undefined;
+    const stopped = relay.stop();
+    clock.pass(5_000);
+    return stopped;
+  });
+
+  refusal = new Error("away");
+  await relay.start({
+    nodeName: "b",
+    clock,
+    logger,
+    batchMax: 1,
+    nodes: () => ["a"],
+    send: async () => undefined,
+  });
+  await until(() => logger.error.mock.calls.length > 0, "the failure is logged");
+  refusal = undefined;
+
+  (await nextLook()).answer({ rows: [{ start: "0", age: "0.1" }] });
+  const secondLook = await nextLook();
+  expect(logger.info).not.toHaveBeenCalled();
+
+  secondLook.answer({ rows: [{ start: "0", age: null }] });
+  await until(() => logger.info.mock.calls.length > 0, "the outbox is found empty");
+  expect(logger.info.mock.calls).toEqual([["outbox relayed again"]]);
 });
 
 it("a message that passes a failed one of its topic is reported", async () => {

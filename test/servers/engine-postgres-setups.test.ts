@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { installSql, postgresStore } from "../../src/postgres.js";
+import { installSql, postgresEngine, postgresStore } from "../../src/postgres.js";
 import { freePort } from "../support/http.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { copyServer, pgDump, psql } from "../support/postgres.js";
@@ -281,4 +281,9 @@ describe.skipIf(missing)("the postgres engine", () => {
       expect(b.texts(TOPIC)).toEqual(["new"]);
     },
   );
+});
+
+it.each(["connectTimeoutMs", "startTimeoutMs"])("the postgres engine reads and checks timing.%s", (name) => {
+  expect(() => postgresEngine({ timing: { [name]: 100 } })).not.toThrow();
+  expect(() => postgresEngine({ timing: { [name]: -1 } })).toThrow(name);
 });

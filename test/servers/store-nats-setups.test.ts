@@ -168,6 +168,25 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     expect(leaf.output).not.toMatch(/maximum payload|connection closed/i);
   });
 
+  it("fails to erase a topic if the stream denies purges", async () => {
+    const server = await start(jetStream);
+    const { endpoint, port } = await startNotesNode(storeAt(server));
+    await (await startUser(port)).say("secret");
+
+    const { config } = await askJetStream<{ config: object }>(server, "STREAM.INFO.simurgh_history");
+    await askJetStream(server, "STREAM.UPDATE.simurgh_history", { ...config, deny_purge: true });
+
+    await expect(endpoint.storedRooms.erase("chat:1")).rejects.toThrow(/purge/);
+  });
+
+  it("keeps a record of the largest size that it states for a small max_payload", async () => {
+    const rooms = await openRooms(storeAt(await start(`${jetStream}\nmax_payload: 20000`)));
+    const record = "1".repeat(rooms.recordBytesMax ?? expect.fail("the store states no limit"));
+
+    expect(await rooms.write(writeAfter(undefined, { record }))).toBe(true);
+    expect((await rooms.read("room:1")).record).toBe(record);
+  });
+
   it("downloads neither all names nor the records for a page", async () => {
     const server = await start(jetStream);
     const relay = await Relay.start(`127.0.0.1:${server.port}`);

@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import * as current from "../../src/index.js";
 import { startFleet } from "../support/fleet.js";
 import { freePort } from "../support/http.js";
-import { createDatabase } from "../support/postgres.js";
+import { createDatabase, pgDump } from "../support/postgres.js";
 import { fixture, main, runSimurgh, startProgram } from "../support/program.js";
 import { loadRelease, type ReleaseWithStores } from "../support/releases.js";
 import { until } from "../support/wait.js";
@@ -145,6 +145,15 @@ it("a cluster runs its tasks at once in a backup that was made while it ran", as
   await node.begin(1);
   await until(() => node.tasks() > 0, "the task has run");
   expect(node.output()).not.toContain("another cluster");
+});
+
+it("simurgh restored fails for a mistyped schema, and does not create it", async () => {
+  const postgres = await onPostgres();
+
+  const result = await runSimurgh(["restored", "--schema", "mistyped"], postgres);
+
+  expect(result).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("simurgh postgres") });
+  expect(await pgDump(postgres.DATABASE_URL)).not.toContain("mistyped");
 });
 
 it("a node of 0.3.0 goes on serving rooms beside a younger node with another store", async () => {

@@ -394,3 +394,15 @@ describe("what follows actions", () => {
     },
   );
 });
+
+it("an action waits for an earlier handler that has the name of an internal action", async () => {
+  const slowCount = list.on("count", async (ch) => {
+    await delay(100);
+    return ch.call("count");
+  });
+  const ada = await (await cluster().start(slowCount)).join("room:1");
+
+  const replies = await settled(Promise.all([ada.push("count"), ada.push("add", { item: 1 })]));
+
+  expect(countsOf(replies)).toEqual([0, 1]);
+});

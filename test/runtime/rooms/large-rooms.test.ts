@@ -595,3 +595,27 @@ describe("the notice of a commit during which a node of 0.3.0 appears", () => {
     expect(notices.map(([, name]) => name)).toEqual([event]);
   });
 });
+
+it("a change of many objects with the key `from` reaches the clients of other nodes at once", async () => {
+  const arrows = Array.from({ length: 15_000 }, (_, from) => ({ from, to: from + 1 }));
+  const diagram = channel()
+    .state(() => ({ background: "x".repeat(500_000), arrows: [] as typeof arrows }))
+    .join(() => {})
+    .action("clear", (room) => {
+      room.state.arrows = [];
+    })
+    .action("draw", (room) => {
+      room.state.arrows = arrows;
+    })
+    .view((state) => ({ count: state.arrows.length }));
+  const nodes = await cluster().startThree(diagram, { rooms: { stateBytesMax: 1_000_000 } });
+  const [ada, bob] = [await nodes[0].join(topic), await nodes[1].join(topic, "Bob")];
+  await ada.ask("clear");
+  await pass(2_000);
+
+  expect(await ada.ask("draw")).toMatchObject(OK);
+  await pass(200);
+
+  expect([ada.state, bob.state]).toEqual([{ count: 15_000 }, { count: 15_000 }]);
+  expect(nodes.flatMap(({ log }) => log)).toEqual([]);
+});

@@ -1,7 +1,8 @@
 import { channel, error, socket } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { pass, type RoomClient, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { deferred } from "../../support/wait.js";
 
 const cluster = useRoomCluster();
 
@@ -60,6 +61,31 @@ describe("a member", () => {
     const first = { log: ["+Ada"], me: "Ada", members: ["Ada"] };
     expect(tabs.map((tab) => tab.payloads("room_state")[0]?.state)).toEqual([first, first, first]);
     expect((await tabs[2]?.ask("who"))?.response).toEqual({ caller: "Ada", isListed: true });
+  });
+
+  it("does not enter for a tab that has closed while it waited behind a refused one", async () => {
+    const enter = vi.fn(() => error({ reason: "table is full" }));
+    const full = channel()
+      .state(() => ({ isOpen: false }))
+      .join(() => {})
+      .enter(enter)
+      .action("open", (room) => {
+        room.state.isOpen = true;
+      });
+    const node = await cluster().start(full);
+    await settled(node.endpoint.room("room:1").call("open"));
+    const tabs = [await node.connect("room:1"), await node.connect("room:1")];
+
+    const storeAnswers = deferred();
+    node.writeFault = (_write, passOn) => storeAnswers.promise.then(passOn);
+    for (const tab of tabs) void tab.push("phx_join");
+    await pass(100);
+    for (const tab of tabs) tab.terminate();
+    await pass(10);
+    storeAnswers.resolve();
+    await pass(1_000);
+
+    expect(enter).toHaveBeenCalledOnce();
   });
 
   it("leaves when its last tab has been closed for the waiting time", async () => {

@@ -1,5 +1,8 @@
 import { channel, type ImportInput, memoryStore, type RoomStore, type StoredRooms } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
+import { systemRandom } from "../../../src/edges/system/random.js";
+import { leaveNote } from "../../../src/runtime/rooms/admin/notes.js";
+import { Ids } from "../../../src/runtime/rooms/room-context.js";
 import {
   forEver,
   pass,
@@ -9,6 +12,7 @@ import {
   useRoomCluster,
 } from "../../support/room-cluster.js";
 import { writeAfter } from "../../support/room-stores.js";
+import { deferred } from "../../support/wait.js";
 
 const cluster = useRoomCluster();
 
@@ -455,5 +459,30 @@ describe("a list of rooms", () => {
     await expect(on(node, (rooms) => rooms.list("room:*", { cursor: "0.YQ" }))).rejects.toThrow(
       "the cursor is not from a list of this store",
     );
+  });
+});
+
+describe("a note that a command leaves for the nodes", () => {
+  it("belongs to the node that took it for 15 s, and then passes to another", async () => {
+    const first = await cluster().start(notes());
+    const store = await cluster().open();
+    const note = await leaveNote({ store, ids: new Ids(systemRandom) }, "eraseHistory", "room:1", Date.now());
+
+    const taken = deferred();
+    first.writeFault = (write, passOn) =>
+      passOn().finally(() => {
+        if (write.room !== note) return;
+        first.kill();
+        taken.resolve();
+      });
+    await settled(taken.promise);
+    const takenAtMs = Date.now();
+
+    await cluster().start(notes());
+    await pass(takenAtMs + 14_900 - Date.now());
+    expect((await store.read(note)).record).toBeDefined();
+
+    await pass(5_000);
+    expect((await store.read(note)).record).toBeUndefined();
   });
 });
