@@ -23,8 +23,9 @@ async function startNode(url: string) {
 }
 
 async function play({ port }: { port: number }, user: string) {
-  const token = () => phoenixToken({ secret, salt: "user" }).sign(user);
-  const client = connect(`ws://127.0.0.1:${port}/players`, { token });
+  // With a new token, a revoked user could return before anybody has seen them leave.
+  const token = phoenixToken({ secret, salt: "user" }).sign(user);
+  const client = connect(`ws://127.0.0.1:${port}/players`, { token: () => token });
   onTestFinished(() => client.disconnect());
 
   const game = client.channel("game:1");
