@@ -50,6 +50,7 @@ import { readOptions } from "./options/read-options.js";
 import type { RoomOptions } from "./options/room-options.js";
 import { outboxHost } from "./outbox-host.js";
 import { Pacer } from "./pacer.js";
+import { pauseWhile } from "./pause.js";
 import { NodePresence } from "./presence/node-presence.js";
 import { definitionOf, type PresenceDefinition } from "./presence/presence.js";
 import type { TrackerContext } from "./presence/tracker.js";
@@ -59,9 +60,6 @@ import type { Connection } from "./session/connection.js";
 import { startLivenessChecks } from "./session/liveness.js";
 import type { AnySocket } from "./socket-definition.js";
 import { ThrottledLogger } from "./throttled-logger.js";
-
-/** Milliseconds between two checks of what a start or a stop waits for. */
-const CHECK_MS = 20;
 
 /** How long a start waits for the history: longer than it takes to give up a silent node, which delays it. */
 const HISTORY_START_MS = 15_000;
@@ -411,20 +409,13 @@ export class EndpointCore {
   /** Whoever sees this node ready may rely on it, and stop another one. So the history must have its copies here by then. */
   async #waitForHistory(): Promise<void> {
     const isWaiting = () => this.#state === "starting" && this.pubsub.history?.isReady === false;
-    await this.#waitWhile(isWaiting, HISTORY_START_MS);
+    await pauseWhile(this.clock, HISTORY_START_MS, isWaiting);
 
     if (isWaiting()) {
       this.logger.warn("ready before the history has joined the cluster", {
         seconds: HISTORY_START_MS / 1_000,
         fix: "check that every node reaches every other one: until then, a failure can lose kept messages",
       });
-    }
-  }
-
-  async #waitWhile(isWaiting: () => boolean, limitMs: number): Promise<void> {
-    const untilMs = this.clock.monotonic() + limitMs;
-    while (isWaiting() && this.clock.monotonic() < untilMs) {
-      await new Promise<void>((resolve) => this.clock.after(CHECK_MS, resolve));
     }
   }
 
@@ -517,7 +508,7 @@ export class EndpointCore {
     // A closed connection stays listed while messages of its client wait for a join.
     const countWaiting = () => this.counters.callbacks_waiting + [...this.#connections()].length;
 
-    await this.#waitWhile(() => countWaiting() > 0, handlersMs);
+    await pauseWhile(this.clock, handlersMs, () => countWaiting() > 0);
 
     const waiting = countWaiting();
     if (waiting > 0) this.logger.warn("stopped with running callbacks", { waiting, handlersMs });

@@ -64,6 +64,12 @@ export class SimurghError extends Error {
   }
 }
 
+/** The message of an error, without the code that it begins with. */
+export function plainMessageOf(error: unknown): string {
+  const { code, message = String(error) } = Object(error);
+  return message.replace(`${code}: `, "");
+}
+
 /** A store cannot be opened now, because its server is away. Unlike after a refusal, a later attempt may succeed. */
 export class StoreAwayError extends SimurghError {
   readonly isStoreAway = true;

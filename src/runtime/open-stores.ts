@@ -2,7 +2,8 @@ import type { Clock } from "../contracts/clock.js";
 import type { Logger } from "../contracts/logger.js";
 import type { Random } from "../contracts/random.js";
 import { reconnectPauseMs } from "../core/shared/backoff.js";
-import { isStoreAway } from "./errors.js";
+import { isStoreAway, plainMessageOf } from "./errors.js";
+import { pause } from "./pause.js";
 
 /** Rooms or history. */
 export interface StoreUser {
@@ -42,13 +43,13 @@ export async function openStores(users: readonly StoreUser[], context: StoreCont
       if (wait === undefined || !isStoreAway(cause) || clock.monotonic() >= untilMs) throw cause;
 
       if (attempt === 0) wait.onWaiting?.();
-      const reason = cause.message.replace(/^\w+: /, "");
+      const reason = plainMessageOf(cause);
       if (reason !== loggedReason)
         logger.warn("waiting for the store", { reason, limitS: wait.limitMs / 1_000 });
       loggedReason = reason;
     }
 
     const pauseMs = reconnectPauseMs(attempt, random.fraction());
-    await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+    await pause(clock, pauseMs);
   }
 }

@@ -7,3 +7,14 @@ export function settlesWithin(clock: Clock, limitMs: number, work: Promise<unkno
     work.then(() => resolve(true), reject).finally(cancel);
   });
 }
+
+/** The result of a request. Rejects if that takes longer than `limitMs`. */
+export async function resultWithin<Result>(
+  clock: Clock,
+  limitMs: number,
+  request: Promise<Result>,
+): Promise<Result> {
+  if (await settlesWithin(clock, limitMs, request)) return request;
+
+  throw new Error(`no answer within ${limitMs} ms`);
+}

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { connect } from "node:net";
 import { dirname } from "node:path";
 import { json } from "node:stream/consumers";
-import { SimurghError } from "../../runtime/errors.js";
+import { plainMessageOf, SimurghError } from "../../runtime/errors.js";
 import { makeFleetFolder } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 
@@ -90,7 +90,7 @@ async function answer(
     write({ ok: true, result: await handler(asked, (progress) => write({ progress })) });
   } catch (error) {
     const fault = error instanceof SimurghError ? error : new SimurghError("control_failed", String(error));
-    write({ ok: false, code: fault.code, message: fault.message.replace(`${fault.code}: `, "") });
+    write({ ok: false, code: fault.code, message: plainMessageOf(fault) });
   }
   response.end();
 }

@@ -8,6 +8,7 @@ import { hostWithoutNode } from "../../edges/servers/host-without-node.js";
 import { systemRandom } from "../../edges/system/random.js";
 import { SimurghError } from "../../runtime/errors.js";
 import { Pacer } from "../../runtime/pacer.js";
+import { pause } from "../../runtime/pause.js";
 import { type AdminHost, type Nodes, nowMsOf } from "../../runtime/rooms/admin/admin-host.js";
 import { leaveNote } from "../../runtime/rooms/admin/notes.js";
 import { Ids } from "../../runtime/rooms/room-context.js";
@@ -86,7 +87,7 @@ function requireOwnFolder(): void {
 
 async function waitForNode({ store, clock }: AdminHost, note: string): Promise<void> {
   for (let look = 0; look < NOTE_WAIT.looks; look++) {
-    await new Promise<void>((resolve) => clock.after(NOTE_WAIT.pauseMs, resolve));
+    await pause(clock, NOTE_WAIT.pauseMs);
 
     const [tag] = await store.tags([note]);
     if (tag === undefined) return;

@@ -3,7 +3,8 @@
 import { open } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { systemClock } from "../../edges/system/clock.js";
-import { invalidInput, reasonOf } from "../../runtime/rooms/admin/input-checks.js";
+import { plainMessageOf } from "../../runtime/errors.js";
+import { invalidInput } from "../../runtime/rooms/admin/input-checks.js";
 import { linesOf, textOf } from "../../runtime/rooms/admin/saved-text.js";
 import type {
   ImportInput,
@@ -63,7 +64,7 @@ export async function openInput(file: string): Promise<ImportInput> {
   if (file === "-") return process.stdin;
 
   const handle = await open(file).catch((cause: unknown) => {
-    throw invalidInput(`cannot read ${file}: ${reasonOf(cause)}`);
+    throw invalidInput(`cannot read ${file}: ${plainMessageOf(cause)}`);
   });
   return handle.createReadStream();
 }
@@ -75,7 +76,7 @@ export async function readState(file: string): Promise<unknown> {
   try {
     return JSON.parse(lines.join("\n"));
   } catch (cause) {
-    throw invalidInput(`the state is not JSON: ${reasonOf(cause)}`);
+    throw invalidInput(`the state is not JSON: ${plainMessageOf(cause)}`);
   }
 }
 

@@ -1,3 +1,4 @@
+import { lowerBound } from "../shared/lower-bound.js";
 import type { Entry, KeyedEntries } from "./entry.js";
 
 /** The changes of a topic. No ref is in both lists. An update is a join and a leave with the same key. */
@@ -82,7 +83,7 @@ export class TopicIndex {
     const slot = topic.keys.get(entry.key);
     if (slot === undefined) {
       topic.keys.set(entry.key, entry);
-      topic.sorted?.splice(indexOf(topic.sorted, entry.key), 0, entry.key);
+      topic.sorted?.splice(lowerBound(topic.sorted, entry.key), 0, entry.key);
     } else if (slot instanceof Set) {
       slot.add(entry);
     } else if (this.#lingering.delete(slot)) {
@@ -123,7 +124,7 @@ export class TopicIndex {
     } else {
       if (slot !== entry) return;
       topic.keys.delete(entry.key);
-      topic.sorted?.splice(indexOf(topic.sorted, entry.key), 1);
+      topic.sorted?.splice(lowerBound(topic.sorted, entry.key), 1);
     }
 
     this.#recordLeave(topic, entry);
@@ -171,7 +172,7 @@ export class TopicIndex {
     if (found === undefined) return { entries, next: undefined, count: none };
 
     found.sorted ??= [...found.keys.keys()].sort();
-    const at = after === undefined ? 0 : indexOf(found.sorted, after);
+    const at = after === undefined ? 0 : lowerBound(found.sorted, after);
     const start = at + (after !== undefined && found.sorted[at] === after ? 1 : 0);
 
     // One more key than requested shows whether there is a next page.
@@ -189,16 +190,4 @@ export class TopicIndex {
 
 function entriesOf(slot: Slot): readonly Entry[] {
   return slot instanceof Set ? [...slot] : [slot];
-}
-
-/** The index of a key, or of the first one after it. */
-function indexOf(sorted: readonly string[], key: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] ?? "") < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

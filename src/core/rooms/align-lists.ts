@@ -1,4 +1,5 @@
 import type { Json } from "../shared/json.js";
+import { lowerBound } from "../shared/lower-bound.js";
 import { isContainer } from "./changes.js";
 import type { DiffWork } from "./diff-work.js";
 import { matchItems } from "./match-items.js";
@@ -154,7 +155,7 @@ function longestRise(numbers: readonly number[]): number[] {
   numbers.forEach((number, index) => {
     if (number < 0) return;
 
-    const length = countBelow(lastNumbers, number);
+    const length = lowerBound(lastNumbers, number);
     previous[index] = length === 0 ? -1 : (lastIndexes[length - 1] ?? -1);
     lastNumbers[length] = number;
     lastIndexes[length] = index;
@@ -163,16 +164,4 @@ function longestRise(numbers: readonly number[]): number[] {
   const indexes: number[] = [];
   for (let index = lastIndexes.at(-1) ?? -1; index >= 0; index = previous[index] ?? -1) indexes.push(index);
   return indexes.reverse();
-}
-
-function countBelow(sorted: readonly number[], number: number): number {
-  let low = 0;
-  let high = sorted.length;
-
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((sorted[middle] ?? 0) < number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -6,16 +6,16 @@
 import { isPart, isPlainObject, type Part } from "./plain-json.js";
 import { DEPTH_MAX } from "./state-errors.js";
 
-const NAMES = Object.getOwnPropertyNames(Object.prototype);
-const NAME_SET = new Set(NAMES);
-export const NAME_LENGTH_MAX = Math.max(...NAMES.map(({ length }) => length));
-const NAME_BY_LOWER_CASE = new Map(NAMES.map((name) => [name.toLowerCase(), name]));
+export const INHERITED_NAMES = Object.getOwnPropertyNames(Object.prototype);
+const NAME_SET = new Set(INHERITED_NAMES);
+export const NAME_LENGTH_MAX = Math.max(...INHERITED_NAMES.map(({ length }) => length));
+const NAME_BY_LOWER_CASE = new Map(INHERITED_NAMES.map((name) => [name.toLowerCase(), name]));
 const NONE: readonly string[] = [];
 
 /** Programs often make a key of what a user has typed: in lower case, and with its letters alone. That can only yield this name. */
 const CONSTRUCTOR = new RegExp([..."constructor"].join("[^a-z]*"), "i");
-const ANY_NAME = new RegExp([...NAMES, CONSTRUCTOR.source].join("|"), "i");
-const EXACTLY_A_NAME = new RegExp(`^(?:${NAMES.join("|")})$`, "i");
+const ANY_NAME = new RegExp([...INHERITED_NAMES, CONSTRUCTOR.source].join("|"), "i");
+const EXACTLY_A_NAME = new RegExp(`^(?:${INHERITED_NAMES.join("|")})$`, "i");
 
 /** The inherited names that are keys or texts of a state. */
 type NamesOfState = Pick<ReadonlySet<string>, "has" | "size">;
@@ -35,7 +35,7 @@ export class InheritedNames {
   }
 
   static allKeys(): InheritedNames {
-    return new InheritedNames(NAMES);
+    return new InheritedNames(INHERITED_NAMES);
   }
 
   /** For a callback that calls the inherited methods. Only the two names that lead to `Object` itself can be keys. */
@@ -111,7 +111,7 @@ function namesInText(text: string): readonly string[] {
   if (!ANY_NAME.test(text)) return NONE;
 
   const lowerCase = text.toLowerCase();
-  return NAMES.filter((name) =>
+  return INHERITED_NAMES.filter((name) =>
     name === "constructor" ? CONSTRUCTOR.test(text) : lowerCase.includes(name.toLowerCase()),
   );
 }

@@ -4,7 +4,6 @@
  */
 
 import type { Json, JsonObject } from "../shared/json.js";
-import { type Container, isList } from "./changes.js";
 import { type Part, put } from "./plain-json.js";
 
 const LARGE_FROM_KEYS = 500;
@@ -19,11 +18,6 @@ export function keysOf(object: JsonObject): readonly string[] {
   const keys = Object.keys(object);
   if (keys.length >= LARGE_FROM_KEYS) keysOfLarge.set(object, keys);
   return keys;
-}
-
-/** The items of a list, or the values of an object that never changes. It is a copy, because V8 is slow to read a frozen list. */
-export function valuesOf(part: Container): Json[] {
-  return isList(part) ? [...part] : keysOf(part).map((key) => part[key] ?? null);
 }
 
 /** A writable copy of a part of a state. */

@@ -1,9 +1,9 @@
 /** The requests of operators, below `/rooms`. */
 
-import { SimurghError } from "../../runtime/errors.js";
+import { plainMessageOf, SimurghError } from "../../runtime/errors.js";
 import { type HttpAnswer, json } from "../../runtime/http-answer.js";
 import { exportPage } from "../../runtime/rooms/admin/export.js";
-import { invalidInput, reasonOf, requireText, requireWhole } from "../../runtime/rooms/admin/input-checks.js";
+import { invalidInput, requireText, requireWhole } from "../../runtime/rooms/admin/input-checks.js";
 import { roomNotFound } from "../../runtime/rooms/admin/set-state.js";
 import { adminHostOf, storedRooms } from "../../runtime/rooms/admin/stored-rooms.js";
 import type { StoredRooms } from "../../runtime/rooms/admin/stored-rooms-types.js";
@@ -42,7 +42,7 @@ function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) =>
       if (cause instanceof ApiFailure) throw cause;
 
       const code = cause instanceof SimurghError ? cause.code : "room_unavailable";
-      throw new ApiFailure(STATUSES[code] ?? 503, code, reasonOf(cause));
+      throw new ApiFailure(STATUSES[code] ?? 503, code, plainMessageOf(cause));
     });
   }
   return { method, handle };

@@ -8,6 +8,8 @@ import type { HistoryHost, KeptMessage } from "../../core/history/host.js";
 import { defaultLimits, type HistoryLimits } from "../../core/history/limits.js";
 import { TopicCopies } from "../../core/history/topic-copies.js";
 import { SimurghError } from "../../runtime/errors.js";
+import { pauseWhile } from "../../runtime/pause.js";
+import { createEpoch } from "../streams/create-epoch.js";
 import { decodeNodeFrame, encodeNodeFrame } from "./history-codec.js";
 
 /** How often the history and its links get a tick, in milliseconds. */
@@ -59,7 +61,7 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
       name: nodeName,
       keeps: listener.keeps,
       now: () => clock.monotonic(),
-      createEpoch: () => `e${Buffer.from(random.bytes(8)).toString("hex")}`,
+      createEpoch: () => createEpoch(random),
       send: (peer, topic, frame) => links?.send(peer, encodeNodeFrame(topic, frame)),
       subscribed: (topic) => links?.subscribed(topic) ?? [],
       isSearching: () => links?.isSearching() ?? false,
@@ -107,10 +109,7 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
   async stop(): Promise<void> {
     this.leave();
 
-    const untilMs = this.#clock.monotonic() + stopMs;
-    while (this.hasRemainingPeers && !this.isHandedOver && this.#clock.monotonic() < untilMs) {
-      await new Promise<void>((resolve) => void this.#clock.after(historyTickMs / 10, resolve));
-    }
+    await pauseWhile(this.#clock, stopMs, () => this.hasRemainingPeers && !this.isHandedOver);
     this.#cancelTick();
   }
 

@@ -1,5 +1,5 @@
 import type { Clock } from "../../contracts/clock.js";
-import { SimurghError } from "../../runtime/errors.js";
+import { plainMessageOf, SimurghError } from "../../runtime/errors.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 
 const isTlsError = /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_)/;
@@ -15,8 +15,7 @@ export function reasonOf(error: unknown): string {
 
 /** Like {@link reasonOf}, without the code of a `SimurghError`, for the message of another one. */
 export function plainReasonOf(error: unknown): string {
-  const reason = reasonOf(error);
-  return error instanceof SimurghError ? reason.slice(`${error.code}: `.length) : reason;
+  return error instanceof SimurghError ? plainMessageOf(error) : reasonOf(error);
 }
 
 /** The error of an attempt to connect. `isRefused`: a retry does not help. It does not help with certificates, either. */

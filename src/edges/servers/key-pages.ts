@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Cancel, Clock } from "../../contracts/clock.js";
 import type { RoomNames, RoomNamesRequest } from "../../contracts/store.js";
+import { lowerBound } from "../../core/shared/lower-bound.js";
 import { readCursor } from "./cursors.js";
 
 /** The most keys that one page looks at, and that it reads at the same time. */
@@ -117,7 +118,9 @@ export class KeyPages {
     const [oldest = id] = this.#rests.keys();
     if (this.#rests.size > KEPT_RESTS_MAX) this.#rests.delete(oldest);
 
-    let index = indexAfter(rest, lastKey);
+    let index = lowerBound(rest, lastKey);
+    if (rest[index] === lastKey) index++;
+
     const keys: string[] = [];
 
     for (const key of rest.slice(index, index + KEYS_PER_PAGE)) {
@@ -155,17 +158,4 @@ export class KeyPages {
     if (record?.name !== undefined) this.#names.set(key, record.name);
     return record;
   }
-}
-
-/** The index of the first of the sorted keys that is greater than `key`. */
-function indexAfter(keys: readonly string[], key: string): number {
-  let low = 0;
-  let high = keys.length;
-
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((keys[middle] ?? "") <= key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

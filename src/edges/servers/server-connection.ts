@@ -1,7 +1,7 @@
 import type { Clock } from "../../contracts/clock.js";
 import { reconnectPauseMs } from "../../core/shared/backoff.js";
 import { SimurghError } from "../../runtime/errors.js";
-import { settlesWithin } from "../../runtime/settles-within.js";
+import { resultWithin } from "../../runtime/settles-within.js";
 import { systemRandom } from "../system/random.js";
 import { connectError, reasonOf } from "./connect-error.js";
 import type { BrokerConnect } from "./driver.js";
@@ -87,11 +87,9 @@ export class ServerConnection<Link extends { destroy(): void }> {
     this.#state = { kind: "closed" };
   }
 
-  async #limited<Result>(result: Promise<Result>): Promise<Result> {
+  #limited<Result>(result: Promise<Result>): Promise<Result> {
     const { workMs } = this.#connector;
-    if (workMs === undefined || (await settlesWithin(this.#clock, workMs, result))) return result;
-
-    throw new Error(`no answer within ${workMs} ms`);
+    return workMs === undefined ? result : resultWithin(this.#clock, workMs, result);
   }
 
   #currentAttempt(): Attempt<Link> {

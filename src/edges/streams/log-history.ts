@@ -4,6 +4,7 @@ import type { HandoverMark } from "../../contracts/history-store.js";
 import type { StoreHistoryHost } from "../../contracts/store.js";
 import type { Position } from "../../core/history/position.js";
 import { isStoreRefusal } from "../../runtime/errors.js";
+import { pause } from "../../runtime/pause.js";
 import { settlesWithin } from "../../runtime/settles-within.js";
 import { brokerLimits, brokerTiming } from "../servers/broker-options.js";
 import { reasonOf } from "../servers/connect-error.js";
@@ -189,7 +190,7 @@ export class LogHistory extends StreamHistory {
     const positions = await this.#log.lastPositions(streams);
 
     // In a busy stream, the database is always ahead by the notices that are on their way.
-    await new Promise<void>((resolve) => this.#host.clock.after(NOTICE_WAIT_MS, resolve));
+    await pause(this.#host.clock, NOTICE_WAIT_MS);
     for (const [index, stream] of streams.entries()) this.streams.get(stream)?.compare(positions[index]);
   }
 }

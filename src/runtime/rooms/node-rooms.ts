@@ -5,6 +5,7 @@ import type { PubSub } from "../delivery/pubsub.js";
 import { Refusal } from "../delivery/refusal.js";
 import { SimurghError } from "../errors.js";
 import type { NodeHistory } from "../history/node-history.js";
+import { pauseWhile } from "../pause.js";
 import { Reply } from "../result.js";
 import type { RoomRoute } from "../session/room-definition.js";
 import type { AdminHost } from "./admin/admin-host.js";
@@ -41,7 +42,6 @@ const BUSY_ROOMS_MAX = 2_000;
 
 /** The longest time that a stopping node waits for its last commits. */
 const STOP_MS = 2_000;
-const STOP_LOOK_MS = 10;
 
 /** More steps of promises than the last commits take with a store in memory. */
 const STEPS_WITHOUT_TIME = 500;
@@ -239,9 +239,7 @@ export class NodeRooms implements Watched, InboxListener {
     // A store in memory needs no time, and a test with fake timers would never let any pass.
     for (let step = 0; step < STEPS_WITHOUT_TIME && isBusy(); step++) await undefined;
 
-    while (isBusy() && clock.monotonic() < untilMs) {
-      await new Promise<void>((resolve) => clock.after(STOP_LOOK_MS, resolve));
-    }
+    await pauseWhile(clock, untilMs - clock.monotonic(), isBusy);
   }
 
   /** Whether an older node has another store. */

@@ -5,6 +5,7 @@ import { hasLastTasks, headOf, type RoomRecord, type StoredReply } from "../../c
 import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
 import { Fifo } from "../../core/shared/fifo.js";
 import { isStoreRefusal } from "../errors.js";
+import { pause } from "../pause.js";
 import type { Reply } from "../result.js";
 import type { RoomDefinition, RoomRoute } from "../session/room-definition.js";
 import { type Advance, Announcer } from "./clients/announcer.js";
@@ -627,7 +628,7 @@ export class OpenRoom {
   }
 
   #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#host.context.clock.after(delayMs, resolve));
+    return pause(this.#host.context.clock, delayMs);
   }
 
   // What the node asks.

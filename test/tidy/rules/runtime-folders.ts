@@ -17,6 +17,7 @@ export const runtimeLevels: readonly (readonly (readonly string[])[])[] = [
       "load-package.ts",
       "result.ts",
       "pacer.ts",
+      "pause.ts",
       "settles-within.ts",
       "throttled-logger.ts",
       "tracing.ts",

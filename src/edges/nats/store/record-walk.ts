@@ -3,9 +3,8 @@
  * end. It therefore stops after the last sequence of its first page, and the rest, which was written since, is read in one go.
  */
 
-import { createHash } from "node:crypto";
 import { SimurghError } from "../../../runtime/errors.js";
-import { readCursor } from "../../servers/cursors.js";
+import { hashOfEpoch, readCursor } from "../../servers/cursors.js";
 import type { Step, StepRequest } from "../../servers/key-pages.js";
 import type { Scanned, ScanRequest } from "./subject-scan.js";
 
@@ -26,7 +25,7 @@ export async function stepThroughRecords(scan: Scan, { place, limit, isWanted }:
 
   const last = Number(until ?? lastSequence);
   const phase = next > last ? "rest" : "walk";
-  return { keys: subjects, next: { phase, place: `${hashOf(epoch)}.${next}.${last}` } };
+  return { keys: subjects, next: { phase, place: `${hashOfEpoch(epoch)}.${next}.${last}` } };
 }
 
 /** The subjects from a place to the end of the stream. */
@@ -56,13 +55,9 @@ export async function restOfRecords(scan: Scan, place: string): Promise<string[]
   );
 }
 
-function hashOf(epoch: string): string {
-  return createHash("sha256").update(epoch).digest("hex").slice(0, 12);
-}
-
 /** After a loss of writes, a record may be back at a sequence that the walk has passed. */
 function requireEpoch(epochHash: string, epoch: string): void {
-  if (hashOf(epoch) === epochHash) return;
+  if (hashOfEpoch(epoch) === epochHash) return;
   throw new SimurghError(
     "store_refused",
     "the cursor is from before a restart or restore of NATS: begin the list again",

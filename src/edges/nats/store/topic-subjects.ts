@@ -1,8 +1,9 @@
-import { randomBytes } from "node:crypto";
 import type { StoreHistoryHost } from "../../../contracts/store.js";
 import { gapIdPrefix, isErasure } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
+import { createEpoch } from "../../streams/create-epoch.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
+import { systemRandom } from "../../system/random.js";
 import { type Batch, type BatchHead, entriesOf, type NewMessage, nextBatchOf, startOf } from "./batch.js";
 import { CheckedTime } from "./checked-time.js";
 import { ExpiringMap } from "./expiring-map.js";
@@ -49,8 +50,6 @@ export interface SubjectSettings {
 type TopicEnd = Pick<BatchHead, "last" | "storeEpoch"> & { readonly sequence: number };
 
 type Host = Pick<StoreHistoryHost, "clock" | "limits">;
-
-const createEpoch = () => `e${randomBytes(8).toString("hex")}`;
 
 /**
  * Each topic is a subject, and each of its JetStream messages is a batch. JetStream numbers the messages of all subjects together, so
@@ -233,7 +232,7 @@ export class TopicSubjects {
 
   /** A batch without data, which begins a subject, keeps its position, or marks a gap. */
   #renewal(last: Batch | undefined, atMs: number): BatchHead {
-    const epoch = createEpoch();
+    const epoch = createEpoch(systemRandom);
     const empty = { storeEpoch: this.#storeEpoch, atMs, messages: [] };
     if (last === undefined)
       return { ...empty, before: epoch, last: { epoch, offset: 0 }, previous: 0, replayFrom: 0, idsFrom: 0 };

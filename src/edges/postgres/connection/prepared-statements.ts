@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import type { ClientBase } from "pg";
 import { hasCode, sqlStates } from "./postgres-errors.js";
-import { sessionOf } from "./session.js";
+import { isDirect } from "./session.js";
 
 /**
  * Names the statements of a pool, so that the server parses and plans each only once for a connection. A prepared statement belongs to a
@@ -12,10 +12,9 @@ export class PreparedStatements {
   readonly #direct = new WeakSet<ClientBase>();
   #hasFailed = false;
 
-  /** Call it for each new connection. At the login, a server tells its process id, and a pooler makes one up. */
+  /** Call it for each new connection. */
   async inspect(client: ClientBase): Promise<void> {
-    const [row] = await sessionOf(client).query<{ pid: string }>("select pg_backend_pid() as pid");
-    if (Number(row?.pid) === Reflect.get(client, "processID")) this.#direct.add(client);
+    if (await isDirect(client)) this.#direct.add(client);
   }
 
   /** Undefined if the statement must stay unnamed. There MUST be only a few different texts. */

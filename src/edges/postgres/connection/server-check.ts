@@ -1,5 +1,6 @@
 import type { Clock } from "../../../contracts/clock.js";
 import { TokenBucket } from "../../../core/limits/token-bucket.js";
+import { pause } from "../../../runtime/pause.js";
 import type { Session } from "./session.js";
 
 /** Each check of a read-only database opens a connection. Beyond this rate, requests wait and share the next check. */
@@ -69,7 +70,7 @@ export class ServerCheck {
   async #check(): Promise<void> {
     const clock = this.#clock;
     const pauseMs = this.#checks.waitMs(clock.monotonic());
-    await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
+    await pause(clock, pauseMs);
 
     this.#nextCheck = undefined;
     this.#checks.spend(1, clock.monotonic());

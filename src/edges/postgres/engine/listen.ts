@@ -3,7 +3,7 @@ import type { Client, Notification } from "pg";
 import type { Clock } from "../../../contracts/clock.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import { reasonOf } from "../../servers/connect-error.js";
-import { sessionOf } from "../connection/session.js";
+import { isDirect } from "../connection/session.js";
 import { WAKE_CHANNEL } from "./engine-sql.js";
 
 /** How long a trial notification may take after its commit. */
@@ -24,12 +24,6 @@ export async function listenIfPossible(
 
   if (obstacle === undefined) await client.query(`listen ${WAKE_CHANNEL}`);
   return obstacle;
-}
-
-/** A proxy that speaks the protocol makes up the process id that it tells at the login. */
-async function isDirect(client: Client): Promise<boolean> {
-  const [row] = await sessionOf(client).query<{ pid: string }>("select pg_backend_pid() as pid");
-  return "processID" in client && client.processID === Number(row?.pid);
 }
 
 /** The channel is used only once, because behind a pooler `UNLISTEN` can reach another session than `LISTEN`. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Client } from "pg";
 import { SimurghError } from "../../../runtime/errors.js";
-import { settlesWithin } from "../../../runtime/settles-within.js";
+import { resultWithin } from "../../../runtime/settles-within.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
 import { connectError } from "../../servers/connect-error.js";
 import type { BrokerConnect, BrokerDriver } from "../../servers/driver.js";
@@ -58,11 +58,12 @@ export class PostgresDriver implements BrokerDriver {
   }
 
   async #open(request: BrokerConnect, closed: AbortController): Promise<PostgresLink> {
+    const { clock, timeoutMs } = request;
     const OwnClient = await clientClass(this.#access, "engine", closed.signal);
     const client = new OwnClient();
 
-    const first = await inTime(request, this.#logIn(client));
-    const obstacle = await inTime(request, listenIfPossible(client, OwnClient, request.clock));
+    const first = await resultWithin(clock, timeoutMs, this.#logIn(client));
+    const obstacle = await resultWithin(clock, timeoutMs, listenIfPossible(client, OwnClient, clock));
 
     if (this.#hasConnected) reportFinding(this.#access, "back");
     this.#hasConnected = true;
@@ -99,9 +100,4 @@ export class PostgresDriver implements BrokerDriver {
       return greet();
     });
   }
-}
-
-async function inTime<Result>({ clock, timeoutMs }: BrokerConnect, work: Promise<Result>): Promise<Result> {
-  if (await settlesWithin(clock, timeoutMs, work)) return work;
-  throw new Error(`no answer within ${timeoutMs} ms`);
 }

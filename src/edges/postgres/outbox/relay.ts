@@ -3,9 +3,9 @@ import type { OutboxHost, OutboxRelay, OutboxStats } from "../../../contracts/ou
 import { SimurghError } from "../../../runtime/errors.js";
 import { option } from "../../../runtime/options/option-checks.js";
 import { readOptions } from "../../../runtime/options/read-options.js";
+import { pause } from "../../../runtime/pause.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import type { Meaning } from "../../servers/meaning.js";
-import { pause } from "../../servers/reconnecting/pause.js";
 import { ServerConnection } from "../../servers/server-connection.js";
 import type { PostgresClientOptions } from "../connection/access.js";
 import { clientClass, loadPg } from "../connection/client.js";

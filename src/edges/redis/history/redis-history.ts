@@ -7,12 +7,13 @@ import { answered, connectError, reasonOf } from "../../servers/connect-error.js
 import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../servers/driver.js";
 import { ReconnectingLink } from "../../servers/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../../servers/topic-names.js";
+import { createEpoch } from "../../streams/create-epoch.js";
 import { StreamHistory } from "../../streams/stream-history.js";
 import { decodeEntry, positionMs, type StreamLink } from "../../streams/stream-link.js";
 import { Era } from "../connection/era.js";
 import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
-import { createEpoch, keeperSuffix, StreamScript } from "./stream-script.js";
+import { keeperSuffix, StreamScript } from "./stream-script.js";
 
 /** The keys of a cluster's history. */
 export function historyNames(settings: BrokerSettings) {

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type { Random } from "../../../contracts/random.js";
 import { erasureIdPrefix, gapIdPrefix } from "../../../core/history/gaps.js";
 import { type HistoryLimits, idsPerMessage } from "../../../core/history/limits.js";
 import type { Position } from "../../../core/history/position.js";
@@ -110,10 +109,6 @@ end
 return result`;
 
 const hash = createHash("sha1").update(source).digest("hex");
-
-export function createEpoch(random: Random): string {
-  return `e${Buffer.from(random.bytes(8)).toString("hex")}`;
-}
 
 /** Whether the servers have a part of the keys each. */
 export function isClusterError(error: unknown): boolean {

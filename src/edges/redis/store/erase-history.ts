@@ -2,13 +2,13 @@ import { createErasure } from "../../../core/history/gaps.js";
 import { defaultLimits } from "../../../core/history/limits.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
 import { cannotOpen } from "../../servers/store-errors.js";
+import { createEpoch } from "../../streams/create-epoch.js";
 import { systemClock } from "../../system/clock.js";
 import { systemRandom } from "../../system/random.js";
 import type { RedisServers } from "../connection/redis-driver.js";
 import { historyNames } from "../history/redis-history.js";
-import { createEpoch, StreamScript } from "../history/stream-script.js";
-import { unlessMoved } from "./restored.js";
-import { connectToStore } from "./store-connection.js";
+import { StreamScript } from "../history/stream-script.js";
+import { connectToStore, hasAnyKey } from "./store-connection.js";
 
 /** Appends an erasure, if Redis has the topic. The script sends it to the nodes. Rejects with `store_unusable`. */
 export async function eraseHistory(
@@ -30,8 +30,7 @@ export async function eraseHistory(
     await connection.use(async (link) => {
       // The position outlives the messages, and so can the copies of the nodes.
       const keys = [stream, `${stream}.last`];
-      const found = await Promise.all(keys.map((key) => unlessMoved(link.command(["EXISTS", key]))));
-      if (!found.includes(1)) return;
+      if (!(await hasAnyKey(link, keys))) return;
 
       const { id, data } = createErasure(systemRandom);
       await script.load(link);

@@ -1,6 +1,5 @@
-import { createHash } from "node:crypto";
 import { SimurghError } from "../../../runtime/errors.js";
-import { readCursor } from "../../servers/cursors.js";
+import { hashOfEpoch, readCursor } from "../../servers/cursors.js";
 import { NAME_END_PATTERN } from "../../servers/topic-names.js";
 
 const CURSOR = new RegExp(`^([0-9a-f]{12})\\.(\\d{1,20})((?:\\.[th]:${NAME_END_PATTERN}){0,1000})$`);
@@ -29,7 +28,7 @@ export function formatCursor({ eraHash, position, keys }: ScanCursor): string | 
 /** Reads the reply of the script `scan`. Each run of a server orders its keys differently, so a new era throws `store_refused`. */
 export function cursorAfter(previous: ScanCursor | undefined, reply: readonly string[]): ScanCursor {
   const [era = "", position = "0", ...keys] = reply;
-  const eraHash = createHash("sha256").update(era).digest("hex").slice(0, 12);
+  const eraHash = hashOfEpoch(era);
   if (previous === undefined || previous.eraHash === eraHash) return { eraHash, position, keys };
 
   throw new SimurghError(

@@ -44,3 +44,15 @@ export function connectToStore(
 
   return new ServerConnection({ connect, meaningOf, explain, workMs: SERVER_TIMEOUT_MS }, clock);
 }
+
+/** In a Redis Cluster, the key of the history may belong to another server. A cluster keeps no history anyway. */
+export function unlessMoved(request: Promise<unknown>): Promise<unknown> {
+  return request.catch((cause: unknown) => {
+    if (movedTo(cause) === undefined) throw cause;
+  });
+}
+
+export async function hasAnyKey(link: RedisLink, keys: readonly string[]): Promise<boolean> {
+  const found = await Promise.all(keys.map((key) => unlessMoved(link.command(["EXISTS", key]))));
+  return found.includes(1);
+}

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../contracts/clock.js";
+import { pause } from "../../../runtime/pause.js";
 import type { BrokerLink, BrokerMessage } from "../driver.js";
 import { type Candidate, prepareCandidate } from "./candidate.js";
 import { Overlap } from "./overlap.js";
-import { pause } from "./pause.js";
 
 /** Longer than a message or a subscription takes from one server of a cluster to another. */
 const propagationMs = 500;

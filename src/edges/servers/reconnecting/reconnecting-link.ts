@@ -1,5 +1,6 @@
 import { reconnectPauseMs } from "../../../core/shared/backoff.js";
 import { SimurghError } from "../../../runtime/errors.js";
+import { pause } from "../../../runtime/pause.js";
 import { settlesWithin } from "../../../runtime/settles-within.js";
 import type { BrokerTiming } from "../broker-options.js";
 import { plainReasonOf, reasonOf } from "../connect-error.js";
@@ -7,7 +8,6 @@ import type { BrokerDriver, BrokerLink, BrokerLinkHandler, BrokerMessage, LinkHo
 import { type Candidate, prepareCandidate, stoppedError } from "./candidate.js";
 import { Handover } from "./handover.js";
 import { Heartbeat, pingPeriodMs } from "./heartbeat.js";
-import { pause } from "./pause.js";
 
 export interface ReconnectingLinkHandler<Link extends BrokerLink>
   extends Pick<BrokerLinkHandler, "onMessage" | "onRefused"> {

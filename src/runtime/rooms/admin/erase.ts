@@ -2,6 +2,7 @@ import type { RoomStore } from "../../../contracts/store.js";
 import { lastTasksName } from "../../../core/rooms/last-task-names.js";
 import { isLastRecord } from "../../../core/rooms/lives.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../../../core/rooms/record.js";
+import { pause } from "../../pause.js";
 import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../store/ended-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
@@ -42,7 +43,7 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
     await eraseLastState(store, key, ids);
 
   if (base !== undefined && record !== undefined && mayHaveStragglers(store, base, nowMs)) {
-    await new Promise<void>((resolve) => clock.after(STRAGGLERS_MS, resolve));
+    await pause(clock, STRAGGLERS_MS);
     // A commit that has lost against the empty record has the same version.
     await eraseBesideRecord(host, topic, record.version + 1);
   }

@@ -1,14 +1,14 @@
 import { isLastRecord } from "../../../core/rooms/lives.js";
 import { ROOM_FORMAT, silentCommit } from "../../../core/rooms/record.js";
 import { matches } from "../../../core/socket/routes.js";
-import { SimurghError } from "../../errors.js";
+import { plainMessageOf, SimurghError } from "../../errors.js";
 import { DamagedRoom } from "../store/damaged-room.js";
 import { markEnded } from "../store/ended-rooms.js";
 import { lastTaskRoomsOf } from "../store/last-task-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
-import { reasonOf, requirePattern } from "./input-checks.js";
+import { requirePattern } from "./input-checks.js";
 import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
 import { linesOf, textOf } from "./saved-text.js";
@@ -81,7 +81,7 @@ export class Import {
     if (!isInvalid && !(cause instanceof DamagedRoom)) throw cause;
 
     this.#counts.failed++;
-    if (this.#failures.length < NAMED_MAX) this.#failures.push({ line, reason: reasonOf(cause) });
+    if (this.#failures.length < NAMED_MAX) this.#failures.push({ line, reason: plainMessageOf(cause) });
   }
 
   async #writeBatch(nowMs: number): Promise<void> {

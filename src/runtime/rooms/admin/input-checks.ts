@@ -2,18 +2,12 @@
 
 import { isRecord, type Json } from "../../../core/shared/json.js";
 import { patternFault } from "../../../core/socket/routes.js";
-import { SimurghError } from "../../errors.js";
+import { plainMessageOf, SimurghError } from "../../errors.js";
 import { toState } from "../commit/state.js";
 import { isOwnName } from "../store/own-records.js";
 
 export function invalidInput(reason: string): SimurghError {
   return new SimurghError("room_input_invalid", reason);
-}
-
-/** The message of an error, without its code. */
-export function reasonOf(cause: unknown): string {
-  const { code, message = String(cause) } = Object(cause);
-  return message.replace(`${code}: `, "");
 }
 
 export function requireText(name: string, value: unknown): string {
@@ -57,6 +51,6 @@ export function requireState(value: unknown): Json {
   try {
     return toState(value);
   } catch (cause) {
-    throw invalidInput(reasonOf(cause));
+    throw invalidInput(plainMessageOf(cause));
   }
 }

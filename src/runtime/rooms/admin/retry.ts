@@ -1,10 +1,10 @@
 import { isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import type { Job } from "../../../core/rooms/record.js";
-import { SimurghError } from "../../errors.js";
+import { plainMessageOf, SimurghError } from "../../errors.js";
 import { idOf, waitingJob } from "../commit/jobs.js";
 import { DamagedRoom } from "../store/damaged-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { reasonOf, requirePattern, requireTopic } from "./input-checks.js";
+import { requirePattern, requireTopic } from "./input-checks.js";
 import { commitAsOperator } from "./operator-commit.js";
 import { lastTaskNames, matchingNames, PAGE_MAX } from "./room-names.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
@@ -36,7 +36,7 @@ export async function retryJobs(
   }
 
   if (damage === undefined) return { retried };
-  throw new SimurghError(damage.code, `started again: ${retried}, but ${reasonOf(damage)}`);
+  throw new SimurghError(damage.code, `started again: ${retried}, but ${plainMessageOf(damage)}`);
 }
 
 async function* pagesOf({ store }: AdminHost, pattern: string): AsyncIterable<string[]> {

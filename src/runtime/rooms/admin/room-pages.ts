@@ -1,9 +1,10 @@
 import type { RoomRecord } from "../../../core/rooms/record.js";
+import { plainMessageOf } from "../../errors.js";
 import { DamagedRoom } from "../store/damaged-room.js";
 import { lastTaskRoomsOf } from "../store/last-task-rooms.js";
 import { StoredRoom } from "../store/stored-room.js";
 import type { AdminHost } from "./admin-host.js";
-import { reasonOf, requirePattern, requireWhole } from "./input-checks.js";
+import { requirePattern, requireWhole } from "./input-checks.js";
 import { matchingNames, PAGE_MAX } from "./room-names.js";
 import type { RoomPage, RoomPageOptions } from "./stored-rooms-types.js";
 
@@ -57,7 +58,7 @@ export async function readPage<Room>(
     readRooms(host, name).catch((cause: unknown) => {
       if (!(cause instanceof DamagedRoom)) throw cause;
 
-      unreadable.push(reasonOf(cause));
+      unreadable.push(plainMessageOf(cause));
       return [];
     });
 

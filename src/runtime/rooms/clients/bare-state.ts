@@ -1,7 +1,7 @@
 /** In a view, `hands[name]` must be missing for a user named `constructor`, as it is in an action. */
 
 import { isList } from "../../../core/rooms/changes.js";
-import { prototypeWithout } from "../../../core/rooms/inherited-names.js";
+import { INHERITED_NAMES, prototypeWithout } from "../../../core/rooms/inherited-names.js";
 import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
@@ -35,10 +35,8 @@ class BareStates {
   }
 }
 
-const NAMES = Object.getOwnPropertyNames(Object.prototype);
-
 /** In the order in which a view tries them. Programs call `hasOwnProperty` on their data, and hardly any other inherited method. */
 export const BARE_STATES = [
-  new BareStates(NAMES),
-  new BareStates(NAMES.filter((name) => name !== "hasOwnProperty")),
+  new BareStates(INHERITED_NAMES),
+  new BareStates(INHERITED_NAMES.filter((name) => name !== "hasOwnProperty")),
 ];

@@ -2,6 +2,7 @@
 
 import { Serializer } from "node:v8";
 import type { Drafts } from "../../../core/rooms/draft.js";
+import { INHERITED_NAMES } from "../../../core/rooms/inherited-names.js";
 import { isPart, put } from "../../../core/rooms/plain-json.js";
 
 /**
@@ -67,9 +68,9 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
 }
 
 /** What `object[key]` gives for some key although the object lacks it: `Object.prototype`, `Object`, `toString` and so on. */
-const inherited: readonly Record<string, unknown>[] = Object.getOwnPropertyNames(Object.prototype)
-  .map((key) => Reflect.get({}, key))
-  .filter((value) => value !== null && value !== undefined);
+const inherited: readonly Record<string, unknown>[] = INHERITED_NAMES.map((key) =>
+  Reflect.get({}, key),
+).filter((value) => value !== null && value !== undefined);
 
 /** The functions of these objects, such as `Object.entries`. */
 const methods = inherited.flatMap((object) =>

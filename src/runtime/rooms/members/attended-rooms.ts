@@ -5,7 +5,7 @@
 
 import type { RoomStore } from "../../../contracts/store.js";
 import type { RoomContext } from "../room-context.js";
-import { type OwnRecord, readOwn, replaceOwn } from "../store/own-records.js";
+import { type OwnRecord, readOwn, removeOwn, replaceOwn } from "../store/own-records.js";
 import type { ProcessLeases } from "../store/process-leases.js";
 
 /** The list has up to this many records, so that one request finds them all. */
@@ -145,8 +145,7 @@ export class AttendedRooms {
     const keys = this.#pages.map(({ key }) => key);
     for (const page of this.#pages) delete page.stored;
 
-    const tags = await this.#store.tags(keys);
-    await Promise.all(keys.map((key, index) => tags[index] && this.#store.remove(key, tags[index])));
+    await removeOwn(this.#store, keys);
     this.#pages = [];
   }
 }

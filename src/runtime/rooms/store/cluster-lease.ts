@@ -1,4 +1,5 @@
 import type { RoomStore } from "../../../contracts/store.js";
+import { matches } from "../../../core/socket/routes.js";
 import type { RoomContext } from "../room-context.js";
 import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
 
@@ -238,6 +239,5 @@ export class ClusterLease {
 
 /** Whether a topic can match both patterns. */
 function overlap(a: string, b: string): boolean {
-  const covers = (wide: string, narrow: string) => wide.endsWith("*") && narrow.startsWith(wide.slice(0, -1));
-  return a === b || covers(a, b) || covers(b, a);
+  return matches(a, b) || matches(b, a);
 }

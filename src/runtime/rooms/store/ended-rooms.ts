@@ -3,7 +3,7 @@ import { lifeOf } from "../../../core/rooms/lives.js";
 import { deepFreeze } from "../../../core/rooms/plain-json.js";
 import { headOf, type RoomRecord } from "../../../core/rooms/record.js";
 import type { Ids, RoomContext } from "../room-context.js";
-import { readOwn, writeOwn } from "./own-records.js";
+import { readOwn, removeOwn, writeOwn } from "./own-records.js";
 
 export const ENDED_PREFIX = "phx_ended:";
 
@@ -65,8 +65,7 @@ export class EndedRooms {
 
     for (let page = 0; page < PAGES && expired.length > 0; page++) {
       const keys = expired.splice(0, PAGE).map(({ room }) => room);
-      const tags = await this.#store.tags(keys);
-      await Promise.all(keys.map((key, index) => tags[index] && this.#store.remove(key, tags[index])));
+      await removeOwn(this.#store, keys);
     }
   }
 }

@@ -62,3 +62,9 @@ export async function replaceOwn<Value>(
   if (written === undefined) throw new Error(`the store has refused ${key} twice`);
   return written;
 }
+
+/** Removes the records that these keys have now. */
+export async function removeOwn(store: RoomStore, keys: readonly string[]): Promise<void> {
+  const tags = await store.tags(keys);
+  await Promise.all(keys.map((key, index) => tags[index] && store.remove(key, tags[index])));
+}

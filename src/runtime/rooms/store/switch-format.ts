@@ -5,6 +5,7 @@ import type { RoomStore } from "../../../contracts/store.js";
 import { headOf, type RoomRecord, silentCommit } from "../../../core/rooms/record.js";
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "../../../core/rooms/snapshots.js";
 import { SimurghError } from "../../errors.js";
+import { pause } from "../../pause.js";
 import type { RoomContext } from "../room-context.js";
 import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./store-format.js";
 import { StoredRoom } from "./stored-room.js";
@@ -89,7 +90,7 @@ async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
 }
 
 function waitForNodes({ clock }: Context): Promise<void> {
-  return new Promise((resolve) => clock.after(NOTICE_MS, resolve));
+  return pause(clock, NOTICE_MS);
 }
 
 function refusal(reason: string): SimurghError {

@@ -1,3 +1,4 @@
+import { pause } from "../../pause.js";
 import { copyOf, isChangeOfFrozen } from "../commit/state.js";
 import { sizeOf } from "../commit/state-size.js";
 import type { RoomContext } from "../room-context.js";
@@ -39,8 +40,7 @@ export class TaskState {
   async waitForCopy(signal: AbortSignal): Promise<void> {
     const { clock, pacer } = this.#context;
 
-    while (!(await pacer.run(() => this.#tryToCopy(signal))))
-      await new Promise<void>((resolve) => clock.after(LOOK_MS, resolve));
+    while (!(await pacer.run(() => this.#tryToCopy(signal)))) await pause(clock, LOOK_MS);
   }
 
   /** Whether the task has thrown this because its state is frozen. */
