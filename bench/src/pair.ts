@@ -1,7 +1,7 @@
 import type { Profiler } from "node:inspector";
 import type { Contestant, Question } from "./contestants.js";
 import { BenchProcess, type Usage } from "./process.js";
-import { median } from "./stats.js";
+import { medianRatio } from "./stats.js";
 
 const SERVER_CORE = 0;
 const LOAD_CORE = 1;
@@ -52,7 +52,7 @@ export class Pair {
   /** The median of the ratios of neighbouring slices. */
   ratioTo(floor: Pair, question: Question): number {
     const others = floor.figures(question);
-    return median(this.figures(question).map((value, i) => value / (others[i] ?? Number.NaN)));
+    return medianRatio(this.figures(question), others);
   }
 
   /** Connects and joins `count` more clients. */

@@ -1,12 +1,12 @@
 /** Accepted actions per CPU second: this version beside a release, and beside Durable Objects. */
 
 import { show } from "../figures.js";
-import { figure, median, table } from "../stats.js";
+import { figure, median, medianRatio, table } from "../stats.js";
 import { RELEASE, releaseEntry } from "./actions/release.js";
 import { type Server, withServers } from "./actions/server.js";
 import { simurghServer } from "./actions/simurgh-server.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
-import { medianRatio, takeTurns } from "./actions/turns.js";
+import { takeTurns } from "./actions/turns.js";
 import { findWorkerd, workerdServer } from "./actions/workerd-server.js";
 import { BOARD, UNDER_WAY, type Workload } from "./actions/workloads.js";
 

@@ -1,11 +1,9 @@
 /** How the time of `RoomStore.list` grows with the number of rooms. */
 
-import { fileStore, lineLogger, memoryStore, type RoomStore, type RoomStoreHost, type Store } from "simurgh";
-import { natsStore } from "simurgh/nats";
-import { postgresStore } from "simurgh/postgres";
-import { redisStore } from "simurgh/redis";
+import { lineLogger, type RoomStore, type RoomStoreHost } from "simurgh";
 import { show } from "../figures.js";
 import { figure, median, table } from "../stats.js";
+import { createStore } from "./actions/create-store.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
 
 const FEW_ROOMS = 1_000;
@@ -50,24 +48,9 @@ export async function benchLists(name: StoreName, manyRooms: number): Promise<vo
   );
 }
 
-function storeAt({ name, url }: BenchStore, place: string): Store {
-  switch (name) {
-    case "postgres":
-      return postgresStore({ url, schema: place, createTables: true });
-    case "redis":
-      return redisStore({ url, prefix: place });
-    case "nats":
-      return natsStore({ servers: url, prefix: place });
-    case "files":
-      return fileStore({ folder: place });
-    case "memory":
-      return memoryStore();
-  }
-}
-
 async function measure(server: BenchStore, count: number): Promise<Record<string, number>> {
   const place = server.newPlace();
-  const store = storeAt(server, place);
+  const store = await createStore("simurgh", server.name, server.url, place);
   const open = () => store.rooms(host);
   const rooms = await open();
 

@@ -1,11 +1,11 @@
 /** How the CPU time of an action grows with the size of the state, and with the number of nodes. */
 
 import { show } from "../figures.js";
-import { figure, median, table } from "../stats.js";
+import { figure, median, medianRatio, table } from "../stats.js";
 import { withServers } from "./actions/server.js";
 import { simurghServer } from "./actions/simurgh-server.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
-import { medianRatio, takeTurns } from "./actions/turns.js";
+import { takeTurns } from "./actions/turns.js";
 import { BOARD, MANY_ROOMS, type Workload } from "./actions/workloads.js";
 
 /** The others are compared with the first. */

@@ -1,7 +1,7 @@
 import pg from "pg";
 import { show } from "../../figures.js";
 import { CREATE_MESSAGES, notify, rateOf, type Write } from "../../postgres/writers.js";
-import { figure, median, sum, table } from "../../stats.js";
+import { figure, median, medianRatio, sum, table } from "../../stats.js";
 import { describeDatabase, openDatabase } from "../database.js";
 import { obstacleOf, startBrokerOf } from "../nodes.js";
 import type { CarrierName } from "./carriers.js";
@@ -126,8 +126,7 @@ async function measureInserts(traffic: Traffic, writers: readonly pg.Client[], w
 
 /** The median, and the median of the ratios within each round. */
 function withRatio(values: readonly number[], others: readonly number[]): string[] {
-  const ratios = values.map((value, round) => value / (others[round] ?? Number.NaN));
-  return [figure(median(values)), `x${median(ratios).toFixed(2)}`];
+  return [figure(median(values)), `x${medianRatio(values, others).toFixed(2)}`];
 }
 
 function showMessages(database: string, contestants: readonly Contestant[], reference: Contestant): void {

@@ -1,6 +1,5 @@
 /** Measures in turns, so that a ratio compares the same conditions of the machine. */
 
-import { median } from "../../stats.js";
 import { cpuBetween } from "../cpu.js";
 import { Crowd } from "./crowd.js";
 import type { Server } from "./server.js";
@@ -37,11 +36,6 @@ export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][
   for (const crowd of crowds) await crowd.requireCounted();
 
   return [...costsS.values()];
-}
-
-/** The median of the ratios of the rounds. */
-export function medianRatio(values: readonly number[], bases: readonly number[]): number {
-  return median(values.map((value, round) => value / (bases[round] ?? Number.NaN)));
 }
 
 async function measureTurn(crowd: Crowd): Promise<number> {
