@@ -9,7 +9,7 @@ import { defaultLimits, type HistoryLimits } from "../../core/history/limits.js"
 import { TopicCopies } from "../../core/history/topic-copies.js";
 import { SimurghError } from "../../runtime/errors.js";
 import { pauseWhile } from "../../runtime/pause.js";
-import { createEpoch } from "../streams/create-epoch.js";
+import { createEpoch } from "../servers/create-epoch.js";
 import { decodeNodeFrame, encodeNodeFrame } from "./history-codec.js";
 
 /** How often the history and its links get a tick, in milliseconds. */

@@ -1,7 +1,7 @@
 import type { StoreHistoryHost } from "../../../contracts/store.js";
 import { gapIdPrefix, isErasure } from "../../../core/history/gaps.js";
 import type { Position } from "../../../core/history/position.js";
-import { createEpoch } from "../../streams/create-epoch.js";
+import { createEpoch } from "../../servers/create-epoch.js";
 import { positionMs, type StreamPage } from "../../streams/stream-link.js";
 import { systemRandom } from "../../system/random.js";
 import { type Batch, type BatchHead, entriesOf, type NewMessage, nextBatchOf, startOf } from "./batch.js";

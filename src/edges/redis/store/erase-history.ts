@@ -1,8 +1,8 @@
 import { createErasure } from "../../../core/history/gaps.js";
 import { defaultLimits } from "../../../core/history/limits.js";
 import type { BrokerSettings } from "../../servers/broker-options.js";
+import { createEpoch } from "../../servers/create-epoch.js";
 import { cannotOpen } from "../../servers/store-errors.js";
-import { createEpoch } from "../../streams/create-epoch.js";
 import { systemClock } from "../../system/clock.js";
 import { systemRandom } from "../../system/random.js";
 import type { RedisServers } from "../connection/redis-driver.js";
