@@ -5,6 +5,7 @@ import type { ServerState } from "../../src/cli/balancer/balancer.js";
 import { Pool } from "../../src/cli/balancer/embedded/pool.js";
 import { type ProbeAnswer, type ProbeFailure, startTimeout } from "../../src/edges/system/probe.js";
 import { statusOf } from "../support/balancer/status.js";
+import { turn } from "../support/node.js";
 
 /** A server with a process that counts its connections and kills. */
 function serverOf(name: string) {
@@ -121,8 +122,6 @@ describe("the server pool", () => {
 });
 
 describe("the timeout of a health check", () => {
-  const turn = () => new Promise((resolve) => setImmediate(resolve));
-
   test("does not expire because the event loop was blocked", async () => {
     let isExpired = false;
     const expired = new Promise<void>((resolve) => {

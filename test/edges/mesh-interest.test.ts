@@ -5,6 +5,7 @@ import { FakeClock } from "../support/fake-clock.js";
 import { freePort } from "../support/http.js";
 import { MemoryNetwork } from "../support/memory-network.js";
 import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
+import { turn } from "../support/node.js";
 import { dialLinked } from "../support/raw-peer.js";
 import { until } from "../support/wait.js";
 
@@ -211,7 +212,6 @@ describe("interest", () => {
 });
 
 describe("with a simulated clock and network, the mesh", () => {
-  const turn = () => new Promise<void>((resolve) => void setImmediate(resolve));
   const settle = async () => {
     for (let i = 0; i < 20; i++) await turn();
   };

@@ -11,10 +11,9 @@ import type { AnyEvents } from "../support/any-events.js";
 import { replyFrame as answer } from "../support/channel-client.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeLan } from "../support/fake-lan.js";
-import { handshake, signerFor } from "../support/node.js";
+import { handshake, signerFor, turn } from "../support/node.js";
 
 const windowMs = 10_000;
-const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 /** An endpoint with a fake clock and without HTTP. */
 async function startCore(adapter: PubSubAdapter = local(), clock = new FakeClock(), name = "n1@test") {

@@ -1,14 +1,10 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { decodeV2 } from "../../src/core/protocol/json.js";
 import { channel } from "../../src/runtime/session/channel-definition.js";
 import { socket } from "../../src/runtime/socket-definition.js";
+import { collectGarbage } from "../support/collect-garbage.js";
 import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
 import { startNode } from "../support/node.js";
-
-setFlagsFromString("--expose-gc");
-const collect: () => void = runInNewContext("gc");
 
 /** In V8, a substring keeps the whole string in memory. */
 const large = "x".repeat(500_000);
@@ -16,10 +12,10 @@ const count = 40;
 
 /** Returns the bytes that stay in memory after garbage collection. */
 function keptBytes(run: () => unknown): number {
-  collect();
+  collectGarbage();
   const before = process.memoryUsage().heapUsed;
   const result = run();
-  collect();
+  collectGarbage();
   const bytes = process.memoryUsage().heapUsed - before;
   return result === undefined ? Number.NaN : bytes;
 }
@@ -56,9 +52,9 @@ it("a node keeps no names of users who have left", async () => {
     (await node.connect({ target })).hangUp();
   };
   await visit(0);
-  collect();
+  collectGarbage();
   const before = process.memoryUsage().heapUsed;
   for (let n = 0; n < count; n++) await visit(n);
-  collect();
+  collectGarbage();
   expect(process.memoryUsage().heapUsed - before).toBeLessThan((count * length) / 2);
 });

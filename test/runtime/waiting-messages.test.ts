@@ -1,11 +1,7 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { describe, expect, it, vi } from "vitest";
 import { channel, socket } from "../../src/index.js";
+import { collectGarbage } from "../support/collect-garbage.js";
 import { startNode } from "../support/node.js";
-
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc");
 
 /** Its 6 KB of text fill the memory that this node has for messages. */
 const heavy = { rows: Array.from({ length: 2_000 }, () => ({})) };

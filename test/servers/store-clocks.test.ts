@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import type { Clock } from "../../src/contracts/clock.js";
 import { defaultLimits } from "../../src/core/history/limits.js";
 import { askJetStream, startJetStream } from "../support/jetstream.js";
-import { lasting } from "../support/notes-app.js";
+import { lasting } from "../support/lasting.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { clockAheadBy, newPrefix, openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";

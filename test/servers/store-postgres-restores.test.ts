@@ -2,15 +2,11 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createNotesNode, lasting, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
-import { copyAsOwner, createDatabase, pgDump, psql, startPostgres, urlOf } from "../support/postgres.js";
+import { lasting } from "../support/lasting.js";
+import { newDatabase } from "../support/new-database.js";
+import { createNotesNode, pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
+import { copyAsOwner, pgDump, psql, startPostgres, urlOf } from "../support/postgres.js";
 import { requireServer } from "../support/servers.js";
-
-async function newDatabase(sql?: string) {
-  const database = await createDatabase(undefined, sql);
-  onTestFinished(() => database.end());
-  return database;
-}
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("a restore of PostgreSQL", () => {
   /** A node that has "kept" in a copy of its cleanly stopped server, and "lost 1" and "lost 2" only in the server itself. */

@@ -10,8 +10,9 @@ import { Authority } from "../support/certificates.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { faultyPostgres } from "../support/faulty-servers.js";
 import { freePort } from "../support/http.js";
+import { newDatabase } from "../support/new-database.js";
 import { startNotesNode, startUser } from "../support/notes-app.js";
-import { copyServer, createDatabase, psql, startPostgres, urlOf } from "../support/postgres.js";
+import { copyServer, psql, startPostgres, urlOf } from "../support/postgres.js";
 import { postgresUser } from "../support/postgres-user.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { Relay } from "../support/relay.js";
@@ -21,12 +22,6 @@ import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
 const openssl = requireServer("openssl");
-
-async function newDatabase(sql?: string) {
-  const database = await createDatabase(undefined, sql);
-  onTestFinished(() => database.end());
-  return database;
-}
 
 async function newServer(settings?: readonly string[]) {
   const server = await startPostgres(settings);

@@ -1,12 +1,8 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { Delivery } from "../../src/runtime/presence/delivery.js";
 import type { TrackerOptions } from "../../src/runtime/presence/tracker.js";
 import { Cluster, type Node } from "../runtime/presence/cluster.js";
-
-setFlagsFromString("--expose-gc");
-const collect: () => void = runInNewContext("gc");
+import { collectGarbage } from "../support/collect-garbage.js";
 
 /** The number of presences in a round. All join before the first one leaves. */
 const batch = 500;
@@ -80,7 +76,7 @@ async function joinAndLeave(joinsAndLeaves: number, options: Partial<TrackerOpti
     }
     pass();
     if (round + 1 !== rounds / 10 && round + 1 !== rounds) continue;
-    collect();
+    collectGarbage();
     heap.push(process.memoryUsage().heapUsed);
   }
   const [early = 0, late = 0] = heap;

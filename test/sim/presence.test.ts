@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { faultKinds } from "../simulator/faults.js";
 import { type SimulationResult, simulate } from "../simulator/simulate.js";
 import { unevenKinds } from "../simulator/uneven-faults.js";
+import { violationsOf } from "../simulator/violations.js";
 
 /** Seeds that found a bug in the past. */
 const found: readonly (readonly [seed: number, fault: string])[] = [
@@ -13,20 +14,15 @@ const seeds = 16;
 
 const run = (seed: number) => simulate({ seed, presence: {} });
 
-const broken = (results: readonly SimulationResult[]) =>
-  results
-    .filter(({ violation }) => violation !== undefined)
-    .map(({ seed, violation }) => `${seed}: ${violation}`);
-
 describe("presence in a simulated cluster", () => {
   it.each(found)("has no violation with seed %i: %s", async (seed) => {
-    expect(broken([await run(seed)])).toEqual([]);
+    expect(violationsOf([await run(seed)])).toEqual([]);
   });
 
   it("has no violation with any fault", async () => {
     const results: SimulationResult[] = [];
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await run(seed));
-    expect(broken(results)).toEqual([]);
+    expect(violationsOf(results)).toEqual([]);
     // All kinds of faults must have occurred.
     const tried = new Set(results.flatMap(({ faults }) => Object.keys(faults)));
     expect([...tried].sort()).toEqual([...faultKinds, ...unevenKinds].sort());
@@ -45,7 +41,7 @@ describe("presence in a simulated cluster", () => {
   it.each([20, 21, 23])("sends correct lists around keysMax, with seed %i", async (seed) => {
     const topic = { keysMax: 4, windowMs: 250 };
     const result = await simulate({ seed, presence: { topic, keys: 10 } });
-    expect(broken([result])).toEqual([]);
+    expect(violationsOf([result])).toEqual([]);
     expect(result.presence?.joins).toBeGreaterThan(100);
   });
 

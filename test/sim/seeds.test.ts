@@ -3,6 +3,7 @@ import { faultKinds } from "../simulator/faults.js";
 import type { SimulationResult } from "../simulator/simulate.js";
 import { simulate } from "../simulator/simulate.js";
 import { unevenKinds } from "../simulator/uneven-faults.js";
+import { violationsOf } from "../simulator/violations.js";
 
 /** Seeds that found a bug in the past. */
 const found: readonly (readonly [seed: number, fault: string])[] = [
@@ -12,14 +13,9 @@ const found: readonly (readonly [seed: number, fault: string])[] = [
 const firstSeed = 1;
 const seeds = 100;
 
-const broken = (results: readonly SimulationResult[]) =>
-  results
-    .filter(({ violation }) => violation !== undefined)
-    .map(({ seed, violation }) => `${seed}: ${violation}`);
-
 describe("a simulated cluster on the mesh", () => {
   it.each(found)("has no violation with seed %i: %s", async (seed) => {
-    expect(broken([await simulate({ seed })])).toEqual([]);
+    expect(violationsOf([await simulate({ seed })])).toEqual([]);
   });
 
   it("has no violation with any fault", async () => {
@@ -27,7 +23,7 @@ describe("a simulated cluster on the mesh", () => {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       results.push(await simulate({ seed }));
     }
-    expect(broken(results)).toEqual([]);
+    expect(violationsOf(results)).toEqual([]);
     // All kinds of faults must have occurred.
     const tried = new Set(results.flatMap(({ faults }) => Object.keys(faults)));
     expect([...tried].sort()).toEqual([...faultKinds, ...unevenKinds].sort());

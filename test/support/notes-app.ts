@@ -1,6 +1,5 @@
 /** An application with a room and a history, and its user, for tests of what clients see when a store fails. */
 
-import { setTimeout as pause } from "node:timers/promises";
 import { channel, createEndpoint, type EndpointOptions, type Store, socket } from "simurgh";
 import { connect } from "simurgh/client";
 import { onTestFinished } from "vitest";
@@ -81,9 +80,4 @@ export async function pushBoth(
     await Promise.all([user.write(text), user.say(text)]);
     await until(() => user.heard.includes(text) && user.texts()?.includes(text), `"${text}" arrives`);
   }
-}
-
-/** Lets a fault, or a time without one, last. */
-export function lasting(durationMs: number): Promise<void> {
-  return pause(durationMs);
 }

@@ -16,11 +16,9 @@ import {
 import { EndpointCore } from "../../src/runtime/endpoint.js";
 import { connect, openSession } from "../../src/runtime/handshake/connect.js";
 import type { Session } from "../../src/runtime/session/session.js";
+import { turn } from "../../src/testing/connection.js";
 
-const { setImmediate } = globalThis;
 const never = new Promise<never>(() => {});
-
-export const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 /** Runs fake timers one by one, each with all promises that follow from it, until `isDone` or the end of the time. */
 async function advance(durationMs: number, isDone: () => boolean): Promise<void> {
@@ -455,6 +453,13 @@ export class RoomCluster {
   /** The store itself, without faults. */
   open(): Promise<RoomStore> {
     return this.store.rooms({ clock: systemClock, logger: console, logMs: 150_000 });
+  }
+
+  /** The store forgets a room, and tells no node. */
+  async loseRoom(topic: string): Promise<void> {
+    const store = await this.open();
+    const [tag = ""] = await store.tags([topic]);
+    await store.remove(topic, tag);
   }
 
   async write(store: RoomStore, write: RoomWrite): Promise<boolean> {

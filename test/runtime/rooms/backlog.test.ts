@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { channel, type RoomStats, socket } from "../../../src/index.js";
 import { listMetrics } from "../../../src/runtime/endpoint-metrics.js";
+import { call } from "../../support/room-calls.js";
 import {
   delay,
   pass,
@@ -29,9 +30,6 @@ const app = () =>
       room.start("work");
       room.end();
     });
-
-const call = (node: RoomNode, action: string, topic = "room:1") =>
-  settled(node.endpoint.room(topic).call(action));
 
 function metric({ core }: RoomNode, suffix: string): number {
   const found = listMetrics(core).find(({ name }) => name === `simurgh_rooms_${suffix}`);

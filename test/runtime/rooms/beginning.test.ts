@@ -2,6 +2,7 @@ import { channel, error, type Reply } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { Pacer } from "../../../src/runtime/pacer.js";
+import { stateAt } from "../../support/room-calls.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -18,7 +19,6 @@ const counter = (load: () => Loaded | Promise<Loaded>, options = {}) =>
     .action("end", (room) => room.end());
 
 const refusal = (reason: string) => ({ status: "error", response: { reason } });
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 const storedRecord = async () => (await (await cluster().open()).read("room:1")).record;
 
 async function joinAtOnce(nodes: readonly RoomNode[]) {
@@ -144,9 +144,7 @@ describe("a state with onlyExisting", () => {
     await settled(node.endpoint.room("room:1").call("add", { n: 7 }, { only: "new" }));
     const ada = await node.join("room:1");
 
-    const store = await cluster().open();
-    const [tag = ""] = await store.tags(["room:1"]);
-    await store.remove("room:1", tag);
+    await cluster().loseRoom("room:1");
     await pass(3_000);
 
     expect(ada.events.at(-1)?.event).toBe("phx_error");

@@ -1,14 +1,14 @@
 import { channel, error } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
+import { turn } from "../../support/node.js";
+import { stateAt } from "../../support/room-calls.js";
 import {
   delay,
   type PushReply,
   pass,
   type RoomClient,
-  type RoomNode,
   settled,
-  turn,
   useRoomCluster,
 } from "../../support/room-cluster.js";
 
@@ -37,7 +37,6 @@ function add(client: RoomClient, items: number[], extra: object = {}): Promise<P
 }
 
 const countsOf = (replies: PushReply[]) => replies.map(({ response }) => response.count);
-const stateOn = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 /** The owner of the room, and a client on another node. */
 async function startThree() {
@@ -182,7 +181,7 @@ describe("consecutive actions of one client", () => {
     await pass(100);
 
     expect(ada.order.slice(-2)).toEqual(["phx_reply", "phx_error"]);
-    expect(await stateOn(node)).toEqual({ items: [] });
+    expect(await stateAt(node)).toEqual({ items: [] });
   });
 
   it("get no client refused that would be served with one action at a time", async () => {
@@ -247,7 +246,7 @@ describe("consecutive actions on three nodes", () => {
 
     const again = await second.join("room:1");
     expect(countsOf(await settled(add(again, range(1, 5))))).toEqual(range(1, 5));
-    expect(await stateOn(second)).toEqual({ items: range(1, 5) });
+    expect(await stateAt(second)).toEqual({ items: range(1, 5) });
   });
 
   it.each(["before", "after"])("count once and in order if the owner dies %s its write", async (when) => {
@@ -259,7 +258,7 @@ describe("consecutive actions on three nodes", () => {
     };
 
     expect(countsOf(await settled(add(ada, range(1, 250))))).toEqual(range(1, 250));
-    expect(await stateOn(second)).toEqual({ items: range(1, 250) });
+    expect(await stateAt(second)).toEqual({ items: range(1, 250) });
   });
 
   it("count once and in order through a split", async () => {
@@ -273,7 +272,7 @@ describe("consecutive actions on three nodes", () => {
     }
 
     expect(countsOf((await settled(Promise.all(replies))).flat())).toEqual(range(1, 60));
-    expect(await stateOn(second)).toEqual({ items: range(1, 60) });
+    expect(await stateAt(second)).toEqual({ items: range(1, 60) });
   });
 
   it("travel one by one while a node of 0.3.0 is linked", async () => {
@@ -315,7 +314,7 @@ describe("after store unavailable", () => {
     expect(await settled(first)).toEqual(range(1, 250).map(() => UNAVAILABLE));
     expect(await settled(later)).toEqual([[UNAVAILABLE], { status: "ok", response: {} }, [UNAVAILABLE]]);
     await pass(1_000);
-    expect(await stateOn(node)).toEqual({ items: [] });
+    expect(await stateAt(node)).toEqual({ items: [] });
 
     expect(countsOf(await settled(add(ada, range(1, 252))))).toEqual(range(1, 252));
   });
@@ -390,7 +389,7 @@ describe("what follows actions", () => {
 
       await pass(100);
       expect(seen).toEqual([`closed after ${writes} writes`]);
-      expect(await stateOn(node)).toEqual({ items: range(1, count) });
+      expect(await stateAt(node)).toEqual({ items: range(1, count) });
     },
   );
 });

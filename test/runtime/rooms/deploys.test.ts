@@ -1,5 +1,6 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
+import { stateAt } from "../../support/room-calls.js";
 import { pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -15,7 +16,6 @@ const release = (version: number) =>
     .action("run", () => ({ version }));
 
 const run = async (node: RoomNode) => (await settled(node.endpoint.room("room:1").call("run"))).response;
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 describe("a new version of the state", () => {
   it("is migrated once, from the stored version", async () => {

@@ -2,6 +2,7 @@ import { channel, memoryStore, type Store } from "simurgh";
 import { describe, expect, it } from "vitest";
 import type { RoomWrite } from "../../../src/contracts/store.js";
 import { auction, counter, countsUpTo } from "../../support/room-apps.js";
+import { stateAt } from "../../support/room-calls.js";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -11,8 +12,6 @@ async function startCounter(): Promise<[owner: RoomNode, second: RoomNode, third
   const [node] = await cluster().startThree(counter);
   return cluster().ownerAndOthers(() => settled(node.endpoint.room("room:1").call("add")));
 }
-
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 /** Kills a node at its next write, before or after the store has it. */
 function killAtWrite(node: RoomNode, when: "before" | "after"): void {
@@ -330,10 +329,7 @@ describe("when the store has lost data", () => {
   it("by forgetting the room, clients are told, and get a new one", async () => {
     const [, second] = await startCounter();
     const ada = await second.join("room:1");
-    const store = await cluster().open();
-    const [tag = ""] = await store.tags(["room:1"]);
-
-    await store.remove("room:1", tag);
+    await cluster().loseRoom("room:1");
     await pass(2_000);
 
     const [before, after] = ada.payloads("room_state");

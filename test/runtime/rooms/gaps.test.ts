@@ -16,10 +16,7 @@ async function joinCounter() {
 }
 
 async function loseRoom(): Promise<void> {
-  const store = await cluster().open();
-  const [tag = ""] = await store.tags(["room:1"]);
-
-  await store.remove("room:1", tag);
+  await cluster().loseRoom("room:1");
   await pass(2_000);
 }
 

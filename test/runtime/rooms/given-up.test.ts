@@ -1,5 +1,6 @@
 import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
+import { call } from "../../support/room-calls.js";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -36,8 +37,6 @@ function shop(error = "the mail server is down") {
   return { room, sent, mend };
 }
 
-const call = (node: RoomNode, action: string, topic = "room:1") =>
-  settled(node.endpoint.room(topic).call(action));
 const show = (node: RoomNode) => settled(node.endpoint.storedRooms.show("room:1"));
 
 async function passDays(days: number) {

@@ -1,6 +1,7 @@
 import { channel, type RetryOptions, type Task } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { delay, forEver, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
+import { call, stateAt } from "../../support/room-calls.js";
+import { delay, forEver, pass, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -20,9 +21,6 @@ const match = (save: Save, options: RetryOptions = {}) =>
     })
     .task("save", options, save)
     .givenUp((room, { name, key }) => void room.state.problems.push(`${name} ${key}`));
-
-const call = (node: RoomNode, action: string) => settled(node.endpoint.room("room:1").call(action));
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 function slowSave() {
   const saved: string[] = [];

@@ -1,14 +1,8 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import {
-  delay,
-  pass,
-  type RoomClient,
-  type RoomNode,
-  settled,
-  useRoomCluster,
-} from "../../support/room-cluster.js";
+import { call, stateAt } from "../../support/room-calls.js";
+import { delay, pass, type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -33,8 +27,6 @@ const table = (options: { idleMs?: number } = {}) =>
     });
 
 const ended = { status: "error", response: { reason: "room ended" } };
-const call = (node: RoomNode, action: string) => settled(node.endpoint.room("room:1").call(action));
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 /** Disconnects a client. Returns the params of its next join. */
 function disconnect(client: RoomClient) {
@@ -45,12 +37,6 @@ function disconnect(client: RoomClient) {
 async function skip(durationMs: number) {
   vi.setSystemTime(Date.now() + durationMs);
   await pass(3_000);
-}
-
-async function loseRoom() {
-  const store = await cluster().open();
-  const [tag = ""] = await store.tags(["room:1"]);
-  await store.remove("room:1", tag);
 }
 
 describe("a client whose handler waits", () => {
@@ -75,7 +61,7 @@ describe("a client whose handler waits", () => {
     const ada = await node.join("room:1");
 
     const replies = Promise.all([ada.push("sit_later"), ada.push("seat")]);
-    await loseRoom();
+    await cluster().loseRoom("room:1");
 
     expect(await settled(replies)).toEqual([ended, ended]);
     expect(ada.payloads("room_state").at(-1)).toMatchObject({ recovered: false, state: { seats: 0 } });

@@ -1,5 +1,6 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
+import { stateAt } from "../../support/room-calls.js";
 import {
   delay,
   pass,
@@ -21,8 +22,6 @@ const tally = (waitsMs: number[] = []) =>
       await delay(waitsMs.shift() ?? 0);
       return ch.call("add");
     });
-
-const stateAt = (node: RoomNode) => settled(node.endpoint.room("room:1").state());
 
 /** The time passes, and no timer runs. */
 async function suspend(durationMs: number) {

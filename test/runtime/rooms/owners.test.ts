@@ -2,8 +2,9 @@ import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { rankNodes } from "../../../src/core/rooms/ranking.js";
 import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
+import { turn } from "../../support/node.js";
 import { counter } from "../../support/room-apps.js";
-import { delay, pass, RoomNode, settled, turn, useRoomCluster } from "../../support/room-cluster.js";
+import { delay, pass, RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,11 +1,8 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { channel } from "simurgh";
 import { expect, it } from "vitest";
+import { collectGarbage } from "../../support/collect-garbage.js";
 import { useRoomCluster } from "../../support/room-cluster.js";
 
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc");
 const cluster = useRoomCluster();
 
 it("frees the payload of a client's last push after its reply", async () => {

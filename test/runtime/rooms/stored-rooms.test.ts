@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { systemRandom } from "../../../src/edges/system/random.js";
 import { leaveNote } from "../../../src/runtime/rooms/admin/notes.js";
 import { Ids } from "../../../src/runtime/rooms/room-context.js";
+import { stateAt } from "../../support/room-calls.js";
 import {
   forEver,
   pass,
@@ -48,7 +49,6 @@ const notes = ({ version = 1, save = forEver }: Options = {}) =>
 
 const call = (node: RoomNode, action: string, text = "", topic = "room:1") =>
   settled(node.endpoint.room(topic).call(action, { text }));
-const stateAt = (node: RoomNode, topic = "room:1") => settled(node.endpoint.room(topic).state());
 const on = <Result>(node: RoomNode, command: (rooms: StoredRooms) => Promise<Result>) =>
   settled(command(node.endpoint.storedRooms));
 
