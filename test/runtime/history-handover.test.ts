@@ -84,8 +84,8 @@ function newCluster({ statusPeriodMs = 1_000, idlePeriodMs = 0 } = {}) {
   return { cluster, handoverMark, start, pass: (ms: number) => clock.advance(ms, turn) };
 }
 
-/** A starting endpoint looks at its history every 20 ms. */
-const AT_ONCE_MS = 20;
+/** A starting endpoint looks at its history every 10 ms. */
+const AT_ONCE_MS = 10;
 
 describe("a starting node whose history is in a store", () => {
   it("waits for old nodes only at the first start with the store, also if no other node runs later", async () => {
