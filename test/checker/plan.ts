@@ -6,7 +6,7 @@ import { deploy } from "./faults/deploy.js";
 import { canary, rollback, upgrade } from "./faults/migration.js";
 import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
-import { failover, restartOf } from "./faults/services.js";
+import { failover, restartOf, storeOutage } from "./faults/services.js";
 import { slowStore, slowTakeover } from "./faults/slow-store.js";
 import { currentRelease } from "./releases.js";
 import type { Fault, Setup, Workload } from "./scene.js";
@@ -53,6 +53,7 @@ export const faults: readonly Fault[] = [
   restartOf("broker"),
   restartOf("database"),
   restartOf("store"),
+  storeOutage,
   failover,
   cutDatabase,
   freezeOwner,

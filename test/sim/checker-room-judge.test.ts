@@ -92,6 +92,13 @@ describe("the checker's judge of rooms", () => {
       ({ pushes }) =>
         pushes.push({ ...answered("d", "add", 9), result: { status: "error", reason: "room ended" } }),
     ],
+    [
+      "overtaken",
+      ({ pushes, ledger }) => {
+        pushes.push(answered("ws1/1", "add", 10), answered("ws1/2", "relay", 9));
+        ledger.push(["push", "ws1/2"], ["push", "ws1/1"]);
+      },
+    ],
     ["skipped", ({ seen }) => seen.splice(5, 1)],
     ["skipped", ({ seen }) => seen.splice(5, 2)],
     ["went back", ({ seen }) => seen.push({ type: "joined", atMs }, state(7), state(8))],

@@ -1,6 +1,6 @@
 /** The stores. Their servers answer a write only when it would survive their death. No split separates a node from them. */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Broker, startNats, startRedis } from "../../support/brokers.js";
@@ -28,11 +28,23 @@ const files: Setup = {
   role: "store",
   isServerless: true,
 
-  async start({ atEnd }) {
-    const folder = mkdtempSync(join(tmpdir(), "simurgh-store-"));
-    atEnd(() => rmSync(folder, { recursive: true }));
+  async start({ journal, atEnd }) {
+    const parent = mkdtempSync(join(tmpdir(), "simurgh-store-"));
+    const [folder, elsewhere] = [join(parent, "store"), join(parent, "elsewhere")];
+    atEnd(() => rmSync(parent, { recursive: true }));
 
-    return { partsFor: async () => ({ "files-store": { folder } }) };
+    return {
+      partsFor: async () => ({ "files-store": { folder } }),
+
+      // As when its disk is unmounted.
+      async restart(downMs) {
+        journal.note(`take the folder of the store away for ${downMs} ms`);
+        journal.storeStopsFor(downMs);
+        renameSync(folder, elsewhere);
+        await lasting(downMs);
+        renameSync(elsewhere, folder);
+      },
+    };
   },
 };
 

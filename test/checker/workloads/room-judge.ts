@@ -12,9 +12,11 @@ const aheadMsMax = 100;
 /** `room.now` lags by the time that an answer of the store takes, also to a node that is busy. */
 const behindMsMax = 2_000;
 
-export type Action = "add" | "refuse" | "note" | "schedule" | "start";
+/** `relay` goes to a handler, which calls `add`. */
+export type Action = "add" | "relay" | "refuse" | "note" | "schedule" | "start";
 
 export interface Push {
+  /** The name of its client, a slash and a number. */
   readonly id: string;
   readonly topic: string;
   readonly action: Action;
@@ -74,6 +76,7 @@ export function judgeRooms(evidence: RoomEvidence): Violation[] {
     }
 
     for (const view of evidence.views.filter((one) => one.topic === topic)) {
+      judgeOrderOfPushes(room, view);
       judgeContents(room, view);
       judgeSequence(room, view);
       judgeNotes(room, view);
@@ -122,6 +125,25 @@ function judgePush(room: Case, { id, action, result, isRepeated, sentAtMs }: Pus
     if (!isExpected) report("refused", `got ${result.reason}`);
   } else if (isRepeated) {
     report("unanswered", "got no reply");
+  }
+}
+
+/** The pushes of a client that got `ok` have committed in the order in which it made them. */
+function judgeOrderOfPushes(room: Case, { client }: RoomView): void {
+  const confirmed = room.pushes.filter(
+    ({ id, result }) => id.startsWith(`${client}/`) && result?.status === "ok",
+  );
+  let previous = { id: "", count: 0 };
+
+  for (const { id, sentAtMs } of confirmed) {
+    const [count] = countsOf(room, "push", id);
+    if (count === undefined) continue;
+
+    if (count < previous.count) {
+      const text = `${id} is change ${count}, but the earlier ${previous.id} is change ${previous.count}`;
+      room.report("overtaken", text, sentAtMs);
+    }
+    previous = { id, count };
   }
 }
 

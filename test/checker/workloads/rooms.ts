@@ -24,7 +24,7 @@ const pushPeriodMs = 40;
 const waitingPushesMax = 4;
 
 /** An action that is listed more often is chosen more often. */
-const actions: readonly Action[] = ["add", "add", "add", "note", "note", "schedule", "start", "refuse"];
+const actions: readonly Action[] = ["add", "add", "relay", "note", "note", "schedule", "start", "refuse"];
 
 /** Violations that more time cannot mend, such as a doubled push, are not among these. */
 const mayStillHappen = ["timer never fired", "task never done", "never back", "silent gap", "unanswered"];

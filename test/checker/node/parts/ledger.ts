@@ -45,6 +45,7 @@ export default function ledgerPart(): NodePart {
     .join(() => {})
     .view(({ causes }) => ({ count: causes.length }))
     .action("add", push, (room, { id }) => record(room, ["push", id]))
+    .on("relay", push, (ch, payload) => ch.call("add", payload))
     .action("refuse", push, (room, { id }) => {
       record(room, ["push", id]);
       return error({ reason: "as asked" });
