@@ -2,7 +2,7 @@ import { OPTIMISTIC_SUFFIX } from "../core/protocol/room.js";
 import { ChannelError } from "./errors.js";
 import { MessageRate } from "./message-rate.js";
 import type { PushOptions } from "./options.js";
-import { retryAfterMsOf } from "./refusals.js";
+import { isOutage, retryAfterMsOf } from "./refusals.js";
 import { after, type Cancel } from "./timer.js";
 import { bytesOf, encode, type Frame, faultOf, type ServerReply } from "./wire.js";
 
@@ -19,7 +19,7 @@ const refPrefixes = { fresh: "once:", stale: "late:" };
 interface PushSender {
   /** Returns an id that no other push has, also of other clients. */
   createPushId(): string;
-  readonly features: { readonly knowsStalePushes: boolean };
+  readonly features: { readonly knowsStalePushes: boolean; readonly keepsOrder: boolean };
   readonly connection: { readonly isOpen: boolean; send(frame: Frame): void; check(): void };
 }
 
@@ -71,8 +71,8 @@ export class Pushes {
   readonly #pending = new Map<string, Push>();
   /** The pending pushes that are not sent on this connection, in the same order. */
   #queued = new Set<Push>();
-  /** The pushes that got `store unavailable`. The replies to later pushes of their topic decide whether they are repeated. */
-  readonly #held = new Set<Push>();
+  /** The pushes that have failed and will be retried, with their replies. They wait for the replies to later pushes of their topic. */
+  readonly #held = new Map<Push, ServerReply>();
   /** For each topic, the `sequence` of the last push that may have counted ahead of those before it. */
   readonly #overtaking = new WeakMap<PushTopic, number>();
   #sequence = 0;
@@ -147,16 +147,19 @@ export class Pushes {
     const id = ref?.slice(ref.indexOf(":") + 1);
     const push = id === undefined ? undefined : this.#pending.get(id);
     if (push === undefined) return false;
-    // The push has crossed the end of its channel, and waits for the next join.
-    if (reply.code === "unmatched_topic" && this.#queued.has(push)) return true;
+    // The push has crossed the end of its channel, and waits for the next join. `phx_error` can come late, after a slow `terminate`.
+    if (reply.code === "unmatched_topic" && (this.#queued.has(push) || mayRepeat(push))) return true;
 
     const retryAfterMs = retryAfterMsOf(reply);
     if (reply.code === "rate_limited" && retryAfterMs !== undefined) {
       this.rate.refused(retryAfterMs, Date.now());
-      this.#requeue([push]);
-      this.#reviewHeld(push.topic);
-      this.flush();
-    } else if (reply.code === "store_unavailable" && mayRepeat(push)) {
+      this.#hold(push, reply);
+    } else if (isOutage(reply) && mayRepeat(push)) {
+      push.isStale = true;
+      push.timeoutReply = reply;
+
+      // With `in_order`, the server promises that this push has not counted ahead of the earlier ones.
+      if (Object(reply.response).in_order !== true) this.#markOvertaking(push);
       this.#hold(push, reply);
     } else {
       this.#settle(push, reply);
@@ -164,15 +167,18 @@ export class Pushes {
     return true;
   }
 
-  /** The action may have counted, and only a repetition can tell. It needs no pause: the server has waited before it gave up. */
+  /** Only rooms and topics with history promise an order. In other topics, the retry need not wait for later pushes. */
   #hold(push: Push, reply: ServerReply): void {
-    push.isStale = true;
-    push.timeoutReply = reply;
-    this.#held.add(push);
+    if (push.topic.canRepeat) this.#held.set(push, reply);
+    else this.#requeue([push]);
 
-    // With `in_order`, the server promises that this push has not counted ahead of the earlier ones.
-    if (Object(reply.response).in_order !== true) this.#markOvertaking(push);
     this.#reviewHeld(push.topic);
+    this.flush();
+  }
+
+  /** Whether later pushes can count ahead of one that has got this reply. */
+  #allowsOvertaking(reply: ServerReply): boolean {
+    return !(isOutage(reply) && this.#sender.features.keepsOrder);
   }
 
   #markOvertaking({ topic, sequence }: Push): void {
@@ -187,9 +193,10 @@ export class Pushes {
     const held: Push[] = [];
     for (const push of this.all(topic)) {
       if (held.length > 0 && this.#isSent(push)) return;
-      if (!this.#held.has(push)) continue;
+      const reply = this.#held.get(push);
+      if (reply === undefined) continue;
 
-      if (push.sequence < overtaking) this.#settle(push, push.timeoutReply);
+      if (push.sequence < overtaking && this.#allowsOvertaking(reply)) this.#settle(push, reply);
       else held.push(push);
     }
 
@@ -205,8 +212,12 @@ export class Pushes {
 
   /** Replies will not come: the connection was lost, or the channel of one topic. */
   repliesLost(topic?: PushTopic): void {
-    // A later push may have counted.
-    for (const push of this.all(topic)) if (this.#held.has(push)) this.#settle(push, push.timeoutReply);
+    for (const push of this.all(topic)) {
+      const reply = this.#held.get(push);
+      if (reply !== undefined && this.#allowsOvertaking(reply)) this.#settle(push, reply);
+      // It is retried with the later pushes.
+      else this.#held.delete(push);
+    }
 
     const sent = this.all(topic).filter((push) => this.#isSent(push));
     for (const push of sent) {

@@ -48,10 +48,6 @@ export class TopicRoom {
     return this.#snapshot?.epoch;
   }
 
-  get hasOptimisticChanges(): boolean {
-    return !this.#changes.isEmpty;
-  }
-
   /** Returns false if the event belongs to the application. In a channel without state, it can have the same name. */
   receive(event: string, payload: unknown): boolean {
     if (event === roomEvents.counted) {

@@ -25,6 +25,8 @@ export interface ServerFeatures {
   readonly knowsRejoins: boolean;
   /** Whether the server names an optimistic push before the first state that has it. */
   readonly namesCountedPushes: boolean;
+  /** Whether the server lets no push overtake one that has failed in an outage. */
+  readonly keepsOrder: boolean;
 }
 
 export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures {
@@ -38,6 +40,7 @@ export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures
     hasRooms: revision >= 1,
     knowsRejoins: revision >= 2,
     namesCountedPushes: revision >= 2,
+    keepsOrder: revision >= 3,
   };
 }
 

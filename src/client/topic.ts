@@ -117,7 +117,7 @@ export class Topic implements PushTopic {
   }
 
   get canRepeat(): boolean {
-    return this.#hasHistory || this.room.state !== undefined;
+    return this.#hasHistory || this.room.state !== undefined || this.#roomJoinRef !== undefined;
   }
 
   get #hasHistory(): boolean {
@@ -340,8 +340,8 @@ export class Topic implements PushTopic {
 
   #accepted(reply: unknown): void {
     this.#acceptedJoinRef = this.joinRef;
-    // A channel that this join has replaced sends no more replies. Without them, the state would be in doubt until the timeout.
-    if (this.room.hasOptimisticChanges) this.#socket.pushes.repliesLost(this);
+    // A channel that this join has replaced sends no more replies. Its pushes are retried now, so that no later one overtakes them.
+    if (this.room.epoch) this.#socket.pushes.repliesLost(this);
 
     const awaitsState = this.#roomJoinRef === this.joinRef && this.#calls.size > 0;
     if (awaitsState) this.#enter({ kind: "loading", reply, early: [] });

@@ -58,6 +58,17 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
+  test.each([
+    ["rooms", "postgres", "current"],
+    ["rooms", "files", "0.4.0"],
+    ["chat", "redis", "current"],
+  ])("finds pushes in order after a long outage: %s on %s, client %s", async (workload, store, client) => {
+    const line = `--seeds 1 --engine mesh --workload ${workload} --store ${store} --client ${client} --faults store-outage`;
+    const { output } = await check(line);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
   test("finds that rooms which end and begin again do not mix", async () => {
     const line = "--seeds 1 --engine mesh --workload lives --store redis --nodes 2 --faults cut-clients";
     const { output } = await check(line);

@@ -1,19 +1,21 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Pushes } from "../../src/client/pushes.js";
+import { until } from "../support/wait.js";
 
 const OK = { status: "ok", response: {} };
 const UNAVAILABLE = { status: "error", code: "store_unavailable", response: { reason: "store unavailable" } };
 const IN_ORDER = { ...UNAVAILABLE, response: { ...UNAVAILABLE.response, in_order: true } };
+const LIMITED = { status: "error", code: "rate_limited", response: { retry_after_ms: 1 } };
 
 /** The pushes 1, 2 and 3 of one topic, which have been sent. */
-function sendThree() {
+function sendThree(keepsOrder = false) {
   const sent: string[] = [];
   const failed: string[] = [];
   let lastId = 0;
 
   const pushes = new Pushes({
     createPushId: () => String(++lastId),
-    features: { knowsStalePushes: true },
+    features: { knowsStalePushes: true, keepsOrder },
     connection: { isOpen: true, send: (frame) => void sent.push(JSON.parse(String(frame))[1]), check() {} },
   });
   onTestFinished(() => pushes.reject(pushes.all()));
@@ -35,7 +37,7 @@ function sendThree() {
   return { pushes, topic, reply, outcome, abortLast: () => last.abort() };
 }
 
-describe("a push that gets store unavailable", () => {
+describe("a push that gets store unavailable from a node of 0.4", () => {
   it("waits for the replies to later pushes, and is repeated with them", async () => {
     const { reply, outcome } = sendThree();
 
@@ -91,5 +93,45 @@ describe("a push that gets store unavailable", () => {
     pushes.repliesLost();
     pushes.resume();
     expect(await outcome()).toEqual({ sent: ["late:2", "late:3"], failed: ["1 store_unavailable"] });
+  });
+});
+
+describe("a push that gets store unavailable from a node that keeps the order", () => {
+  it("is retried although a later push has succeeded", async () => {
+    const { reply, outcome } = sendThree(true);
+
+    reply(2, OK);
+    reply(1, UNAVAILABLE);
+    reply(3, UNAVAILABLE);
+    expect(await outcome()).toEqual({ sent: ["late:1", "late:3"], failed: [] });
+  });
+
+  it("is retried with the later pushes if their replies are lost", async () => {
+    const { pushes, reply, outcome } = sendThree(true);
+
+    reply(1, UNAVAILABLE);
+    pushes.repliesLost();
+    pushes.resume();
+    expect(await outcome()).toEqual({ sent: ["late:1", "late:2", "late:3"], failed: [] });
+  });
+});
+
+describe("a push that is rate limited", () => {
+  it("is retried with the later ones that were limited too", async () => {
+    const { reply, outcome } = sendThree(true);
+
+    for (const id of [1, 2, 3]) reply(id, LIMITED);
+    await until(async () => (await outcome()).sent.length === 3, "all are sent again");
+    expect(await outcome()).toEqual({ sent: ["once:1", "once:2", "once:3"], failed: [] });
+  });
+
+  it("fails if a later push has overtaken it", async () => {
+    const { reply, outcome } = sendThree(true);
+
+    reply(1, LIMITED);
+    reply(2, OK);
+    reply(3, LIMITED);
+    await until(async () => (await outcome()).sent.length > 0, "one is sent again");
+    expect(await outcome()).toEqual({ sent: ["once:3"], failed: ["1 rate_limited"] });
   });
 });

@@ -95,6 +95,22 @@ for (const { name, program, start } of faultyStores) {
       expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "away"]);
     });
 
+    if (keepsHistory) {
+      it("has chat messages retried in order through an outage that is longer than a node waits", async () => {
+        const { server, node, user } = await setUp();
+
+        const heal = await server.stop();
+        const pushes = Promise.all([user.say("first"), user.say("second")]);
+        await until(() => node.countLines("broadcast not kept") > 0, "the node has given up", 15_000);
+        const later = user.say("third");
+        await heal();
+        await Promise.all([pushes, later]);
+
+        await until(() => user.heard.includes("third"), "the last one arrives");
+        expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "first", "second", "third"]);
+      });
+    }
+
     /** The user has seen "lost", which the backup lacks. Before she returns, others write so much that her positions exist again. */
     async function expectToldOnce(afterRestore: (server: FaultyServer) => Promise<void>) {
       const { server, node, user } = await setUp();

@@ -11,7 +11,7 @@ export const roomEvents = {
   wantDiffs: "phx_room_diffs",
   /** The client goes on in another room of the topic. It must drop the pushes that it has not sent yet. */
   lost: "phx_room_lost",
-  /** Tells `simurgh/client` that a state will follow the reply to its join. It is an event, because a binary reply has no fields. */
+  /** Tells `simurgh/client` that the topic has a room, so a state follows the reply `ok`. It is an event: a binary reply has no fields. */
   joining: "phx_room_joining",
   /** Every later state has the change of the push with this `id`. */
   counted: "phx_room_counted",

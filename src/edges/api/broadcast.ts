@@ -80,7 +80,9 @@ function appendToHistory(
   id: string | undefined,
 ): Promise<boolean> | undefined {
   if (!history?.keeps(topic, event)) return undefined;
-  return history.append(Broadcast.of(topic, event, payload), undefined, id);
+  return history
+    .append(Broadcast.of(topic, event, payload), undefined, id)
+    .then((outcome) => outcome === "kept");
 }
 
 /** The same on all nodes. The digests are shortened, because the history stores each id. */

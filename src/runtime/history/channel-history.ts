@@ -5,16 +5,19 @@ import { withPositions } from "../delivery/frame-format.js";
 import { Refusal } from "../delivery/refusal.js";
 import { encodePosition, framesOf } from "../delivery/serializer.js";
 import { HISTORY_REQUEST, PLAIN_HISTORY_EVENTS } from "../internal-events.js";
-import { andThen, type HandlerResult, isPromise, type MaybePromise, Stop } from "../result.js";
+import { andThen, type HandlerResult, isPromise, type MaybePromise, type Reply, Stop } from "../result.js";
 import type { AttachedChannel, ChannelAttachment } from "../session/attachment.js";
 import { HistoryAccess } from "../session/history-access.js";
 import type { Route } from "../session/host.js";
 import { requireLimit } from "./history-limit.js";
-import type { NodeHistory } from "./node-history.js";
+import type { AppendOutcome, NodeHistory } from "./node-history.js";
 import { type Resume, takeResume } from "./resume-params.js";
 
 /** The reply to a push whose broadcasts may be lost. */
 const NOT_KEPT = new Refusal("broadcast not kept");
+
+/** The same in an outage, for `simurgh/client`. */
+const NOT_KEPT_YET = new Refusal(NOT_KEPT.response.reason, { retry: true });
 
 const NO_RESUME: Resume = { since: undefined, client: undefined };
 
@@ -103,9 +106,29 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     if (!this.#history.keeps(topic, event)) return false;
 
     const broadcast = Broadcast.of(topic, event, payload);
-    const stored = this.#history.append(broadcast, from, this.#idOf(channel, topic, from !== undefined));
-    channel.delayReply(stored.then((isStored) => (isStored ? undefined : NOT_KEPT)));
+    const pushId = channel.call?.pushId;
+
+    // A handler that was already running when an earlier broadcast failed must not overtake it. Its retry broadcasts again.
+    const outcome: Promise<AppendOutcome> =
+      pushId !== undefined && channel.awaitsRetry
+        ? Promise.resolve("unconfirmed")
+        : this.#history.append(broadcast, from, this.#idOf(channel, topic, from !== undefined));
+
+    channel.delayReply(outcome.then((given) => this.#afterAppend(channel, pushId, given)));
     return true;
+  }
+
+  /** Returns the error that replaces the reply to the push, if there is one. */
+  #afterAppend(
+    channel: AttachedChannel,
+    pushId: string | undefined,
+    outcome: AppendOutcome,
+  ): Reply | undefined {
+    if (outcome === "kept") return undefined;
+    if (outcome === "refused" || pushId === undefined) return NOT_KEPT;
+
+    channel.awaitRetry(pushId);
+    return channel.session.clientName === undefined ? NOT_KEPT : NOT_KEPT_YET;
   }
 
   /** The id of the channel's next broadcast. */

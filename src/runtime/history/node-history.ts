@@ -46,6 +46,9 @@ export interface HistoryPage {
   readonly position: string;
 }
 
+/** `unconfirmed`: the store has not answered in time. It may have the message, and a retry with the same id can succeed. */
+export type AppendOutcome = "kept" | "unconfirmed" | "refused";
+
 /** Decides when the messages of a topic reach the clients of this node. It MUST keep their order. */
 export interface DeliveryGate {
   /** Calls `deliver` now or later. */
@@ -164,16 +167,16 @@ export class NodeHistory {
   }
 
   /**
-   * Stores a broadcast and delivers it on all nodes. Logs an error and resolves with false if it may be lost. Broadcasts with the same
-   * `id` are delivered once. The channel `from` does not receive it.
+   * Stores a broadcast and delivers it on all nodes. Logs an error if it may be lost. Broadcasts with the same `id` are delivered once.
+   * The channel `from` does not receive it.
    */
-  async append(broadcast: Broadcast, from?: object, id = this.createId()): Promise<boolean> {
+  async append(broadcast: Broadcast, from?: object, id = this.createId()): Promise<AppendOutcome> {
     try {
       await this.keep(broadcast, id, from);
-      return true;
+      return "kept";
     } catch (cause) {
       this.#context.logger.error("broadcast not kept", { topic: broadcast.topic, error: String(cause) });
-      return false;
+      return cause instanceof SimurghError && cause.code === "history_timeout" ? "unconfirmed" : "refused";
     }
   }
 

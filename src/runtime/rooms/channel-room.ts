@@ -16,13 +16,14 @@ import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
 /**
- * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Only then may
- * `simurgh/client` repeat those. An action that arrives just after their replies runs, and can count although the store does not answer.
+ * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Clients of 0.4 retry
+ * those only then.
  */
 const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
 
 /** A push with an id, which its client may also have sent to another node. */
 interface Repeatable {
+  readonly id: string;
   readonly arrivedAtMs: number;
   readonly isRepetition: boolean;
 }
@@ -62,13 +63,10 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     return this.#entry.takeParams(params);
   }
 
-  async prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
-    const refusal = await this.#entry.prepare(channel);
+  prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
+    if (channel.session.clientName !== undefined) channel.writer.push(channel, roomEvents.joining, {});
 
-    const isAccepted = refusal === undefined && channel.alive;
-    if (isAccepted && channel.session.clientName !== undefined)
-      channel.writer.push(channel, roomEvents.joining, {});
-    return refusal;
+    return this.#entry.prepare(channel);
   }
 
   onJoined(channel: AttachedChannel): void {
@@ -170,8 +168,14 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   async #callAlone(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
-    if (this.#refuseIfStale(channel, this.#runningPush(channel))) return failures.timeout;
+    const push = this.#runningPush(channel);
+    const reply = this.#refuseIfStale(channel, push) ? failures.timeout : await this.#send(channel, request);
 
+    if (reply === failures.timeout) channel.awaitRetry(push?.id);
+    return reply;
+  }
+
+  async #send(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
     const refusal =
       this.#rooms.clientLimits.admitAction(channel.session) ??
       (this.#client === undefined ? await this.#entry.admitCall(channel) : undefined);
@@ -185,7 +189,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #runningPush({ call }: AttachedChannel): Repeatable | undefined {
     return call?.pushId === undefined
       ? undefined
-      : { arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
+      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
   }
 
   /** Returns true if the push must not run. After a freeze of the node, it also ends the channel. */
@@ -229,10 +233,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       for (const replied of replies) {
         const reply = await replied;
         const isUnavailable = reply === failures.timeout;
+        const answered = unanswered.shift();
 
-        unanswered.shift()?.resolve(isUnavailable ? (laterReply ?? reply) : this.#forClient(channel, reply));
-        if (isUnavailable)
-          laterReply = channel.session.clientName === undefined ? reply : UNAVAILABLE_IN_ORDER;
+        answered?.resolve(isUnavailable ? (laterReply ?? reply) : this.#forClient(channel, reply));
+        if (!isUnavailable) continue;
+
+        channel.awaitRetry(answered?.push?.id);
+        laterReply = channel.session.clientName === undefined ? reply : UNAVAILABLE_IN_ORDER;
       }
     }
 

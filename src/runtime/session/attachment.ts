@@ -98,6 +98,8 @@ export interface AttachedChannel extends FeedReader, Address {
   readonly client: ClientIdentity;
   /** Stands for the push that is being handled, if it has an id. It is the same on all nodes, and differs for other users. */
   readonly pushKey: string | undefined;
+  /** Whether a push has failed in an outage, and its retry has not come yet. */
+  readonly awaitsRetry: boolean;
 
   /** The attachment of a class, if the channel has one. */
   attachment<Found extends ChannelAttachment>(type: ClassOf<Found>): Found | undefined;
@@ -111,6 +113,8 @@ export interface AttachedChannel extends FeedReader, Address {
   requireJoined(call: string): void;
   /** Makes the reply of the running callback wait for a condition, and also later replies through `socketRef`. */
   delayReply(condition: ReplyCondition): void;
+  /** A push has failed in an outage. If the next push with an id is not its retry, the channel ends. Does nothing without an id. */
+  awaitRetry(pushId: string | undefined): void;
   mayTrack(topic: string): boolean;
   /** Calls `onPermissionsChanged` of the attachments. */
   applyPermissions(): void;

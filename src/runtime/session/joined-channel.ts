@@ -28,7 +28,7 @@ import {
   findAttachment,
   NO_ATTACHMENTS,
 } from "./attachment.js";
-import { Call, firstFailure, type ReplyCondition } from "./call.js";
+import { Call, firstFailure, pushIdOf, type ReplyCondition } from "./call.js";
 import {
   callHandler,
   callJoin,
@@ -120,6 +120,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   #call: Call | undefined = undefined;
   /** The conditions of all callbacks that have not settled yet. Undefined without any, to save memory. */
   #openConditions: Set<ReplyCondition> | undefined = undefined;
+  /** The id of the push that must come next. See `awaitRetry`. */
+  #awaitedRetry: string | undefined = undefined;
   #attachments: readonly ChannelAttachment[];
 
   constructor(session: ChannelSession, route: Route, join: Message) {
@@ -315,6 +317,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
       return undefined;
     }
 
+    if (isMessage && !this.#admitInOrder(task)) return undefined;
+
     const runner = this.#isAction(task) ? this.#runner : undefined;
     if (isMessage && runner !== undefined)
       return countWaiting(this.session.mount, this.#runActions(runner, task));
@@ -387,6 +391,33 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     this.#call = undefined;
     this.#endBetweenCallbacks({ kind: "crashed", error: cause });
+  }
+
+  // The order of pushes after an outage. A client that has not got a failure retries that push together with the later ones. So a later
+  // push must not run until the client has shown that it knows of the failure: by the retry, or by a new join.
+
+  awaitRetry(pushId: string | undefined): void {
+    // In other channels, clients retry nothing.
+    if (this.callbacks.room !== undefined || this.callbacks.history !== undefined)
+      this.#awaitedRetry ??= pushId;
+  }
+
+  get awaitsRetry(): boolean {
+    return this.#awaitedRetry !== undefined;
+  }
+
+  /** Returns false if the push could overtake a failed one. The channel then ends, and its client joins again and retries both. */
+  #admitInOrder(push: Message): boolean {
+    if (this.#awaitedRetry === undefined) return true;
+
+    const pushId = pushIdOf(push.ref);
+    if (pushId === this.#awaitedRetry) this.#awaitedRetry = undefined;
+    if (pushId === undefined || !this.awaitsRetry) return true;
+
+    this.#runner?.releasePush(push);
+    this.#release(push);
+    this.end({ kind: "stopped", reason: "earlier push failed" });
+    return false;
   }
 
   // Pushes of actions. No code of the application runs between consecutive ones, so they need not wait for each other's commits.
