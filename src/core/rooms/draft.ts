@@ -5,7 +5,7 @@
 
 import type { Json, JsonObject } from "../shared/json.js";
 import { isList } from "./changes.js";
-import { type InheritedNames, objectAsText } from "./inherited-names.js";
+import { type HiddenNames, objectAsText } from "./inherited-names.js";
 import { keysOf, shallowCopy } from "./large-objects.js";
 import { isPart, type Part, put } from "./plain-json.js";
 
@@ -20,11 +20,11 @@ export class Drafts {
   readonly #seen = new Map<object, Draft | "added">();
   /** The parts of the state, by their plain copies. */
   readonly #origins = new Map<object, Json>();
-  readonly names: InheritedNames;
+  readonly names: HiddenNames;
   /** How often the callback has read, tested or set a property of a draft. */
   uses = 0;
 
-  constructor(names: InheritedNames) {
+  constructor(names: HiddenNames) {
     this.names = names;
   }
 
@@ -74,7 +74,7 @@ export class Drafts {
 
   /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
   #plainItemsOf(list: readonly Json[]): Json[] | undefined {
-    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || this.names.areInData) return undefined;
+    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || !this.names.isEmpty) return undefined;
 
     const items = [...list];
     for (let index = 0; index < items.length; index++) if (isPart(items[index])) return undefined;

@@ -3,14 +3,15 @@
 import type { Json, JsonObject } from "../shared/json.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import type { Draft, Drafts } from "./draft.js";
+import { isInheritedName } from "./inherited-names.js";
 import { freezeCopy, frozenObjectOf, keysOf, shallowCopy } from "./large-objects.js";
 import { depthOf, isPart, isPlainObject, type Part, put, settleLeaf } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
 /** The values of one callback. */
 export class Settler {
-  /** The callback has made a key of an inherited name that was not hidden, so it may have read the inherited value before. */
-  hasMissedKey = false;
+  /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
+  readonly addedNames: string[] = [];
   readonly #drafts: Drafts;
   readonly #keysMax: number;
 
@@ -65,7 +66,7 @@ export class Settler {
     const values = keys.map((key, index) => {
       const isInPlace = key === oldKeys[index];
       const oldValue = old && (isInPlace ? old[key] : ownValue(old, key));
-      if (oldValue === undefined && this.#drafts.names.shows(key)) this.hasMissedKey = true;
+      if (oldValue === undefined && isInheritedName(key)) this.addedNames.push(key);
 
       const value = Reflect.get(object, key);
       const settled = value === undefined ? undefined : settleValue(key, value, oldValue);

@@ -244,10 +244,17 @@ describe("the state of a callback", () => {
   );
 });
 
-it("keeps a name from the state away from the prototype of a long list", () => {
-  const state = deepFreeze({ seats: Array(20).fill(null), pick: "__proto__" });
+it.each<[string, (list: Loose, key: string) => unknown]>([
+  ["__proto__", (list, key) => Object.assign(list[key], { isTaken: true, every: 1 })],
+  ["constructor", (list, key) => Reflect.set(list[key], "isArray", 1)],
+  ["constructor", (list, key) => delete list[key].of],
+])("fails rather than change a built-in object through %s of a list", (pick, use) => {
+  const builtIns = () => [Array, Array.prototype].map(Object.getOwnPropertyDescriptors);
+  const before = builtIns();
 
-  expect(change(state, ({ seats, pick }) => seats[pick]).result).toBeUndefined();
+  const state = deepFreeze({ seats: Array(20).fill(null), pick });
+  expect(() => change(state, ({ seats, pick }) => use(seats, pick))).toThrow("on a built-in object");
+  expect(isDeepStrictEqual(builtIns(), before)).toBe(true);
 });
 
 it("gives a callback a long list of numbers without a proxy, and keeps the list if it is unchanged", () => {
@@ -308,13 +315,13 @@ describe("a callback that has used much of a large state", () => {
   });
 
   it.each([
-    ["is far larger", { rows: Array(20).fill(padding) }],
-    ["has an inherited name", { padding, name: "constructor" }],
-  ])("still gets a draft of a state that %s", (_what, state) => {
+    ["a draft of a state that is far larger", { rows: Array(20).fill(padding) }, true],
+    ["a copy of a state with an inherited name", { padding, name: "constructor" }, false],
+  ])("gets %s", (_what, state, isDraft) => {
     const choice = new CopyChoice();
     change(deepFreeze({ padding }), readAll, choice);
 
-    expect(change(deepFreeze(state), types.isProxy, choice).result).toBe(true);
+    expect(change(deepFreeze(state), types.isProxy, choice).result).toBe(isDraft);
   });
 });
 
@@ -401,11 +408,13 @@ describe("an action", () => {
     },
   );
 
-  it("finds nothing for a key that it has made of the letters of a name", async () => {
-    const look = ({ state }: Loose, name: string) =>
-      typeof state.players[name.toLowerCase().replace(/\W/g, "")];
+  it("counts a key that it has made of the letters of a name", async () => {
+    const count = ({ state: { counts } }: Loose, name: string) => {
+      const word = name.toLowerCase().replace(/\W/g, "");
+      counts[word] = (counts[word] ?? 0) + 1;
+    };
 
-    expect((await act({ players: {} }, look, "Con-Struc tor")).response).toEqual({ result: "undefined" });
+    expect((await act({ counts: {} }, count, "Con-Struc tor")).text).toBe('{"counts":{"constructor":1}}');
   });
 
   it.each<[string, (player: Loose) => unknown, string]>([
@@ -447,6 +456,13 @@ describe("an action", () => {
       };
       const uses: [string, (players: Loose, name: string) => unknown, string][] = [
         ["adds an object", deal, '{"card":7}'],
+        [
+          "only adds an entry",
+          (players, name) => {
+            players[name] ??= { card: 7 };
+          },
+          '{"card":7}',
+        ],
         ["counts", (players, name) => Reflect.set(players, name, (players[name] ?? 0) + 1), "1"],
         [
           "adds a list",
@@ -466,16 +482,17 @@ describe("an action", () => {
         expect(text).toBe(`{"players":{"${name}":${value}}}`);
       });
 
-      it.each(uses)("%s in a large state, for a name from elsewhere", async (_what, use, value) => {
+      // These uses leave no trace. troubleshooting.md says so.
+      const noticed = uses.filter(([what]) => what !== "only adds an entry");
+      const noticedInCopy = noticed.filter(([what]) => name !== "__proto__" || what !== "counts");
+
+      it.each(noticed)("%s in a large state, for a name from elsewhere", async (_what, use, value) => {
         const { text } = await act({ players: {}, padding }, ({ state }) => void use(state.players, name));
 
         expect(text).toContain(`{"players":{"${name}":${value}},`);
       });
 
-      // A plain object ignores a number under `__proto__`, without a trace. troubleshooting.md says so.
-      const noticed = uses.filter(([what]) => name !== "__proto__" || what !== "counts");
-
-      it.each(noticed)("%s in a small state, for a name from elsewhere", async (_what, use, value) => {
+      it.each(noticedInCopy)("%s in a small state, for a name from elsewhere", async (_what, use, value) => {
         const { text } = await act({ players: {} }, ({ state }) => void use(state.players, name));
 
         expect(text).toBe(`{"players":{"${name}":${value}}}`);
@@ -492,22 +509,20 @@ describe("an action", () => {
         expect(Object.getPrototypeOf(game.players)).toBe(Object.prototype);
       });
 
-      it.each<[string, object, (state: Loose, given: string) => string]>([
-        ["its payload", {}, (_state, given) => given.trim()],
-        ["a text of the state", { queue: [name] }, (state) => state.queue[0]],
-        ["a key of the state", { seats: { [name]: 1 } }, (state) => Object.keys(state.seats).join()],
-      ])("finds nothing for a name in %s", async (where, state, nameOf) => {
-        const look = ({ state }: Loose, given: string) => {
-          const key = nameOf(state, given);
-          return [key, typeof state.admins[key], key in state.admins, `${state.admins}`];
-        };
-        const { response } = await act(
-          { ...state, admins: {} },
-          look,
-          where === "its payload" ? ` ${name}` : "",
-        );
+      it("takes the name for free if it then adds it", async () => {
+        const claim = ({ state: { players } }: Loose, name: string) =>
+          name in players ? "taken" : Reflect.set(players, name, `${players}`);
 
-        expect(response).toEqual({ result: [name, "undefined", false, "[object Object]"] });
+        expect((await act({ players: {} }, claim, name)).text).toBe(
+          `{"players":{"${name}":"[object Object]"}}`,
+        );
+      });
+
+      it("finds nothing under the name if it would otherwise fail", async () => {
+        const deal = ({ state }: Loose, name: string) =>
+          state.players[name]?.cards.push(7) ?? "no such player";
+
+        expect((await act({ players: {} }, deal, name)).response).toEqual({ result: "no such player" });
       });
 
       it("can still call the inherited method", async () => {

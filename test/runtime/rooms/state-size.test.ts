@@ -24,12 +24,11 @@ const { value: values } = fc.letrec<{ value: unknown }>((tie) => ({
 const copyOf = (value: unknown) => JSON.parse(JSON.stringify(value));
 
 describe("the size of a state", () => {
-  it("counts its bytes, parts, values and inherited names", () => {
+  it("counts its bytes, parts and values", () => {
     expect(sizeOf({ players: ["Constructor", "é", {}], constructor: 1 })).toMatchObject({
       jsonBytes: 51,
       parts: 3,
       values: 5,
-      names: new Map([["constructor", 2]]),
     });
   });
 

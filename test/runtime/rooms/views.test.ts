@@ -57,13 +57,13 @@ describe.each(["__proto__", "constructor", "toString"])("a view for a user named
     const room = table()
       .enter(() => {})
       .view(({ hands }, _assigns, { members }) => ({
-        play: members.map(({ assigns }) => assigns.name in hands),
+        cards: members.map(({ assigns }) => hands[assigns.name]?.join() ?? "none"),
       }));
     const node = await cluster().start(room);
     const ada = await node.join("room:1");
 
     await node.join("room:1", user);
-    expect(ada.state).toEqual({ play: [false, false] });
+    expect(ada.state).toEqual({ cards: ["none", "none"] });
   });
 
   it("fails as for any other unknown user", async () => {

@@ -3,7 +3,7 @@
 import { isList } from "../../../core/rooms/changes.js";
 import { INHERITED_NAMES, prototypeWithout } from "../../../core/rooms/inherited-names.js";
 import { keysOf } from "../../../core/rooms/large-objects.js";
-import { isPart } from "../../../core/rooms/plain-json.js";
+import { isPart, isPlainObject } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
 
 /** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged parts. */
@@ -40,3 +40,19 @@ export const BARE_STATES = [
   new BareStates(INHERITED_NAMES),
   new BareStates(INHERITED_NAMES.filter((name) => name !== "hasOwnProperty")),
 ];
+
+const EXACTLY_A_NAME = new RegExp(`^(?:${INHERITED_NAMES.join("|")})$`, "i");
+
+/** Whether a key or a text of plain data is an inherited name, in any case of letters, down to this many levels. */
+export function hasInheritedName(value: unknown, levels = Number.POSITIVE_INFINITY): boolean {
+  if (typeof value === "string") return value.length >= "valueOf".length && EXACTLY_A_NAME.test(value);
+  if (!isPart(value) || levels === 0) return false;
+  if (Array.isArray(value)) return [...value].some((item) => hasInheritedName(item, levels - 1));
+
+  return (
+    isPlainObject(value) &&
+    Object.keys(value).some(
+      (key) => hasInheritedName(key) || hasInheritedName(Reflect.get(value, key), levels - 1),
+    )
+  );
+}

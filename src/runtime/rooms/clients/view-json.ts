@@ -1,4 +1,5 @@
 import type { Container } from "../../../core/rooms/changes.js";
+import { INHERITED_VALUES } from "../../../core/rooms/inherited-names.js";
 import type { Json } from "../../../core/shared/json.js";
 import { toJson } from "../../delivery/payload.js";
 import { isPromise } from "../../result.js";
@@ -9,6 +10,9 @@ const DEPTH_MAX = 200;
 /** Lists and objects that were found to be plain JSON, and frozen in all their parts. `Object.isFrozen` says neither. */
 const constants = new WeakSet<object>();
 
+/** A view has returned what an object inherits, such as `Object` for `hands.constructor`. */
+class InheritedValue extends TypeError {}
+
 /** Whether `viewToJson` passes on this value as it is, as it does with the parts of a state. */
 export function isConstant(value: unknown): value is Container {
   return typeof value === "object" && value !== null && constants.has(value);
@@ -16,15 +20,18 @@ export function isConstant(value: unknown): value is Container {
 
 /**
  * The result of a view as a client would parse it. Parts of the frozen state stay the same objects, and are read only the first time.
- * Throws `payload_not_json` for values that JSON cannot write.
+ * Throws `payload_not_json` for values that JSON cannot write, and with `refusesInherited` a TypeError for an inherited value.
  */
-export function viewToJson(result: unknown): Json {
+export function viewToJson(result: unknown, { refusesInherited = false } = {}): Json {
   if (isConstant(result)) return result;
+  if (refusesInherited && INHERITED_VALUES.has(result)) throw new InheritedValue();
   if (!isPlain(result) || Object.values(result).some(hasOwnRule)) return JSON.parse(toJson(result));
 
   try {
     return convert(result, "", 0) ?? null;
-  } catch {
+  } catch (cause) {
+    if (refusesInherited && cause instanceof InheritedValue) throw cause;
+
     // `toJson` names the fault and its fix.
     return JSON.parse(toJson(result));
   }
@@ -41,6 +48,7 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
     return value;
   if (typeof value === "number") return Number.isFinite(value) ? value : null;
   if (isFrozenJson(value, depth)) return value;
+  if (INHERITED_VALUES.has(value)) throw new InheritedValue();
 
   if (!isPlain(value)) {
     // Under its key, because `toJSON` is called with it.

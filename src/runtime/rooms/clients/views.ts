@@ -1,11 +1,9 @@
-import { hasInheritedName } from "../../../core/rooms/inherited-names.js";
 import type { Json } from "../../../core/shared/json.js";
 import { requireSync } from "../../result.js";
 import type { RoomDefinition } from "../../session/room-definition.js";
 import type { Viewer } from "../../session/room-types.js";
-import { isFailedCall } from "../commit/state.js";
-import { sizeOf } from "../commit/state-size.js";
-import { BARE_STATES } from "./bare-state.js";
+import { isFailedCall, isTypeError } from "../commit/state.js";
+import { BARE_STATES, hasInheritedName } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
 /** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
@@ -22,8 +20,6 @@ type Sight =
 export class Views {
   readonly #state: Json;
   #sight: Sight;
-  /** All viewers of a state have the same list of members. */
-  #membersHaveName: boolean | undefined = undefined;
 
   constructor(view: View | undefined, state: Json) {
     this.#state = state;
@@ -39,7 +35,11 @@ export class Views {
     if (this.#sight.kind === "common") return this.#sight.result;
 
     const { view } = this.#sight;
-    return this.#run((state) => view(state, assigns, viewer), this.#hasName(assigns, viewer));
+    const runView = (state: Json): unknown => view(state, assigns, viewer);
+
+    // Otherwise a user named `constructor` would pass `name in state.admins`, and see what only those may see.
+    const hasSuchName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
+    return hasSuchName ? this.#runHidingNames(runView) : this.#run(runView);
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -64,9 +64,8 @@ export class Views {
     );
 
     try {
-      const result = this.#run(
-        (state) => view(state, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps)),
-        this.#hasName({}, undefined),
+      const result = this.#run((state) =>
+        view(state, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps)),
       );
       return wasRead ? { kind: "personal", view } : { kind: "common", result };
     } catch {
@@ -74,9 +73,18 @@ export class Views {
     }
   }
 
-  #run(view: (state: Json) => unknown, hasName: boolean): Json {
+  /** The view runs as plain JavaScript, unless it then fails or returns an inherited value: `hands[name] ?? []`. */
+  #run(view: (state: Json) => unknown): Json {
+    try {
+      return viewToJson(requireSync("view", view(this.#state)) ?? null, { refusesInherited: true });
+    } catch (cause) {
+      if (!isTypeError(cause)) throw cause;
+    }
+    return this.#runHidingNames(view);
+  }
+
+  #runHidingNames(view: (state: Json) => unknown): Json {
     const runOn = (state: Json): Json => viewToJson(requireSync("view", view(state)) ?? null);
-    if (!hasName) return runOn(this.#state);
 
     for (const bareStates of BARE_STATES) {
       try {
@@ -87,14 +95,5 @@ export class Views {
       }
     }
     return runOn(this.#state);
-  }
-
-  /** Whether any argument of the view contains an inherited name, which the view could use as a key. */
-  #hasName(assigns: object, viewer: Viewer | undefined): boolean {
-    this.#membersHaveName ??= viewer && hasInheritedName(viewer.members);
-
-    const roomHasName = this.#membersHaveName || sizeOf(this.#state).names.size > 0;
-    const clientHasName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
-    return roomHasName || clientHasName;
   }
 }

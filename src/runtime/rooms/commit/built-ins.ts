@@ -2,7 +2,7 @@
 
 import { Serializer } from "node:v8";
 import type { Drafts } from "../../../core/rooms/draft.js";
-import { INHERITED_NAMES } from "../../../core/rooms/inherited-names.js";
+import { INHERITED_VALUES } from "../../../core/rooms/inherited-names.js";
 import { isPart, put } from "../../../core/rooms/plain-json.js";
 
 /**
@@ -67,24 +67,29 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
   return copy;
 }
 
-/** What `object[key]` gives for some key although the object lacks it: `Object.prototype`, `Object`, `toString` and so on. */
-const inherited: readonly Record<string, unknown>[] = INHERITED_NAMES.map((key) =>
-  Reflect.get({}, key),
-).filter((value) => value !== null && value !== undefined);
+/** What the objects and lists of a state give for a key that they lack, and the prototype of those functions. */
+// Any object can be read by any key.
+const builtIns = [...INHERITED_VALUES, Array, Array.prototype, Function.prototype] as Record<
+  string,
+  unknown
+>[];
 
 /** The functions of these objects, such as `Object.entries`. */
-const methods = inherited.flatMap((object) =>
+const methods = builtIns.flatMap((object) =>
   Object.entries(Object.getOwnPropertyDescriptors(object))
     .filter(([, { writable }]) => writable)
-    .map(([key]) => ({ object, key })),
+    .map(([key, descriptor]) => ({ object, key, descriptor })),
 );
 
+/** Taken now, because the callback may replace it. */
+const { defineProperty } = Reflect;
+
 /**
- * Calls `work`. If it sets a property of something that all objects inherit, takes that back and throws a TypeError. That can
- * happen through an object that is no part of the state: `const cards = {}; cards[name] ??= {}; cards[name].top = card`.
+ * Calls `work`. If it changes a property of a built-in object through an inherited name, takes that back and throws a TypeError:
+ * `cards[name] ??= {}; cards[name].top = card`.
  */
 export function protectingPrototypes<Result>(work: () => Result): Result {
-  const before = inherited.map((object) => Object.keys(object));
+  const keysBefore = builtIns.map((object) => Object.keys(object));
   const methodsBefore = methods.map(({ object, key }) => object[key]);
   let result: Result;
   let changed: string | undefined;
@@ -92,9 +97,9 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
   try {
     result = work();
   } finally {
-    // The methods first, because the second step calls one.
+    // The methods first, because the second step calls some.
     const replaced = restoreMethods(methodsBefore);
-    changed = removeNewKeys(before) ?? replaced;
+    changed = removeNewKeys(keysBefore) ?? replaced;
   }
 
   if (changed === undefined) return result;
@@ -104,16 +109,18 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
   );
 }
 
-/** Returns one of the restored keys. */
+/** Returns one of the restored keys. It calls no method of a list, because any of them may be missing. */
 function restoreMethods(before: readonly unknown[]): string | undefined {
-  if (methods.every(({ object, key }, index) => object[key] === before[index])) return undefined;
   let restored: string | undefined;
 
-  for (const [index, { object, key }] of methods.entries()) {
-    if (Reflect.get(object, key) === before[index]) continue;
+  for (let index = 0; index < methods.length; index++) {
+    const method = methods[index];
+    if (method === undefined || method.object[method.key] === before[index]) continue;
 
-    Reflect.set(object, key, before[index]);
-    restored = key;
+    // Without a prototype, which may have got a `get` by now.
+    const descriptor = { __proto__: null, ...method.descriptor, value: before[index] };
+    defineProperty(method.object, method.key, descriptor);
+    restored = method.key;
   }
   return restored;
 }
@@ -122,7 +129,7 @@ function restoreMethods(before: readonly unknown[]): string | undefined {
 function removeNewKeys(before: readonly (readonly string[])[]): string | undefined {
   let removed: string | undefined;
 
-  for (const [index, object] of inherited.entries()) {
+  for (const [index, object] of builtIns.entries()) {
     for (const key of Object.keys(object)) {
       if (before[index]?.includes(key)) continue;
 

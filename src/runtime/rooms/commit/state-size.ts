@@ -1,7 +1,6 @@
 /** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
 import { isList, isObject, ownValue } from "../../../core/rooms/changes.js";
-import { asInheritedName, NAME_LENGTH_MAX } from "../../../core/rooms/inherited-names.js";
 import { keysOf } from "../../../core/rooms/large-objects.js";
 import { isPart, isPlainText } from "../../../core/rooms/plain-json.js";
 import type { Json, JsonObject } from "../../../core/shared/json.js";
@@ -14,11 +13,9 @@ export interface StateSize {
   readonly parts: number;
   /** All that is inside of the objects and lists. */
   readonly values: number;
-  /** How often each inherited name, such as `constructor`, is a key or a text. Only those that occur. */
-  readonly names: ReadonlyMap<string, number>;
 }
 
-const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, parts: 0, values: 0, names: new Map() };
+const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, parts: 0, values: 0 };
 
 const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
 
@@ -57,8 +54,6 @@ class Tally implements StateSize {
   heapBytes: number;
   parts: number;
   values: number;
-  names: ReadonlyMap<string, number>;
-  #ownNames: Map<string, number> | undefined = undefined;
   #readsLeft: number;
 
   constructor(start: StateSize, readsMax: number) {
@@ -66,7 +61,6 @@ class Tally implements StateSize {
     this.heapBytes = start.heapBytes;
     this.parts = start.parts;
     this.values = start.values;
-    this.names = start.names;
     this.#readsLeft = readsMax;
   }
 
@@ -117,21 +111,6 @@ class Tally implements StateSize {
   }
 
   #countText(text: string, sign: Sign): void {
-    this.#countCharacters(text, sign);
-
-    const name = asInheritedName(text);
-    if (name === undefined) return;
-
-    // The earlier state keeps its map.
-    this.#ownNames ??= new Map(this.names);
-    this.names = this.#ownNames;
-
-    const count = (this.names.get(name) ?? 0) + sign;
-    if (count === 0) this.#ownNames.delete(name);
-    else this.#ownNames.set(name, count);
-  }
-
-  #countCharacters(text: string, sign: Sign): void {
     const bytes = isPlainText(text) ? text.length + '""'.length : Buffer.byteLength(JSON.stringify(text));
 
     this.jsonBytes += sign * bytes;
@@ -146,8 +125,8 @@ class Tally implements StateSize {
     else if (isObject(before) && isObject(after)) this.#followObject(before, after);
     else if (typeof before === "string" && typeof after === "string" && isLongerText(before, after)) {
       // The last character may be the first half of a pair.
-      this.#countCharacters(before.slice(-1), -1);
-      this.#countCharacters(after.slice(before.length - 1), 1);
+      this.#countText(before.slice(-1), -1);
+      this.#countText(after.slice(before.length - 1), 1);
     } else {
       this.count(before, -1);
       this.count(after, 1);
@@ -213,9 +192,9 @@ class Tally implements StateSize {
   }
 }
 
-/** Whether a text that is too long for an inherited name has grown at its end. */
+/** Whether a text has grown at its end. */
 function isLongerText(before: string, after: string): boolean {
-  return before.length > NAME_LENGTH_MAX && after.slice(0, before.length) === before;
+  return before.length > 0 && after.slice(0, before.length) === before;
 }
 
 function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {

@@ -1,7 +1,7 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
 import { Drafts } from "../../../core/rooms/draft.js";
-import { InheritedNames } from "../../../core/rooms/inherited-names.js";
+import { HiddenNames, INHERITED_NAMES } from "../../../core/rooms/inherited-names.js";
 import { isPart } from "../../../core/rooms/plain-json.js";
 import type { RoomRecord } from "../../../core/rooms/record.js";
 import { Settler } from "../../../core/rooms/settle.js";
@@ -25,7 +25,7 @@ export interface Edit<Result, State> {
 
 export interface EditRequest<Result> {
   readonly state: Json;
-  /** The text that the callback gets from outside, such as its payload. */
+  /** The text that the callback gets from its caller, such as its payload. */
   readonly input: readonly string[];
   /** For each object of the next state. */
   readonly keysMax: number;
@@ -35,52 +35,74 @@ export interface EditRequest<Result> {
   callback(state: unknown): Edit<Result, unknown>;
 }
 
-interface Run<Result> extends Edit<Result, Json> {
-  readonly hasMissedKey: boolean;
-}
+type Run<Result> =
+  | { readonly kind: "returned"; readonly edit: Edit<Result, Json>; readonly addedNames: readonly string[] }
+  | { readonly kind: "threw"; readonly cause: unknown };
+
+const ANY_INHERITED_NAME = new RegExp(INHERITED_NAMES.join("|"), "i");
 
 /**
  * Calls the callback with a state that it may change. Throws what the callback throws, and what `Settler` does.
  *
- * In two rare cases the callback runs again. If it may have used an inherited name as a key although the data does not have that name,
- * it gets a draft in which all names are keys. If it fails at what only plain objects can do, such as `postMessage(room.state)`, it gets
- * a plain copy.
+ * The callback runs as plain JavaScript. Inherited names, such as `constructor`, are hidden from it in two cases, for which it runs again:
+ * the names that it adds as keys, and all names if it fails otherwise.
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   const { state, input, choice, needsCopy } = request;
-  const size = sizeOf(state);
-  const names = new InheritedNames(input, size.names);
-  const prefersCopy = needsCopy || choice.choosesCopy(size.values);
-  const needsDraft = !prefersCopy || names.areInData;
+  const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values);
+  const runHiding = (names: readonly string[]) => run(request, names, prefersCopy && names.length === 0);
 
-  try {
-    const first = run(request, needsDraft ? onDraft : onCopy, names);
-    if (!first.hasMissedKey) return first;
-  } catch (cause) {
-    if (!isTypeError(cause) && !isFailedClone(cause)) throw cause;
-  }
+  // With plain objects, `players[name] ??= …` does nothing for an inherited name, and leaves no trace. Only a trial shows that it adds a key.
+  const trials = inheritedNamesIn(input)
+    .map((name) => ({ name, run: runHiding([name]) }))
+    .filter(({ name, run }) => namesAddedBy(run).includes(name));
+  const hidden = trials.map(({ name }) => name);
+  const first = (trials.length === 1 ? trials[0]?.run : undefined) ?? runHiding(hidden);
 
-  try {
-    return run(request, onDraft, InheritedNames.allKeys());
-  } catch (cause) {
-    if (!isFailedClone(cause) && !isFailedCall(cause)) throw cause;
-  }
+  // No assignment makes `__proto__` a key of a plain object, so that key is a copied one.
+  const missed = namesAddedBy(first).filter((name) => name !== "__proto__" && !hidden.includes(name));
+  const hasFailed = first.kind === "threw" && isTypeError(first.cause);
+  const needsRerun = hasFailed || missed.length > 0;
+  const second = needsRerun ? runHiding(hasFailed ? INHERITED_NAMES : [...hidden, ...missed]) : undefined;
 
-  return run(request, onCopy, names.withoutMethods());
+  if (second?.kind === "returned") return second.edit;
+  if (first.kind === "returned") return first.edit;
+  throw first.cause;
 }
 
-function run<Result>(request: EditRequest<Result>, call: typeof onCopy, names: InheritedNames): Run<Result> {
-  const drafts = new Drafts(names);
+/** In any case of letters, because programs often make a key of a word in lower case. */
+function inheritedNamesIn(input: readonly string[]): string[] {
+  const texts = input.filter((text) => ANY_INHERITED_NAME.test(text)).map((text) => text.toLowerCase());
+  if (texts.length === 0) return [];
+
+  return INHERITED_NAMES.filter((name) => texts.some((text) => text.includes(name.toLowerCase())));
+}
+
+function namesAddedBy<Result>(run: Run<Result>): string[] {
+  return run.kind === "returned" ? [...new Set(run.addedNames)] : [];
+}
+
+/** A callback that fails at what only plain objects can do, such as `postMessage(room.state)`, runs again on a copy. */
+function run<Result>(
+  request: EditRequest<Result>,
+  hidden: readonly string[],
+  usesCopy: boolean,
+): Run<Result> {
+  const drafts = new Drafts(new HiddenNames(hidden));
   const settler = new Settler(drafts, request.keysMax);
 
   try {
-    const { result, change } = protectingPrototypes(() => call(request, drafts));
+    const { result, change } = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
     const settled = change && { state: settle(change.state, request.state, settler) };
-    return { result, change: settled, hasMissedKey: settler.hasMissedKey };
+    return { kind: "returned", edit: { result, change: settled }, addedNames: settler.addedNames };
+  } catch (cause) {
+    if (usesCopy || !isFailedClone(cause)) return { kind: "threw", cause };
   } finally {
-    names.restore();
+    drafts.names.restore();
     request.choice.noteUses(drafts.uses);
   }
+
+  return run(request, hidden, true);
 }
 
 function onCopy<Result>({ state, callback }: EditRequest<Result>, drafts: Drafts): Edit<Result, unknown> {
@@ -97,7 +119,7 @@ export function isFailedClone(cause: unknown): boolean {
   return messageOf(cause).includes("not be cloned");
 }
 
-/** The callback has taken an inherited function for its data, or has called one that was hidden. */
+/** The callback may have called an inherited method that was hidden. */
 export function isFailedCall(cause: unknown): boolean {
   return messageOf(cause).includes("is not a function");
 }
@@ -118,7 +140,7 @@ function messageOf(cause: unknown): string {
 function settle(
   value: unknown,
   old?: Json,
-  settler = new Settler(new Drafts(InheritedNames.allKeys()), Number.POSITIVE_INFINITY),
+  settler = new Settler(new Drafts(new HiddenNames([])), Number.POSITIVE_INFINITY),
 ): Json {
   try {
     return settler.settle(value, old);

@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import { type GivenUpJob, isExpired, isGivenUp, nameOf } from "../../../core/rooms/given-up.js";
 import { historyIdOf } from "../../../core/rooms/history-id.js";
-import { InheritedNames } from "../../../core/rooms/inherited-names.js";
 import { bytesOfMembers, isMemberJob, type MemberJob } from "../../../core/rooms/members.js";
 import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../../../core/rooms/record.js";
 import { SMALL_STATE_BYTES } from "../../../core/rooms/snapshots.js";
@@ -208,7 +207,7 @@ export class WorkingCopy {
 
     const { result, change } = edit({
       state: before,
-      input: [topic, ...input, ...inputOfMembers(this.members)],
+      input: [topic, ...input, member === undefined ? "" : JSON.stringify(member)],
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
@@ -396,25 +395,6 @@ export class WorkingCopy {
     this.broadcasts.push(withId);
     this.outbox.push(withId);
   }
-}
-
-/** By the assigns of a member. */
-const inputs = new WeakMap<object, string>();
-
-/** The text of those members whose user or assigns contain an inherited name, which a callback may use as a key. */
-function inputOfMembers(members: ReadonlyMap<string, MemberJob>): string[] {
-  const texts: string[] = [];
-
-  for (const { member } of members.values()) {
-    if (!inputs.has(member.assigns)) {
-      const text = JSON.stringify(member);
-      inputs.set(member.assigns, new InheritedNames([text]).areInData ? text : "");
-    }
-
-    const text = inputs.get(member.assigns);
-    if (text) texts.push(text);
-  }
-  return texts;
 }
 
 /** The reply that a result stands for, as every node will read it from the store. */
