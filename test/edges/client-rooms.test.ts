@@ -353,6 +353,14 @@ describe("a client in a room", () => {
     expect(handle.state?.items).toEqual(["a", "b", "c"]);
   });
 
+  it("has the server's state, also with half of an emoji", async () => {
+    const { endpoint, handle, join } = await open();
+    await join();
+
+    for (const item of ["😀".slice(0, 1), "🥳".slice(0, 1)]) await handle.push("add", { item });
+    expect(await endpoint.room("list:1").state()).toMatchObject({ items: handle.state?.items });
+  });
+
   it("takes no broadcast for a change of the state", async () => {
     const { endpoint, handle, join } = await open();
     await join();

@@ -14,6 +14,8 @@ import { DiffWork } from "./diff-work.js";
 /** Appending to a shorter string saves nothing. */
 const APPEND_LENGTH_MIN = 16;
 
+const FIRST_HALF_OF_PAIR = /[\ud800-\udbff]/;
+
 /** A list or object with more changes is sent as a whole. Clients of 0.3.0 copy all of it for each change. */
 const CHANGES_MAX = 1_000;
 
@@ -260,6 +262,9 @@ function withWholePath({ place, change }: Found): Change {
 function addedText(before: Json, after: Json): string | undefined {
   if (typeof before !== "string" || typeof after !== "string" || before.length < APPEND_LENGTH_MIN)
     return undefined;
+
+  // Clients in other languages get half of an emoji as U+FFFD, which the other half would not complete.
+  if (FIRST_HALF_OF_PAIR.test(before.slice(-1))) return undefined;
 
   // For a long text, this is much faster than `startsWith`.
   return after.slice(0, before.length) === before ? after.slice(before.length) : undefined;

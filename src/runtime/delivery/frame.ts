@@ -20,10 +20,12 @@ export class EncodedFrame implements Frame {
   wire: Uint8Array | undefined = undefined;
   countedBy = 0;
 
-  /** `content` is JSON, or bytes that the caller must not change afterwards. */
-  constructor(content: string | Uint8Array) {
+  /** `content` is JSON, or bytes that the caller must not change afterwards. `isExact`: unpaired surrogates stay. */
+  constructor(content: string | Uint8Array, isExact = false) {
     const isText = typeof content === "string";
-    this.text = isText ? wellFormed(content) : undefined;
+    if (isText) this.text = isExact ? content : wellFormed(content);
+    else this.text = undefined;
+
     this.binary = isText ? undefined : content;
     this.byteLength = Buffer.byteLength(this.text ?? content);
   }

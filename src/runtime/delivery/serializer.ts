@@ -94,6 +94,11 @@ export function encodeReply(vsn: Vsn, to: Address, ref: Ref, reply: Reply, code?
   return encodeText(vsn, to, ref, phx.reply, payload);
 }
 
+/** An event for `simurgh/client` whose texts stay exactly as they are, even half of an emoji. Throws if the payload cannot be sent. */
+export function encodeExactPush({ joinRef, topic }: Address, event: string, payload: object): Frame {
+  return new EncodedFrame(encodeV2(joinRef, null, topic, event, toObjectJson(payload)), true);
+}
+
 /** Throws if the payload cannot be sent. */
 export function encodePush(vsn: Vsn, to: Address, event: string, payload: object): Frame {
   const { topic, joinRef } = to;

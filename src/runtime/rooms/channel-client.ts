@@ -1,5 +1,6 @@
 import { closeCodes } from "../../core/protocol/close-codes.js";
 import { REMOVED_CLOSE, ROOM_ENDED_CLOSE, roomEvents, VIEW_CRASHED_CLOSE } from "../../core/protocol/room.js";
+import { encodeExactPush } from "../delivery/serializer.js";
 import { stop } from "../result.js";
 import type { AttachedChannel } from "../session/attachment.js";
 import type { Client, Dismissal } from "./clients/clients.js";
@@ -34,7 +35,7 @@ export class ChannelClient implements Client {
   }
 
   send(event: string, payload: object): void {
-    this.#channel.push(event, payload);
+    if (this.#channel.alive) sendRoomEvent(this.#channel, event, payload);
   }
 
   /** Through the mailbox, because the pushes that run or wait are meant for the room before. */
@@ -58,7 +59,13 @@ export class ChannelClient implements Client {
   }
 
   dismiss(reason: Dismissal): void {
-    if (reason === "ended") this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
+    // `simurgh/client` must get no reply without its state. It moves at once, and retries its pushes on a newer node.
+    const lacksState = reason === "outdated" || reason === "ended by newer code";
+    const movesAtOnce = lacksState && this.#channel.session.clientName !== undefined && this.#hasNewerPeer();
+
+    if (movesAtOnce) moveToAnotherNode(this.#channel);
+    else if (reason === "ended" || reason === "ended by newer code")
+      this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
     else if (reason === "removed") this.#channel.closeAfterCallbacks(REMOVED_CLOSE);
     else if (reason === "lost") this.#channel.post(() => stop("room changed"));
     else this.#move();
@@ -72,6 +79,14 @@ export class ChannelClient implements Client {
       return undefined;
     });
   }
+}
+
+/** `simurgh/client` must have the server's state, also where a text ends inside an emoji. Clients in other languages would fail on that. */
+export function sendRoomEvent(channel: AttachedChannel, event: string, payload: object): void {
+  const { writer, session } = channel;
+
+  if (session.clientName === undefined) writer.push(channel, event, payload);
+  else writer.send(encodeExactPush(channel, event, payload));
 }
 
 /** As in a drain: the client connects again, and the load balancer chooses its node. */

@@ -73,6 +73,14 @@ function listsUpTo(length: number): number[][] {
 }
 
 describe("the diffs that a client gets", () => {
+  it("complete an emoji that a slice of a growing text has cut", async () => {
+    const set = await startFollower();
+    const text = `${longText}: yes 😀`;
+
+    await set({ text: text.slice(0, -1) });
+    expect((await set({ text })).state).toEqual({ text });
+  });
+
   it.each<[unknown, unknown]>([
     [
       [1, 2, 2, 3],

@@ -133,8 +133,9 @@ export class Announcer implements Audience {
 
   #showEnd(last: RoomRecord | undefined, diff?: KnownDiff): void {
     const clients = this.#clients;
+    const isNewer = last !== undefined && last.stateVersion > clients.definition.stateVersion;
 
-    if (last !== undefined && last.stateVersion <= clients.definition.stateVersion) clients.show(last, diff);
-    clients.dismiss("ended");
+    if (last !== undefined && !isNewer) clients.show(last, diff);
+    clients.dismiss(isNewer ? "ended by newer code" : "ended");
   }
 }

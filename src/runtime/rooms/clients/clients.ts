@@ -15,9 +15,10 @@ const BYTES_PER_MS = 200_000;
 
 /**
  * Why a client must go. `ended`: by `room.end()`. `removed`: by `room.remove`. `outdated`: a newer release has written the room, so the
- * client needs another node. `lost`: its room or its member is no more, so it must join again.
+ * client needs another node. `ended by newer code`: only such a node can show the last state.
+ * `lost`: its room or its member is no more, so it must join again.
  */
-export type Dismissal = "ended" | "removed" | "outdated" | "lost";
+export type Dismissal = "ended" | "removed" | "outdated" | "ended by newer code" | "lost";
 
 /** A client in a room. None of these functions may throw. */
 export interface Client {
