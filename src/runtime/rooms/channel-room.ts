@@ -162,7 +162,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   #collect(channel: AttachedChannel, request: ActionRequest, collected: PushedAction[]): Promise<Reply> {
-    const action = this.#rooms.clientLimits.admitAction(channel.session) ?? this.#rooms.encode(request);
+    const action = this.#admitAction(channel) ?? this.#rooms.encode(request);
     if (action instanceof Reply) return Promise.resolve(action);
     return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
   }
@@ -177,13 +177,18 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   async #send(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
     const refusal =
-      this.#rooms.clientLimits.admitAction(channel.session) ??
+      this.#admitAction(channel) ??
       (this.#client === undefined ? await this.#entry.admitCall(channel) : undefined);
     if (refusal !== undefined) return refusal;
 
     // The join may have found out meanwhile that the client goes on in another room.
     const reply = await this.#rooms.call(channel.topic, { ...request, epoch: this.#epoch });
     return this.#forClient(channel, reply);
+  }
+
+  #admitAction({ session, topic }: AttachedChannel): Reply | undefined {
+    const { clientLimits } = this.#rooms;
+    return clientLimits.admitAction(session) ?? clientLimits.admitToRoom(session, topic);
   }
 
   #runningPush({ call }: AttachedChannel): Repeatable | undefined {

@@ -6,6 +6,7 @@ import type { Reply } from "../result.js";
 import type { AttachedSession } from "../session/attachment.js";
 import { REPLY_BYTES } from "./commit/recent-replies.js";
 import { failures } from "./failures.js";
+import { type ClientKey, RoomHolders } from "./limits/room-holders.js";
 import { hasTooManyPieces, PAYLOAD_PIECES_MAX } from "./payload-limits.js";
 import type { RoomContext } from "./room-context.js";
 
@@ -23,13 +24,51 @@ interface Buckets {
 /** What one client can make rooms keep. A client is a user with all connections to this node, or else one connection. */
 export class ClientLimits {
   readonly #context: RoomContext;
+  readonly #bytesOfRoom: (topic: string) => number | undefined;
   /** Only clients whose buckets are not full. */
-  readonly #byClient = new Map<string | object, Buckets>();
+  readonly #byClient = new Map<ClientKey, Buckets>();
+  readonly #holders = new RoomHolders();
   /** Stand for connections, which the map above must not keep alive. */
   readonly #keys = new WeakMap<AttachedSession, object>();
 
-  constructor(context: RoomContext) {
+  /** `bytesOfRoom` returns undefined for a room that is not open on this node. */
+  constructor(context: RoomContext, bytesOfRoom: (topic: string) => number | undefined) {
     this.#context = context;
+    this.#bytesOfRoom = bytesOfRoom;
+  }
+
+  /** Counts the memory of a room for a client that joins it or pushes to it. Returns the refusal if its other rooms take too much. */
+  admitToRoom(session: AttachedSession, topic: string): Reply | undefined {
+    const client = this.#keyOf(session);
+    const isRefused = this.#holdsTooMuch(client, topic);
+
+    // A refused join may have opened the room, which then stays for some seconds.
+    const isOpen = this.#bytesOfRoom(topic) !== undefined;
+    if (isOpen && !(isRefused && this.#holders.hasHolder(topic))) this.#holders.take(topic, client);
+    if (!isRefused) return undefined;
+
+    this.#context.logger.warn("room refused a client", {
+      reason: failures.busy.response.reason,
+      user: session.userId,
+      limit: "its share of rooms.memoryBytesMax",
+      max: Math.round(this.#context.memory.clientBytesMax),
+    });
+    return failures.busy;
+  }
+
+  #holdsTooMuch(client: ClientKey, exceptTopic: string): boolean {
+    const { bytes: allBytes, clientBytesMax } = this.#context.memory;
+    if (allBytes <= clientBytesMax) return false;
+
+    let bytes = 0;
+    for (const topic of this.#holders.topicsOf(client)) {
+      if (topic !== exceptTopic) bytes += this.#bytesOfRoom(topic) ?? 0;
+    }
+    return bytes > clientBytesMax;
+  }
+
+  roomClosed(topic: string): void {
+    this.#holders.release(topic);
   }
 
   /** The refusal, if the client's earlier actions have used up its share. */
@@ -78,7 +117,7 @@ export class ClientLimits {
   }
 
   #bucketsOf(session: AttachedSession): Buckets {
-    const client = session.userId ?? this.#keyOf(session);
+    const client = this.#keyOf(session);
     const known = this.#byClient.get(client);
     if (known !== undefined) return known;
 
@@ -92,7 +131,9 @@ export class ClientLimits {
     return buckets;
   }
 
-  #keyOf(session: AttachedSession): object {
+  #keyOf(session: AttachedSession): ClientKey {
+    if (session.userId !== undefined) return session.userId;
+
     const key = this.#keys.get(session) ?? {};
     this.#keys.set(session, key);
     return key;

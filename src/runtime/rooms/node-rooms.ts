@@ -90,7 +90,7 @@ export class NodeRooms implements Watched, InboxListener {
 
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
-    this.clientLimits = new ClientLimits(context);
+    this.clientLimits = new ClientLimits(context, (topic) => this.#rooms.get(topic)?.bytes);
     this.staleCalls = new StaleCalls(context);
     this.memory = context.memory;
     this.#store = store;
@@ -412,6 +412,7 @@ export class NodeRooms implements Watched, InboxListener {
       if (upkeep.isUnused) {
         upkeep.close();
         this.#rooms.delete(topic);
+        this.clientLimits.roomClosed(topic);
         continue;
       }
 

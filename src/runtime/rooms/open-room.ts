@@ -638,6 +638,11 @@ export class OpenRoom {
     return this.#record;
   }
 
+  /** The memory of the state, the members, and the calls of this node that wait. */
+  get bytes(): number {
+    return this.#heldBytes + this.#calls.bytes;
+  }
+
   get isCurrent(): boolean {
     return this.#knowledge === "current";
   }

@@ -7,7 +7,7 @@ import { OK, Reply } from "../result.js";
 import type { AttachedChannel } from "../session/attachment.js";
 import { pushIdOf } from "../session/call.js";
 import { pushKeyOf } from "../session/client-identity.js";
-import { moveToAnotherNode } from "./channel-client.js";
+import { moveToAnotherNode, sendRoomEvent } from "./channel-client.js";
 import { isNewerThanCode } from "./commit/state.js";
 import { failures } from "./failures.js";
 import { IDENTITY_BYTES_MAX, identityOf, memberIdOf } from "./members/identity.js";
@@ -97,7 +97,8 @@ export class RoomEntry {
     const pushes = this.#unanswered;
     this.#unanswered = [];
 
-    const upkeep = this.#rooms.open(channel.topic);
+    const { session, topic } = channel;
+    const upkeep = this.#rooms.clientLimits.admitToRoom(session, topic) ?? this.#rooms.open(topic);
     if (upkeep instanceof Reply) return upkeep;
 
     const { room } = upkeep;
@@ -171,11 +172,16 @@ export class RoomEntry {
   }
 
   /** Reads the room. If it does not exist, this client may be about to begin it. Resolves with the refusal, if there is one. */
-  async #admit({ session }: AttachedChannel, upkeep: Upkeep): Promise<Reply | undefined> {
+  async #admit({ session, topic }: AttachedChannel, upkeep: Upkeep): Promise<Reply | undefined> {
     if (this.#fate.kind === "invalid") return INVALID_REJOIN;
 
     const { room } = upkeep;
-    const failure = (await room.refresh()) ?? (await upkeep.postponeEnd()) ?? (await this.#findFate(room));
+    const failure =
+      (await room.refresh()) ??
+      // Again after the read: other joins of this client may have read large rooms meanwhile.
+      this.#rooms.clientLimits.admitToRoom(session, topic) ??
+      (await upkeep.postponeEnd()) ??
+      (await this.#findFate(room));
     if (failure !== undefined || room.record?.status === "open" || this.epoch !== undefined) return failure;
 
     return room.definition.onlyExisting ? failures.notFound : this.#rooms.clientLimits.admitNewRoom(session);
@@ -220,7 +226,7 @@ export class RoomEntry {
     const denial = channel.session.joinRefusal(topic);
     if (denial !== undefined) return denial;
 
-    if (lastState !== undefined) writer.push(channel, roomEvents.state, lastState);
+    if (lastState !== undefined) sendRoomEvent(channel, roomEvents.state, lastState);
     for (const { ref, reply } of replies) writer.reply(channel, ref, reply);
     if (fate.kind === "ended") return failures.ended;
 

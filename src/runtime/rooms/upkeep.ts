@@ -69,6 +69,11 @@ export class Upkeep {
     return clients.isFollowed || tasks.size > 0 || !isCurrent || this.attendance?.isActive === true;
   }
 
+  /** The memory of the room, without its recent replies, which have a limit of their own. */
+  get bytes(): number {
+    return ROOM_BYTES + this.room.bytes;
+  }
+
   get isBusy(): boolean {
     return this.room.isBusy || this.attendance?.isBusy === true;
   }

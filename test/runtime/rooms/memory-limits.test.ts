@@ -220,7 +220,7 @@ describe("the store in memory", () => {
     const node = await fillStore();
     const ada = await node.join("room:0");
 
-    expect(await tryJoin(node, "room:new")).toBe("store full");
+    expect(await tryJoin(node, "room:new", "Bob")).toBe("store full");
     expect(await outcomeOf(ada, "write", { length: 100_001 })).toBe("store full");
     expect(await outcomeOf(ada, "start")).toBe("store full");
     expect(node.log.join()).toContain("the store in memory is full");
@@ -315,5 +315,70 @@ describe("the first reads of rooms", () => {
     const loads = Array.from({ length: 6 }, () => memory.loadState(read));
 
     expect(await settled(Promise.all(loads))).toEqual([true, true, true, true, false, false]);
+  });
+});
+
+describe("a user who fills many rooms", () => {
+  const limits = { rooms: { memoryBytesMax: 20_000_000 } };
+  const large = { length: 200_000, text: "x".repeat(200_000) };
+  const topics = Array.from({ length: 40 }, (_, index) => `room:large${index}`);
+
+  async function start() {
+    cluster().storeName = "remote";
+    // A store in this process has a limit of its own.
+    const store = await cluster().open();
+    vi.spyOn(Object.getPrototypeOf(store), "heapBytes", "get").mockReturnValue(0);
+
+    const node = await cluster().start(room, limits);
+    const bob = await node.join("room:bob", "Bob");
+    await bob.ask("write", { length: 20_000 });
+    return { node, bob };
+  }
+
+  async function expectOthersToGoOn(node: RoomNode, bob: RoomClient): Promise<void> {
+    expect(await outcomeOf(bob, "write", { length: 20_100 })).toBe("ok");
+    expect(await tryJoin(node, "room:new", "Cleo")).toBe("ok");
+    expect(await tryJoin(node, "room:more", "Ada")).toBe("room busy");
+  }
+
+  it.each(["stays in them", "leaves each"])("is refused before the others if she %s", async (how) => {
+    const { node, bob } = await start();
+
+    for (const topic of topics) {
+      const ada = await node.connect(topic);
+      if ((await outcomeOf(ada, "phx_join")) !== "ok") break;
+
+      await ada.ask("write", { length: large.length });
+      if (how === "leaves each") await ada.ask("phx_leave");
+    }
+    await expectOthersToGoOn(node, bob);
+  });
+
+  it("is refused before the others if she pushes to all at once, and can go on after leaving", async () => {
+    const { node, bob } = await start();
+    const tabs: RoomClient[] = [];
+    for (const topic of topics) tabs.push(await node.join(topic));
+
+    await settled(Promise.all(tabs.map((tab) => tab.push("write", large))));
+    await expectOthersToGoOn(node, bob);
+
+    for (const tab of tabs) await tab.ask("phx_leave");
+    await passInLeaps(12_000);
+    expect(await tryJoin(node, "room:more", "Ada")).toBe("ok");
+  });
+
+  it("is refused before the others if she joins stored rooms all at once", async () => {
+    const { node, bob } = await start();
+    for (const [index, topic] of topics.entries()) {
+      await settled(node.endpoint.room(topic).call("write", large));
+      if (index % 10 === 9) await passInLeaps(12_000);
+    }
+
+    const tabs = await Promise.all(topics.map((topic) => node.connect(topic)));
+    await settled(Promise.all(tabs.map((tab) => tab.push("phx_join"))));
+    await passInLeaps(12_000);
+
+    expect(await outcomeOf(bob, "write", { length: 20_100 })).toBe("ok");
+    expect(await tryJoin(node, "room:new", "Cleo")).toBe("ok");
   });
 });

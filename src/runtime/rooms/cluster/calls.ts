@@ -53,6 +53,7 @@ export class Calls {
   #groupCount = 0;
   /** A moving average. */
   #replyMs = 0;
+  #bytes = 0;
 
   constructor(context: RoomContext, send: Send) {
     this.#send = send;
@@ -61,6 +62,10 @@ export class Calls {
 
   get size(): number {
     return this.#calls.size;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Never rejects. */
@@ -160,7 +165,7 @@ export class Calls {
 
     const call = { operation, group, reply, resolve };
     this.#calls.set(operation.id, call);
-    this.#context.memory.hold(heapBytesOf(operation));
+    this.#hold(heapBytesOf(operation));
     group.unanswered.add(call);
     return reply;
   }
@@ -192,13 +197,18 @@ export class Calls {
   #settle(call: Call, reply: Reply): void {
     const { operation, group } = call;
     this.#calls.delete(operation.id);
-    this.#context.memory.hold(-heapBytesOf(operation));
+    this.#hold(-heapBytesOf(operation));
     group.unanswered.delete(call);
     call.resolve(reply);
     if (group.unanswered.size > 0) return;
 
     group.cancelTimer();
     this.#groupCount--;
+  }
+
+  #hold(bytes: number): void {
+    this.#bytes += bytes;
+    this.#context.memory.hold(bytes);
   }
 
   #refuseAsBusy(): Reply {

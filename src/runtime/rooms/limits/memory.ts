@@ -7,8 +7,8 @@ import { Fifo } from "../../../core/shared/fifo.js";
 /** As the memory fills, the node gives up one thing after another. These are the shares at which it does. */
 const FROM_SHARE = { noTasks: 0.5, noStates: 0.75, noActions: 1, noTimers: 1.25 };
 
-/** From `noStates` on, a room whose recent replies take more than this share gets no actions, so that the others go on. */
-const HEAVY_ROOM_SHARE = 1 / 64;
+/** A room whose recent replies take more than this share is heavy, and so is a client whose rooms do. They are refused first. */
+const HEAVY_SHARE = 1 / 64;
 
 /** Pushes that wait in their channels may take this share in addition. Within the limit, they could get the actions before them refused. */
 const PUSHES_SHARE = 0.5;
@@ -52,9 +52,17 @@ export class RoomMemory {
     return this.#isBelow(FROM_SHARE.noStates);
   }
 
+  /**
+   * What the rooms of one client may take: as much as is still free for states. So each client leaves some for the next, and the one that
+   * has most is the first to reach its limit.
+   */
+  get clientBytesMax(): number {
+    return Math.max(this.bytesMax * FROM_SHARE.noStates - this.#bytes, this.bytesMax * HEAVY_SHARE);
+  }
+
   /** `replyBytes` are those of the room's recent replies. */
   takesActions(replyBytes: number): boolean {
-    const isHeavy = replyBytes > this.bytesMax * HEAVY_ROOM_SHARE;
+    const isHeavy = replyBytes > this.bytesMax * HEAVY_SHARE;
     if (this.#isBelow(isHeavy ? FROM_SHARE.noStates : FROM_SHARE.noActions)) return true;
 
     this.reportRefusal();
