@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createElement } from "react";
 import { phoenixToken } from "simurgh";
@@ -13,16 +13,15 @@ import { allMetrics } from "../support/metric-list.js";
 import { startMeasured } from "../support/metrics.js";
 import { runLoad, simurgh, startProgram } from "../support/program.js";
 import { openReactPage } from "../support/react-page.js";
-import { releases, releasesWithStores } from "../support/releases.js";
+import { releases, releasesWithMembers, releasesWithStores } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
 const folder = join(root, "test/released");
 
-/** Pages of the manual with a server and a client for Node. */
-const pairs = ["manual/start", "manual/guides/ai-answers"];
-
-/** The auction of the README, since 0.3.0. */
-const auctionPage = "manual/readme";
+/** Pages of the manual with a server and a client for Node. The answers are there up to 0.3.0, and the README has a room since then. */
+const startPage = "manual/start";
+const answersPage = "manual/guides/ai-answers";
+const readmePage = "manual/readme";
 
 /** Pages are compiled together with servers here, so they see the timers of Node instead of those of a browser. */
 const isTimerOfPage = (fault: string) =>
@@ -41,7 +40,7 @@ describe.each(releases)("the programs of release %s", (release) => {
   let scripts: string[] = [];
 
   beforeAll(async () => {
-    const pages = [...pairs, auctionPage];
+    const pages = [startPage, answersPage, readmePage];
     const ports = new Map(await Promise.all(pages.map(async (page) => [page, await freePort()] as const)));
     scripts = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((path) =>
       /\.m?js$/.test(path),
@@ -54,7 +53,7 @@ describe.each(releases)("the programs of release %s", (release) => {
   });
 
   /** Runs modules in one process. */
-  async function run(modules: readonly string[], end: string, args: readonly string[] = [], input = "") {
+  async function run(modules: readonly string[], end: string, args: readonly string[] = []) {
     const secret = "a secret of enough bytes for all of them";
     const env = {
       SIMURGH_SECRET: secret,
@@ -69,7 +68,7 @@ describe.each(releases)("the programs of release %s", (release) => {
       await import("./" + path).catch((error) => console.log("failed: " + path + ": " + error));
       ${end}`;
     const flags = ["--input-type=module", "-e", code, ...args];
-    const program = startProgram(process.execPath, flags, env, built, input);
+    const program = startProgram(process.execPath, flags, env, built, "");
     const { code: status } = await program.ended;
     const failed = program.stdout.match(/^failed: .*/gm) ?? [];
     expect({ status, failed }, program.stderr).toEqual({ status: 0, failed: [] });
@@ -88,13 +87,32 @@ describe.each(releases)("the programs of release %s", (release) => {
     await run(servers, "process.exit();");
   });
 
-  it("connect clients to servers", async () => {
-    const modules = pairs.flatMap((page) => [`${page}/server.mjs`, `${page}/client.mjs`]);
-    // The second client exits after the last word of the answer.
-    const output = await run(modules, "", ["client", "1", "Why?"], "hello\n");
-    expect(output).toContain("> hello");
-    expect(output).toMatch(/You asked: Why\? Here is a long answer( to it)?\./);
+  /** Runs the server and the client of a page until a line begins with `last`. Resolves with their output. */
+  async function runPage(page: string, last: string, input?: string): Promise<string> {
+    const modules = ["server.mjs", "client.mjs"].map((file) => `await import("./${file}");`);
+    const flags = ["--input-type=module", "-e", modules.join("")];
+    const program = startProgram(process.execPath, flags, {}, join(built, page), input);
+    onTestFinished(async () => {
+      program.child.kill();
+      await program.ended;
+    });
+
+    await program.line(last);
+    return program.stdout;
+  }
+
+  it("connect a client to a server", async () => {
+    expect(await runPage(startPage, ">", "hello\n")).toContain("> hello");
   });
+
+  if (existsSync(join(folder, release, answersPage))) {
+    it("stream an answer", async () => {
+      const modules = [`${answersPage}/server.mjs`, `${answersPage}/client.mjs`];
+      // The client exits after the last word of the answer.
+      const output = await run(modules, "", ["client", "1", "Why?"]);
+      expect(output).toMatch(/You asked: Why\? Here is a long answer( to it)?\./);
+    });
+  }
 
   it("run with simurgh node", async () => {
     const chat = join(built, "examples/chat");
@@ -108,19 +126,16 @@ describe.each(releases)("the programs of release %s", (release) => {
 
   if (!releasesWithStores.includes(release)) return;
 
-  it("sell the vase of the README", async () => {
-    // The auction closes after a tenth of a second instead of ten seconds.
-    const server = join(built, auctionPage, "server.mjs");
+  it("play the room of the README to its end", async () => {
+    // The timer fires after a tenth of a second instead of ten seconds.
+    const server = join(built, readmePage, "server.mjs");
     writeFileSync(server, readFileSync(server, "utf8").replace("10_000", "100"));
 
-    const modules = ["server.mjs", "client.mjs"].map((file) => `await import("./${file}");`);
-    const flags = ["--input-type=module", "-e", modules.join("")];
-    const program = startProgram(process.execPath, flags, {}, join(built, auctionPage));
-
-    await program.line("sold for");
-    program.child.kill();
-    await program.ended;
-    expect(program.stdout).toMatch(/^highest bid: 50$.*^sold for 50$/ms);
+    const { last, output } =
+      release === "0.3.0"
+        ? { last: "sold for", output: /^highest bid: 50$.*^sold for 50$/ms }
+        : { last: "final score", output: /^1 : 0$.*^final score: \{ red: 1, blue: 0 \}$/ms };
+    expect(await runPage(readmePage, last)).toMatch(output);
   });
 
   it("call a room from the server", async () => {
@@ -154,6 +169,9 @@ describe.each(releases)("the tests of release %s", async (release) => {
     "manual/testing/program-2.mts",
     "template/test/server.test.ts",
     ...(releasesWithStores.includes(release) ? ["manual/testing/countdown.test.ts"] : []),
+    ...(releasesWithMembers.includes(release)
+      ? ["manual/testing/retry.test.ts", "manual/testing/table.test.ts"]
+      : []),
   ];
   for (const path of tests) {
     await import(join(folder, release, path));
@@ -166,12 +184,15 @@ describe.each(releases)("the page of release %s", (release) => {
   it("shows people, and messages from before and after its connection was lost", async () => {
     const programs = join(folder, release);
     const { default: app } = await import(join(programs, "template/src/server.ts"));
-    const { Room } = await import(join(programs, "template/src/web/room.tsx"));
+    const { file, component, topic } = existsSync(join(programs, "template/src/web/room.tsx"))
+      ? { file: "room.tsx", component: "Room", topic: "room:lobby" }
+      : { file: "chat.tsx", component: "Chat", topic: "chat:lobby" };
+    const { [component]: Page } = await import(join(programs, "template/src/web", file));
     const secretKeyBase = "a secret only for tests";
     const endpoint = app({ secretKeyBase });
     const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
     const say = (body: string) =>
-      endpoint.broadcast("room:lobby", "new_msg", { id: body, from: "Omar", body, at: new Date() });
+      endpoint.broadcast(topic, "new_msg", { id: body, from: "Omar", body, at: new Date() });
     say("first");
     const sockets: WebSocket[] = [];
     class Transport extends WebSocket {
@@ -187,7 +208,7 @@ describe.each(releases)("the page of release %s", (release) => {
       transport: Transport,
     });
     const page = await openReactPage();
-    await page.render(createElement(Room, { client, name: "Ada" }));
+    await page.render(createElement(Page, { client, name: "Ada" }));
     // The pages differ in their headings, and 0.2.0 shows the time of each message.
     const said = () => page.text.match(/Ada|Omar (first|second)/g)?.join(", ");
     await until(() => said() === "Ada, Omar first", "the page shows the message");

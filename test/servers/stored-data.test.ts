@@ -48,7 +48,8 @@ async function expectDueWork({ endpoint, store }: Node): Promise<void> {
 
   await until(async () => {
     expect(await endpoint.room(busyTopic).state()).toHaveProperty("texts.length", 4);
-    expect(await rooms.due(0, writtenAtMs + 2 * centuryMs, 10)).toEqual(left);
+    const due = await rooms.due(0, writtenAtMs + 2 * centuryMs, 100);
+    expect(due.filter(({ room }) => room.startsWith("notes:"))).toEqual(left);
     return true;
   }, "the timer and the task have run, and the ended room is removed");
 }

@@ -5,10 +5,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { connect } from "@nats-io/transport-node";
 import { createClient, RESP_TYPES } from "redis";
-import type { Store } from "simurgh";
+import type { PubSubAdapter, Store } from "simurgh";
 import { startRedis } from "./brokers.js";
 import { askJetStream, startJetStream } from "./jetstream.js";
 import { createDatabase, dumpDatabase, psql } from "./postgres.js";
+import { runSimurgh } from "./program.js";
 import type { ReleaseWithStores } from "./releases.js";
 import { requireServer, type ServerName } from "./servers.js";
 
@@ -32,6 +33,24 @@ export interface LastingStore {
   readonly program?: ServerName;
   start(): Promise<StoreServer>;
   open(release: ReleaseWithStores, address: string): Store;
+  /** The engine on the same server. */
+  engine?(release: ReleaseWithStores, address: string): PubSubAdapter;
+}
+
+/** Runs `simurgh …` on a store, and resolves with its output. Rejects if the command fails. */
+export async function runOn(
+  { name, variable }: LastingStore,
+  address: string,
+  args: readonly string[],
+  input?: string,
+): Promise<string> {
+  const { code, stdout, stderr } = await runSimurgh(
+    [...args, "--store", name],
+    { [variable]: address },
+    input,
+  );
+  if (code !== 0) throw new Error(`simurgh ${args.join(" ")} has failed in ${name}: ${stderr}`);
+  return stdout;
 }
 
 /** How long the entries in the log of a room stay after a restore. */
@@ -105,6 +124,7 @@ async function startRedisServer(): Promise<StoreServer> {
 
   async function commandsOf(key: string): Promise<Bytes[][]> {
     const type = await client.type(key);
+    if (type === "string") return [["SET", key, encode(await send<Buffer>("GET", key))]];
     if (type === "hash") return [["HSET", key, ...(await send("HGETALL", key)).map(encode)]];
 
     if (type === "zset") {
@@ -162,6 +182,15 @@ interface StreamInfo {
   readonly state: { readonly last_seq: number; readonly deleted?: number[]; readonly first_seq: number };
 }
 
+/** An overdue marker is filed under the minute of the server's clock. No node would find it on a machine whose date is earlier. */
+function subjectWithoutDate(subject: string, data: Bytes): string {
+  const [, base] = /^(.*\.store\.due)\.\d+$/.exec(subject) ?? [];
+  if (base === undefined) return subject;
+
+  const { dueAtMs } = JSON.parse(decode(data).toString());
+  return `${base}.${Math.floor(dueAtMs / 60_000)}`;
+}
+
 async function startNatsServer(): Promise<StoreServer> {
   const server = await startJetStream(requireServer("nats-server"));
   const address = `127.0.0.1:${server.port}`;
@@ -199,9 +228,8 @@ async function startNatsServer(): Promise<StoreServer> {
         await askJetStream(server, `STREAM.MSG.DELETE.${config.name}`, { seq: next, no_erase: true });
       }
 
-      await connection.request(subject, replaceIn(decode(data), storedServerId, serverId), {
-        timeout: 10_000,
-      });
+      const bytes = replaceIn(decode(data), storedServerId, serverId);
+      await connection.request(subjectWithoutDate(subject, data), bytes, { timeout: 10_000 });
       next++;
     }
   }
@@ -243,6 +271,7 @@ export const lastingStores: readonly LastingStore[] = [
     program: "pg_ctlcluster",
     start: startDatabase,
     open: (release, url) => release.postgresStore({ url }),
+    engine: (release, url) => release.postgresEngine({ url }),
   },
   {
     name: "redis",
@@ -252,6 +281,7 @@ export const lastingStores: readonly LastingStore[] = [
     program: "redis-server",
     start: startRedisServer,
     open: (release, url) => release.redisStore({ url }),
+    engine: (release, url) => release.redis({ url }),
   },
   {
     name: "nats",
@@ -261,5 +291,6 @@ export const lastingStores: readonly LastingStore[] = [
     program: "nats-server",
     start: startNatsServer,
     open: (release, servers) => release.natsStore({ servers }),
+    engine: (release, servers) => release.nats({ servers }),
   },
 ];

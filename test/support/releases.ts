@@ -28,6 +28,9 @@ export const releases = readdirSync(fixture("releases"))
 /** The releases that have rooms and stores. */
 export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
 
+/** The releases that have members, last tasks, format 2 and the engine on PostgreSQL. */
+export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
+
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
   return readFileSync(join(root, "test/released", version, "stored", file), "utf8");

@@ -19,6 +19,27 @@ export const centuryMs = 100 * 365 * 86_400_000;
 /** Stores escape such a name in their keys. */
 export const busyTopic = "notes:Zoë's 1.0";
 
+export const storedOptions = {
+  // Without a secret, a node on another machine would take the stored lease for that of another cluster.
+  secretKeyBase: "a secret only for the stored data",
+  history: { ttlMs: centuryMs },
+  // The servers of the tests do not write to the disk.
+  rooms: { acceptDataLoss: true },
+};
+
+/** Replaces the clock of a store's server. Without `now`, rooms follow the clock of the node. */
+export function withTime(store: main.Store, now: main.RoomStore["now"]): main.Store {
+  // The methods stay bound to the real store, which may need its own `now`.
+  function get(rooms: main.RoomStore, name: string | symbol): unknown {
+    if (name === "now") return now;
+
+    const value: unknown = Reflect.get(rooms, name);
+    return typeof value === "function" ? value.bind(rooms) : value;
+  }
+
+  return { ...store, rooms: async (host) => new Proxy(await store.rooms(host), { get }) };
+}
+
 const text = z.object({ text: z.string() });
 
 /** `beforeWork`: the task waits for it. */
@@ -55,9 +76,7 @@ export function storedApp(
 
   return createEndpoint({
     sockets: { "/socket": users.channel("notes:*", notes).channel("chat:*", chat) },
-    history: { ttlMs: centuryMs },
-    // The servers of the tests do not write to the disk.
-    rooms: { acceptDataLoss: true },
+    ...storedOptions,
     ...options,
   });
 }

@@ -1,0 +1,11 @@
+// client.ts
+import { connect } from "simurgh/client";
+import type { App } from "./server.js";
+
+const client = connect<App>("ws://localhost:4000/socket", { params: { name: "Ada" } });
+
+const show = client.channel("show:tonight");
+show.onState(({ seats }) => console.log(seats));
+
+await show.join();
+await show.push("book", { seat: 7 });

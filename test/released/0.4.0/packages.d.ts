@@ -1,0 +1,10 @@
+declare module "@supabase/supabase-js";
+declare module "pino";
+declare module "express";
+declare module "fastify";
+declare module "hono";
+declare module "@hono/node-server";
+declare module "next";
+declare module "better-auth";
+declare module "bun";
+declare module "@opentelemetry/exporter-trace-otlp-http";
