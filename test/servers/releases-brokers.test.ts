@@ -1,22 +1,37 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import * as main from "../../src/index.js";
-import { nats } from "../../src/nats.js";
-import { redis } from "../../src/redis.js";
+import type * as main from "../../src/index.js";
 import { startNats, startRedis } from "../support/brokers.js";
-import { loadRelease, type Release } from "../support/releases.js";
+import { createDatabase, psql } from "../support/postgres.js";
+import {
+  loadRelease,
+  type Release,
+  type ReleaseWithStores,
+  readStored,
+  releasesWithMembers,
+} from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
+import { thisRelease } from "../support/stored-app.js";
 import { until } from "../support/wait.js";
 
 const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-/** Nodes with a subscriber in one room. */
-async function start(
-  engine: "nats" | "redis",
-  nodes: readonly (readonly [release: Release, keeps: boolean])[],
-) {
+/** Resolves with a function that makes the engine of a release. */
+async function startBroker(engine: "nats" | "redis") {
   const broker = await (engine === "nats" ? startNats(servers.nats) : startRedis(servers.redis));
   onTestFinished(() => broker.end());
+
+  return (release: Release) =>
+    engine === "nats"
+      ? release.nats({ servers: `127.0.0.1:${broker.port}` })
+      : release.redis({ url: `redis://127.0.0.1:${broker.port}` });
+}
+
+/** Nodes with a subscriber in one room. */
+async function start<Exports extends Release>(
+  engineOf: (release: Exports) => main.PubSubAdapter,
+  nodes: readonly (readonly [release: Exports, keeps: boolean])[],
+) {
   const started: { readonly endpoint: main.Endpoint; readonly received: unknown[] }[] = [];
   for (const [at, [release, keeps]] of nodes.entries()) {
     const room = release.channel<{ said: object }>();
@@ -25,10 +40,7 @@ async function start(
       name: `n${at + 1}`,
       logger,
       sockets: { "/socket": release.socket().channel("room:*", joined) },
-      pubsub:
-        engine === "nats"
-          ? release.nats({ servers: `127.0.0.1:${broker.port}` })
-          : release.redis({ url: `redis://127.0.0.1:${broker.port}` }),
+      pubsub: engineOf(release),
     });
     onTestFinished(() => endpoint.stop());
     await endpoint.listen({ port: 0, host: "127.0.0.1" });
@@ -59,26 +71,53 @@ async function talk(nodes: Awaited<ReturnType<typeof start>>): Promise<void> {
   }
 }
 
-const current = { ...main, nats, redis };
-
 describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two releases on one broker", () => {
   test.each([
     ["0.1.0", "nats", "without history", false, false],
     ["0.1.0", "nats", "while a deploy adds history", false, true],
     ["0.2.0", "nats", "with history", true, true],
     ["0.3.0", "nats", "with history", true, true],
+    ["0.4.0", "nats", "with history", true, true],
     ["0.1.0", "redis", "without history", false, false],
     ["0.1.0", "redis", "with history", true, true],
     ["0.1.0", "redis", "while a deploy adds history", false, true],
     ["0.3.0", "redis", "with history", true, true],
+    ["0.4.0", "redis", "with history", true, true],
   ] as const)("exchange messages with %s on %s %s", async (version, engine, _, older, newer) => {
     const before = await loadRelease(version);
     await talk(
-      await start(engine, [
+      await start(await startBroker(engine), [
         [before, older],
-        [current, newer],
-        [current, newer],
+        [thisRelease, newer],
+        [thisRelease, newer],
       ]),
     );
   });
 });
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)(
+  "nodes of two releases on the engine postgres",
+  () => {
+    test.each(
+      releasesWithMembers.flatMap((version) => [
+        [version, "before the migration", ""],
+        [version, "after the migration", thisRelease.installSql()],
+      ]),
+    )("exchange messages with %s %s", async (version, _, migration) => {
+      // The dump has the batches of an earlier run.
+      const { url, end } = await createDatabase(undefined, "");
+      onTestFinished(end);
+      await psql(url, readStored(version, "postgres.sql") + migration);
+
+      const before = await loadRelease<ReleaseWithStores>(version);
+      const engineOf = (release: ReleaseWithStores) => release.postgresEngine({ url });
+      await talk(
+        await start(engineOf, [
+          [before, true],
+          [thisRelease, true],
+          [thisRelease, true],
+        ]),
+      );
+    });
+  },
+);

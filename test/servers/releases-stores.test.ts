@@ -7,16 +7,32 @@ import { freePort } from "../support/http.js";
 import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";
 import { fixture } from "../support/program.js";
-import { loadRelease, type ReleaseWithStores, readStored, releasesWithStores } from "../support/releases.js";
+import {
+  loadRelease,
+  type ReleaseWithStores,
+  readStored,
+  releasesWithMembers,
+  releasesWithStores,
+} from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { joinAsAnn, storedApp, thisRelease } from "../support/stored-app.js";
 import { until } from "../support/wait.js";
 
-const version = releasesWithStores.at(-1) ?? "";
 const topic = "notes:1";
 
+type Engine = "mesh" | "postgres";
+
+/** Each store beside the mesh, and PostgreSQL alone. */
+function setupsOf(version: string) {
+  return lastingStores.flatMap((lasting) => {
+    const canBeEngine = lasting.name === "postgres" && releasesWithMembers.includes(version);
+    const engines: Engine[] = canBeEngine ? ["mesh", "postgres"] : ["mesh"];
+    return engines.map((engine) => ({ lasting, engine }));
+  });
+}
+
 /** As in a deploy: a node of the release runs. `startNewer` runs the migration, and then starts a node of today. */
-async function startOlder({ name, start, open }: LastingStore) {
+async function startOlder(version: string, { name, start, open }: LastingStore, engine: Engine) {
   const server = await start();
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
@@ -24,11 +40,12 @@ async function startOlder({ name, start, open }: LastingStore) {
   async function startNode(release: ReleaseWithStores, meshPort: number, sql: string) {
     if (name === "postgres") await psql(server.address, sql);
 
-    const pubsub = release.mesh({
-      secret: "a secret of enough bytes for all of them",
-      listen: { port: meshPort },
-      peers: meshPorts.map((port) => `127.0.0.1:${port}`),
-    });
+    const secret = "a secret of enough bytes for all of them";
+    const peers = meshPorts.map((port) => `127.0.0.1:${port}`);
+    const pubsub =
+      engine === "mesh"
+        ? release.mesh({ secret, listen: { port: meshPort }, peers })
+        : release.postgresEngine({ secret, url: server.address });
     const store = open(release, server.address);
     const endpoint = storedApp(release, {
       name: `n${meshPort}`,
@@ -69,13 +86,14 @@ async function enter({ connect, history }: typeof thisClient, port: number) {
   return { room, noted, texts: (): string[] => Object(room.state).texts ?? [] };
 }
 
-describe(`nodes of release ${version} and this one`, () => {
-  for (const lasting of lastingStores) {
+describe.each(releasesWithStores)("nodes of release %s and this one", (version) => {
+  for (const { lasting, engine } of setupsOf(version)) {
     const { name, program } = lasting;
+    const setup = `${name}, with the engine ${engine}`;
     const isMissing = program !== undefined && requireServer(program).missing;
 
-    it.skipIf(isMissing)(`lose nothing of the pushes during the deploy, in ${name}`, async () => {
-      const { server, older, startNewer } = await startOlder(lasting);
+    it.skipIf(isMissing)(`lose nothing of the pushes during the deploy, in ${setup}`, async () => {
+      const { server, older, startNewer } = await startOlder(version, lasting, engine);
       const client = thisClient.connect(`ws://127.0.0.1:${older.port}/socket`, { transport: WebSocket });
       onTestFinished(() => client.disconnect());
 
@@ -112,8 +130,8 @@ describe(`nodes of release ${version} and this one`, () => {
       expect(await newer.room.state()).toEqual({ texts: pushed });
     });
 
-    it.skipIf(isMissing)(`share rooms and history in ${name}`, async () => {
-      const { older, startNewer } = await startOlder(lasting);
+    it.skipIf(isMissing)(`share rooms and history in ${setup}`, async () => {
+      const { older, startNewer } = await startOlder(version, lasting, engine);
       const newer = await startNewer();
       const olderClient = await import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
       const pages = [await enter(thisClient, older.port), await enter(olderClient, newer.port)];
