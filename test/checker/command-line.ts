@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { fixture } from "../support/program.js";
-import { type Choices, engines, faults, hasEarlierNodes, workloads } from "./plan.js";
+import { allowsPostgresEngine, type Choices, engines, faults, workloads } from "./plan.js";
 import { currentRelease } from "./releases.js";
 import { stores } from "./setups/stores.js";
 
@@ -95,8 +95,11 @@ export function readCommand(args: readonly string[]): Command {
   });
   const { seeds, parallel, busy, verbose, help, "no-version-check": skipsVersionCheck, ...fixed } = values;
   if (fixed.from !== undefined && fixed.faults !== undefined) throw new Error("--from allows no --faults");
-  if (fixed.engine === "postgres" && hasEarlierNodes({ release: fixed.release, deployFrom: fixed.from }))
-    throw new Error("earlier releases have no --engine postgres");
+  if (
+    fixed.engine === "postgres" &&
+    !allowsPostgresEngine({ release: fixed.release, deployFrom: fixed.from })
+  )
+    throw new Error("releases before 0.4.0 have no --engine postgres");
 
   const repeatArguments = Object.entries(fixed).flatMap(([option, value]) => [`--${option}`, value]);
   if (busy) repeatArguments.push("--busy");

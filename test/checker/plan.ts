@@ -1,5 +1,5 @@
 import { Prng } from "../support/prng.js";
-import { releasesWithStores } from "../support/releases.js";
+import { releasesWithMembers, releasesWithStores } from "../support/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy } from "./faults/deploy.js";
@@ -141,27 +141,29 @@ function chooseFaults(
   return own.length > 0 && random.chance(0.5) ? chosen.with(-1, pickFrom(own, random)) : chosen;
 }
 
+function areAllAmong(releases: readonly string[], chosen: readonly (string | undefined)[]): boolean {
+  return chosen.every((name) => name === undefined || name === currentRelease || releases.includes(name));
+}
+
 function chooseWorkload(seed: number, { workload, release, clientRelease, deployFrom }: Choices): Workload {
-  const earlier = [release, clientRelease, deployFrom]
-    .filter((name) => name !== undefined)
-    .filter((name) => name !== currentRelease);
-  const haveAllRooms = earlier.every((name) => releasesWithStores.includes(name));
+  const chosen = [release, clientRelease, deployFrom];
+  const haveAllRooms = areAllAmong(releasesWithStores, chosen);
+  const haveAllMembers = areAllAmong(releasesWithMembers, chosen);
   const possible = workloads
     .filter(({ needsStore }) => haveAllRooms || !needsStore)
-    .filter(({ needsCurrentRelease }) => earlier.length === 0 || !needsCurrentRelease);
+    .filter(({ needsCurrentRelease }) => haveAllMembers || !needsCurrentRelease);
 
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }
 
-/** Whether some nodes are of an earlier release, which lacks the engine on PostgreSQL. */
-export function hasEarlierNodes({ release, deployFrom }: Choices): boolean {
-  return [release, deployFrom].some((name) => name !== undefined && name !== currentRelease);
+/** Whether all nodes have the engine on PostgreSQL. */
+export function allowsPostgresEngine({ release, deployFrom }: Choices): boolean {
+  return areAllAmong(releasesWithMembers, [release, deployFrom]);
 }
 
 /** Every fifth seed has PostgreSQL alone. The others take turns with three engines and four stores, so 24 seeds in a row have each pair. */
 function chooseEngine(seed: number, choices: Choices): Setup {
-  const allowsPostgres = !hasEarlierNodes(choices);
-  if (allowsPostgres && seed % 5 === 0) return postgresEngine;
+  if (allowsPostgresEngine(choices) && seed % 5 === 0) return postgresEngine;
 
   return enginesOfAllReleases[seed % enginesOfAllReleases.length] ?? mesh;
 }

@@ -63,7 +63,7 @@ export interface Workload {
   readonly setups: readonly Setup[];
   /** Whether the nodes need a store. The seed or `--store` chooses it. */
   readonly needsStore?: boolean;
-  /** Whether earlier releases lack the promises that it judges. The seed then does not choose it for them. */
+  /** Whether releases before 0.4.0 lack the promises that it judges. The seed then does not choose it for them. */
   readonly needsCurrentRelease?: boolean;
   /** Its faults, instead of those that the seed would choose. */
   readonly faults?: readonly Fault[];

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { readCommand } from "../checker/command-line.js";
 import type { Excuse } from "../checker/journal.js";
-import { engines, faults, planOf } from "../checker/plan.js";
+import { engines, faults, planOf, workloads } from "../checker/plan.js";
 import { verdictOf } from "../checker/report.js";
 import { judgeMessages, type Seen, type Sent, type View } from "../checker/workloads/message-judge.js";
 
@@ -177,13 +177,27 @@ describe("the plans of the checker", () => {
     expect(new Set(chosen)).toEqual(new Set(possible));
   });
 
-  it("have PostgreSQL alone in every fifth seed, unless nodes are of an earlier release", () => {
+  it("have PostgreSQL alone in every fifth seed, unless nodes are of a release before 0.4.0", () => {
     const namesOf = (...args: string[]) =>
       planOf(5, readCommand(["--workload", "chat", ...args]).choices).setups.map(({ name }) => name);
 
     expect(namesOf()).toEqual(["postgres", "postgres"]);
     expect(namesOf("--from", "0.3.0")).toEqual(["redis"]);
     expect(namesOf("--release", "0.3.0")).toEqual(["redis"]);
+    expect(namesOf("--from", "0.4.0")).toEqual(["postgres", "postgres"]);
+    expect(namesOf("--release", "0.4.0")).toEqual(["postgres", "postgres"]);
+  });
+
+  it.each(["--from", "--release", "--client"])("have each workload on PostgreSQL with %s 0.4.0", (option) => {
+    const { choices } = readCommand([option, "0.4.0", "--engine", "postgres"]);
+    const chosen = plans.map(({ seed }) => planOf(seed, choices).workload);
+    expect(new Set(chosen)).toEqual(new Set(workloads));
+  });
+
+  it("have no workload that release 0.3.0 lacks", () => {
+    const { choices } = readCommand(["--from", "0.3.0"]);
+    const chosen = plans.map(({ seed }) => planOf(seed, choices).workload.name);
+    expect(new Set(chosen)).toEqual(new Set(["chat", "outbox", "rooms"]));
   });
 
   it("have no other fault in a deploy from an earlier release", () => {
@@ -194,7 +208,7 @@ describe("the plans of the checker", () => {
   it.each([
     ["--seeds 5-3", "--seeds needs a whole number from 5"],
     ["--engine kafka", "choose from mesh, nats, redis"],
-    ["--from 0.3.0 --engine postgres", "earlier releases have no --engine postgres"],
+    ["--from 0.3.0 --engine postgres", "releases before 0.4.0 have no --engine postgres"],
     ["--release 9.9.9", 'no release "9.9.9"'],
     ["--from 0.2.0 --faults kill", "--from allows no --faults"],
   ])("are refused for %s", (line, error) => {
