@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from "commander";
-import { flushOutput } from "../edges/system/output.js";
+import { flushOutput, writeErr } from "../edges/system/output.js";
 import { build } from "../edges/system/process-metrics.js";
 import { SimurghError, stackOf } from "../runtime/errors.js";
 import { createPrinter } from "./support/printer.js";
@@ -38,7 +38,7 @@ const usageError = 2;
 const isLogJson = /(^| )--log-format[= ]json( |$)/i.test(process.argv.slice(2).join(" "));
 
 function printError(text: string): void {
-  if (!isLogJson) process.stderr.write(text);
+  if (!isLogJson) writeErr(text);
   else if (text.trim() !== "") createPrinter("json").err(text.trim());
 }
 

@@ -67,6 +67,13 @@ describe("a message between simurgh up and a node", () => {
 });
 
 describe("the command line", () => {
+  test("escapes the control characters of a line, such as one that simurgh up passes on", () => {
+    const stream = new PassThrough({ encoding: "utf8" });
+    lineWriter(stream)("n1 | \x1b[2J\x9b\r\tsecond\nthird");
+
+    expect(stream.read()).toBe("n1 | \\u001b[2J\\u009b\\u000d\tsecond\nthird\n");
+  });
+
   test("aligns the columns of a table", () => {
     expect(
       table([

@@ -197,3 +197,44 @@ it.runIf(process.geteuid?.() === 0)(
     });
   },
 );
+
+it("prints control characters as escapes, in JSON with the same values", async () => {
+  const { run, tryRun } = await startStore(available[0] ?? expect.fail("no store"));
+  const text = "\u009b2J\u001b[2J\u007f\r\u2028";
+  const topic = `notes:${text}`;
+  const room = {
+    topic,
+    state: { [text]: `\\${text}` },
+    members: [{ id: text, user: text, assigns: { text }, leavesAtMs: null }],
+    jobs: [{ name: text, key: text, atMs: 1, lastError: text }],
+  };
+  const line = JSON.stringify(room);
+  await run("import -", line);
+
+  const commands: [words: string, input?: string][] = [
+    ["import -", `${line}\n${JSON.stringify({ [text]: 1 })}`],
+    ["import - --json", line],
+    ["list"],
+    [`show ${topic}`],
+    [`show ${topic}?`],
+    [`set ${topic} -`, text],
+    [`set ${topic} -`, JSON.stringify(room.state)],
+    [`list --limit ${text}`],
+  ];
+  for (const [words, input] of commands) {
+    const { stdout, stderr } = await tryRun(words, input);
+    expect(stdout + stderr, words).toContain("\\u009b");
+    expect((stdout + stderr).replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028]/u);
+  }
+
+  for (const [words, value] of [
+    ["export", room],
+    ["list --json", { rooms: [{ topic }] }],
+    [`show ${topic} --json`, room],
+    [`show ${topic} --state`, room.state],
+  ] as const) {
+    const output = await run(words);
+    expect(output.replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028]/u);
+    expect(JSON.parse(output)).toMatchObject(value);
+  }
+});

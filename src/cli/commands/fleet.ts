@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { lineWriter } from "../../edges/system/output.js";
+import { lineWriter, writeOut } from "../../edges/system/output.js";
 import { requestFleet } from "../control/client.js";
 import { type ControlRequest, type NodeRow, nodesMax } from "../control/messages.js";
 import { launchContext } from "../fleet/release.js";
@@ -23,7 +23,7 @@ export function addNodes(program: Command): void {
     .option("--json", "print an array of {name, pid, port, stage, connections, ready}")
     .action(async ({ port, json }: { port: number; json?: boolean }) => {
       const rows = (await requestFleet(port, { command: "nodes" })) as NodeRow[]; // The answer to this request.
-      process.stdout.write(json === true ? `${JSON.stringify(rows)}\n` : tableOf(rows));
+      writeOut(json === true ? `${JSON.stringify(rows)}\n` : tableOf(rows));
     });
 }
 
@@ -72,7 +72,7 @@ export function addDrain(program: Command): void {
       if (!cancel) return run(port, { command: "drain", name, limitMs: timeout * 1_000, force });
 
       await run(port, { command: "cancel-drain", name });
-      process.stdout.write(`${name} drain cancelled\n`);
+      writeOut(`${name} drain cancelled\n`);
     });
 }
 

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { defaultSchema, installSql } from "../../edges/postgres/install-sql.js";
+import { writeOut } from "../../edges/system/output.js";
 
 export function addPostgres(program: Command): void {
   program
@@ -9,5 +10,5 @@ export function addPostgres(program: Command): void {
       "Prints the SQL for the engine, the store, and broadcasts from transactions. Run it as a migration of your database.",
     )
     .option("--schema <name>", "the schema for the tables and functions", defaultSchema)
-    .action(({ schema }: { schema: string }) => void process.stdout.write(installSql({ schema })));
+    .action(({ schema }: { schema: string }) => writeOut(installSql({ schema })));
 }

@@ -1,5 +1,6 @@
 import { type Command, Option } from "commander";
 import { defaultSchema } from "../../edges/postgres/install-sql.js";
+import { writeOut } from "../../edges/system/output.js";
 import { variables } from "../fleet/messages.js";
 import { prefixOption, withVariable } from "../options.js";
 import { createStore, type StoreChoice, storeChoices } from "../store.js";
@@ -36,6 +37,6 @@ export function addRestored(program: Command): void {
     .addHelpText("after", help)
     .action(async ({ store: choice, prefix, schema }: StoreOptions) => {
       await createStore(choice, { prefix, schema, createTables: false }).markRestored?.();
-      process.stdout.write(`restore recorded in the store ${choice}: the nodes will tell their clients\n`);
+      writeOut(`restore recorded in the store ${choice}: the nodes will tell their clients\n`);
     });
 }

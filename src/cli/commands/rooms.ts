@@ -1,4 +1,5 @@
 import { Argument, type Command } from "commander";
+import { writeErr, writeOut } from "../../edges/system/output.js";
 import { SimurghError } from "../../runtime/errors.js";
 import type { AdminHost } from "../../runtime/rooms/admin/admin-host.js";
 import { PAGE_MAX } from "../../runtime/rooms/admin/room-names.js";
@@ -100,7 +101,7 @@ export function addRooms(program: Command): void {
     .addArgument(new Argument("[format]", "the format to switch to").choices(["1", "2"]))
     .action((wanted: string | undefined, options: Options) =>
       withUsedStore(options, async (host) => {
-        process.stdout.write(`the store ${options.store} has format ${await showOrSwitch(host, wanted)}\n`);
+        writeOut(`the store ${options.store} has format ${await showOrSwitch(host, wanted)}\n`);
       }),
     );
 }
@@ -110,7 +111,7 @@ function withRooms(options: Options, work: (rooms: StoredRooms) => Promise<void>
 }
 
 function print({ json }: Options, result: object, text: string): void {
-  process.stdout.write(json === true ? `${JSON.stringify(result)}\n` : text);
+  writeOut(json === true ? `${JSON.stringify(result)}\n` : text);
 }
 
 function list(pattern: string, options: ListOptions): Promise<void> {
@@ -119,8 +120,8 @@ function list(pattern: string, options: ListOptions): Promise<void> {
     print(options, page, listTable(page.rooms));
     if (options.json) return;
 
-    for (const reason of page.unreadable) process.stderr.write(`cannot be read: ${reason}\n`);
-    if (page.cursor !== null) process.stderr.write(`next page: --cursor ${page.cursor}\n`);
+    for (const reason of page.unreadable) writeErr(`cannot be read: ${reason}\n`);
+    if (page.cursor !== null) writeErr(`next page: --cursor ${page.cursor}\n`);
   });
 }
 
@@ -146,8 +147,8 @@ function show(topic: string, options: Options & { readonly state?: boolean }): P
     if (room === undefined) throw roomNotFound(topic);
     if (options.state !== true) return print(options, room, detailTables(room));
 
-    process.stdout.write(stateText(room));
-    process.stderr.write(`revision: ${room.revision}\n`);
+    writeOut(stateText(room));
+    writeErr(`revision: ${room.revision}\n`);
   });
 }
 

@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import type { Command } from "commander";
 import { local } from "../../edges/pubsub/local.js";
 import { lineLogger } from "../../edges/system/logger.js";
+import { writeErr, writeOut } from "../../edges/system/output.js";
 import { EndpointCore } from "../../runtime/endpoint.js";
 import { SimurghError } from "../../runtime/errors.js";
 import { appPath } from "../fleet/release.js";
@@ -25,7 +26,7 @@ export function addSchema(program: Command): void {
         pubsub: local(),
         secretKeyBase: randomBytes(48).toString("base64url"),
         supervised: false,
-        logger: lineLogger({ level: "warn", write: (line) => process.stderr.write(line) }),
+        logger: lineLogger({ level: "warn", write: writeErr }),
       });
       if (!(endpoint instanceof EndpointCore)) {
         const message = "the application must return the endpoint from createEndpoint of this installation";
@@ -33,10 +34,8 @@ export function addSchema(program: Command): void {
       }
 
       const onUnknown = (message: string, reason: string) =>
-        process.stderr.write(
-          `simurgh: ${message} is described as any value, without JSON Schema: ${reason}\n`,
-        );
+        writeErr(`simurgh: ${message} is described as any value, without JSON Schema: ${reason}\n`);
       const document = asyncApi({ title: basename(app), mounts: endpoint.mounts, onUnknown });
-      process.stdout.write(`${JSON.stringify(document, null, 2)}\n`);
+      writeOut(`${JSON.stringify(document, null, 2)}\n`);
     });
 }

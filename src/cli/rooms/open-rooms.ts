@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { RoomStore, Store } from "../../contracts/store.js";
 import { reasonOf } from "../../edges/servers/connect-error.js";
 import { hostWithoutNode } from "../../edges/servers/host-without-node.js";
+import { writeErr } from "../../edges/system/output.js";
 import { systemRandom } from "../../edges/system/random.js";
 import { SimurghError } from "../../runtime/errors.js";
 import { Pacer } from "../../runtime/pacer.js";
@@ -92,9 +93,7 @@ async function waitForNode({ store, clock }: AdminHost, note: string): Promise<v
     const [tag] = await store.tags([note]);
     if (tag === undefined) return;
   }
-  process.stderr.write(
-    "no node has answered: if the engine keeps the history, the next running node erases it\n",
-  );
+  writeErr("no node has answered: if the engine keeps the history, the next running node erases it\n");
 }
 
 /** Nodes of 0.3.0 store no format. */

@@ -1,3 +1,4 @@
+import { asOneLine } from "../../edges/system/output.js";
 import type {
   JobDetails,
   MemberDetails,
@@ -57,8 +58,7 @@ function timeOf(atMs: number): string {
   return new Date(atMs).toJSON()?.replace(/\.\d+Z$/, "Z") ?? "never";
 }
 
-/** Clients choose topics and keys, which must not control the terminal. */
+/** A line break in a cell would look like another row. */
 function safeTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
-  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return table([head, ...rows.map((row) => row.map((cell) => String(cell).replace(/\p{Cc}/gu, escaped)))]);
+  return table([head, ...rows.map((row) => row.map((cell) => asOneLine(String(cell))))]);
 }

@@ -3,6 +3,7 @@
 import { open } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { systemClock } from "../../edges/system/clock.js";
+import { asText, writeErr } from "../../edges/system/output.js";
 import { plainMessageOf } from "../../runtime/errors.js";
 import { invalidInput } from "../../runtime/rooms/admin/input-checks.js";
 import { linesOf, textOf } from "../../runtime/rooms/admin/saved-text.js";
@@ -22,13 +23,13 @@ export async function exportToOutput(rooms: StoredRooms, pattern: string): Promi
 
   async function* lines(): AsyncIterable<string> {
     for await (const line of rooms.export(pattern)) {
-      yield line;
+      yield asText(line);
       showProgress(`exported: ${++exported}`);
     }
   }
 
   await pipeline(lines(), process.stdout, { end: false });
-  process.stderr.write(`exported: ${exported}\n`);
+  writeErr(`exported: ${exported}\n`);
 }
 
 export async function importFrom(
@@ -42,12 +43,10 @@ export async function importFrom(
     onProgress: (soFar) => showProgress(countsOf(soFar)),
   });
 
-  for (const { line, reason } of result.failures) process.stderr.write(`line ${line}: ${reason}\n`);
+  for (const { line, reason } of result.failures) writeErr(`line ${line}: ${reason}\n`);
   if (result.skipped > 0) {
     const some = JSON.stringify(result.skippedTopics.slice(0, SKIPPED_NAMES_MAX)).slice(1, -1);
-    process.stderr.write(
-      `skipped rooms, such as ${some}, exist or have just ended: --replace overwrites them\n`,
-    );
+    writeErr(`skipped rooms, such as ${some}, exist or have just ended: --replace overwrites them\n`);
   }
 
   const hasNoMatch = result.imported + result.skipped + result.failed === 0;
@@ -87,6 +86,6 @@ function progressPrinter(): (line: string) => void {
     if (systemClock.monotonic() - printedAtMs < PROGRESS_MS) return;
 
     printedAtMs = systemClock.monotonic();
-    process.stderr.write(`${line} …\n`);
+    writeErr(`${line} …\n`);
   };
 }

@@ -1,7 +1,7 @@
 import type { LogFields, Logger } from "../../contracts/logger.js";
 import { stackOf } from "../../runtime/errors.js";
 import { onRejection } from "../../runtime/result.js";
-import { lineWriter } from "./output.js";
+import { asOneLine, controlCharacters, lineWriter } from "./output.js";
 
 const severity = { debug: 0, info: 1, warn: 2, error: 3, silent: 4 } as const;
 
@@ -25,13 +25,8 @@ export interface LineLoggerOptions {
 /** Characters that would break the line or its fields without quotes. */
 const needsQuotes = /[\s"=\\\p{Cc}]|^$/u;
 
-/** Terminals and log viewers read these as commands or line breaks. `JSON.stringify` escapes only those below U+0020. */
-const controlCharacters = /[\p{Cc}\u2028\u2029]/gu;
-
 function toJson(value: unknown): string {
-  const escapeCharacter = (character: string) =>
-    `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return JSON.stringify(value).replace(controlCharacters, escapeCharacter);
+  return asOneLine(JSON.stringify(value));
 }
 
 function formatFields(fields: LogFields): string {

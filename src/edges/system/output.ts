@@ -6,6 +6,32 @@ import { systemClock } from "./clock.js";
 /** Maximum size of the queued output. Further lines are dropped. */
 const waitingBytesMax = 1_048_576;
 
+/** Terminals and log viewers read these as commands or line breaks. `JSON.stringify` escapes only those below U+0020. */
+export const controlCharacters = /[\p{Cc}\u2028\u2029]/gu;
+
+function escaped(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+}
+
+/** Escapes all control characters as JSON does, so a JSON text keeps its values. */
+export function asOneLine(text: string): string {
+  return text.replace(controlCharacters, escaped);
+}
+
+/** Like `asOneLine`, but keeps line feeds and tabs. All output passes here, because clients choose topics, keys and states. */
+export function asText(text: string): string {
+  return text.replace(controlCharacters, (found) => ("\n\t".includes(found) ? found : escaped(found)));
+}
+
+/** For the result of a command. Unlike `lineWriter`, it drops nothing. */
+export function writeOut(text: string): void {
+  process.stdout.write(asText(text));
+}
+
+export function writeErr(text: string): void {
+  process.stderr.write(asText(text));
+}
+
 interface Output {
   readonly stream: Writable;
   readonly write: (line: string) => void;
@@ -33,7 +59,7 @@ function openOutput(stream: Writable): Output {
   stream.on("error", () => {});
 
   const write = (line: string, lines: number) => {
-    stream.write(`${line}\n`, (error) => {
+    stream.write(`${asText(line)}\n`, (error) => {
       if (error) dropped += lines;
     });
   };
