@@ -80,6 +80,16 @@ describe("stored rooms in the HTTP API", () => {
     expect(await request("list?limit=x")).toEqual([400, "room_input_invalid"]);
   });
 
+  it("refuses to set a number that it would round", async () => {
+    const { request } = await open();
+
+    expect(await request("set/auction:a1", '{"state":[1234567890123456789]}')).toEqual([
+      400,
+      "room_input_invalid",
+    ]);
+    expect(await request("show/auction:a1")).toMatchObject([200, { revision: 1 }]);
+  });
+
   it.each(requests)("allows %s only to a key that names it and its topics", async (command, sent) => {
     const { request, store } = await open();
     const statusFor = async (bearer: string) => (await request(command, sent, bearer))[0];

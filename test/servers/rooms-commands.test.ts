@@ -238,3 +238,14 @@ it("prints control characters as escapes, in JSON with the same values", async (
     expect(JSON.parse(output)).toMatchObject(value);
   }
 });
+
+it("names the line of a number that set would round, and keeps the state", async () => {
+  const { run, tryRun } = await startStore(available[0] ?? expect.fail("no store"));
+  await run("import -", '{"topic":"notes:1","state":{}}');
+
+  expect(await tryRun("set notes:1 -", '{\r\n  "id": 1234567890123456789\r\n}')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("line 2: the number 1234567890123456789 would become"),
+  });
+  expect(await run("show notes:1 --state")).toBe("{}\n");
+});

@@ -5,6 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { systemClock } from "../../edges/system/clock.js";
 import { asText, writeErr } from "../../edges/system/output.js";
 import { plainMessageOf } from "../../runtime/errors.js";
+import { requireExactJson } from "../../runtime/rooms/admin/exact-json.js";
 import { invalidInput } from "../../runtime/rooms/admin/input-checks.js";
 import { linesOf, textOf } from "../../runtime/rooms/admin/saved-text.js";
 import type {
@@ -72,8 +73,15 @@ export async function readState(file: string): Promise<unknown> {
   const lines: string[] = [];
   for await (const line of linesOf(await openInput(file))) lines.push(textOf(line));
 
+  const text = lines.join("\n");
+  const state = parseState(text);
+  requireExactJson(text);
+  return state;
+}
+
+function parseState(text: string): unknown {
   try {
-    return JSON.parse(lines.join("\n"));
+    return JSON.parse(text);
   } catch (cause) {
     throw invalidInput(`the state is not JSON: ${plainMessageOf(cause)}`);
   }

@@ -2,6 +2,7 @@
 
 import { plainMessageOf, SimurghError } from "../../runtime/errors.js";
 import { type HttpAnswer, json } from "../../runtime/http-answer.js";
+import { requireExactJson } from "../../runtime/rooms/admin/exact-json.js";
 import { exportPage } from "../../runtime/rooms/admin/export.js";
 import { invalidInput, requireText, requireWhole } from "../../runtime/rooms/admin/input-checks.js";
 import { roomNotFound } from "../../runtime/rooms/admin/set-state.js";
@@ -85,6 +86,7 @@ async function importLines(call: Call, rooms: StoredRooms): Promise<HttpAnswer> 
 async function set(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
   const topic = allowed(call, topicInPath(call, "rooms/set"));
   const { state, stateVersion, ifRevision } = objectBody(call);
+  requireExactJson(new TextDecoder().decode(call.body));
 
   const options = {
     stateVersion: stateVersion === undefined ? undefined : requireWhole("stateVersion", stateVersion),

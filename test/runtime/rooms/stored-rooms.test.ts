@@ -1,6 +1,8 @@
+import fc from "fast-check";
 import { channel, type ImportInput, memoryStore, type RoomStore, type StoredRooms } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { systemRandom } from "../../../src/edges/system/random.js";
+import { parseLine } from "../../../src/runtime/rooms/admin/export-format.js";
 import { leaveNote } from "../../../src/runtime/rooms/admin/notes.js";
 import { Ids } from "../../../src/runtime/rooms/room-context.js";
 import { stateAt } from "../../support/room-calls.js";
@@ -58,6 +60,8 @@ async function exported(rooms: StoredRooms, lines: string[] = []) {
 }
 
 const line = (topic: string, text = "") => JSON.stringify({ topic, state: { text, events: [] } });
+const lineOfState = (json: string) => `{"topic":"room:1","state":${json}}`;
+const lineWith = (fields: string) => lineOfState(`{},${fields}`);
 
 /** All records and logs. */
 async function contentOfStore() {
@@ -431,13 +435,48 @@ describe("export and import", () => {
     ["assigns must be an object", '{"topic":"room:1","state":{},"members":[{"id":"a"}]}'],
     ["belongs to the nodes", line("phx_format")],
     ['"timers" is none of', '{"topic":"room:1","state":{},"timers":[]}'],
-    ["upgrade Simurgh", '{"format":2}'],
+    ["upgrade Simurgh", '{"format":2,"later":1}'],
+    ['in a job, the field "Key" is none of', lineWith('"jobs":[{"name":"ring","Key":"a","atMs":1}]')],
+    [
+      'in a member, the field "name" is none of',
+      lineWith('"members":[{"id":"a","name":"Ada","assigns":{},"leavesAtMs":null}]'),
+    ],
+    ['the field "jobs" is there twice', lineWith('"jobs":[{"name":"ring","atMs":1}], "j\\u006fbs" :[]')],
+    [
+      'two jobs have the name "ring" and the key ""',
+      lineWith('"jobs":[{"name":"ring","atMs":1},{"name":"ring","atMs":2}]'),
+    ],
+    ["1234567890123456789 would become 1234567890123456800", lineOfState('{"id":1234567890123456789}')],
+    ["-9007199254740993 would become -9007199254740992", lineOfState('["\\\\",-9007199254740993]')],
+    ["9223372036854775808 would become 9223372036854776000", lineOfState("9223372036854775808")],
+    ["0.12345678901234567890 would become 0.12345678901234568", lineOfState("0.12345678901234567890")],
+    ["1E-400 would become 0", lineOfState("1E-400")],
+    [
+      "1e400 would become Infinity",
+      lineWith('"members":[{"id":"a","assigns":{"n":1e400},"leavesAtMs":null}]'),
+    ],
+    ["cut off (Unexpected token 'N'): each", lineOfState('["secret",NaN]')],
   ])("write nothing of a damaged line: %s", async (reason, input) => {
     const node = await cluster().start(notes());
 
     const { failures } = await on(node, (rooms) => rooms.import(input));
     expect(failures).toEqual([{ line: 1, reason: expect.stringContaining(reason) }]);
     expect(await on(node, exported)).toEqual([]);
+  });
+
+  it("take other spellings of a number, and any text in a string", async () => {
+    const node = await cluster().start(notes());
+    const state = String.raw`[1.50, 1E3, -0.0, 0e9, 0.10000000000000001, "\"1e400\":", {"a":{"a":1},"b":{"a":2}}]`;
+
+    expect(await on(node, (rooms) => rooms.import(lineOfState(state)))).toMatchObject({ imported: 1 });
+    expect(JSON.stringify((await on(node, (rooms) => rooms.show("room:1")))?.state)).toBe(
+      JSON.stringify(JSON.parse(state)),
+    );
+  });
+
+  it("take any state that an export can have", () => {
+    const states = fc.oneof(fc.jsonValue({ stringUnit: "binary" }), fc.array(fc.double()));
+    fc.assert(fc.property(states, (state) => void parseLine(lineOfState(JSON.stringify(state)), 0)));
   });
 });
 

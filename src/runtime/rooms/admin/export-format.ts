@@ -1,19 +1,24 @@
 /** A room as one line of an export. Every later release must import it. */
 
-import { givenUpJob } from "../../../core/rooms/given-up.js";
+import { givenUpJob, nameOf } from "../../../core/rooms/given-up.js";
 import { endedTopicOf, endTagOf, lastTasksName } from "../../../core/rooms/last-task-names.js";
-import { connectedMember, membersOf } from "../../../core/rooms/members.js";
+import { connectedMember, isMemberJob, membersOf } from "../../../core/rooms/members.js";
 import { type Job, NEVER_MS, type RoomRecord } from "../../../core/rooms/record.js";
 import type { Json } from "../../../core/shared/json.js";
+import { plainMessageOf } from "../../errors.js";
+import { idOf } from "../commit/jobs.js";
 import { jobDetailsOf, memberDetailsOf, timersAndTasksOf } from "./describe.js";
+import { requireExactJson } from "./exact-json.js";
 import {
   invalidInput,
   requireArray,
+  requireFields,
   requireObject,
   requireState,
   requireText,
   requireTopic,
   requireWhole,
+  shortened,
 } from "./input-checks.js";
 import type { FoundRoom } from "./room-pages.js";
 import type { JobDetails, MemberDetails } from "./stored-rooms-types.js";
@@ -34,6 +39,8 @@ interface ExportedRoom {
 }
 
 const FIELDS = ["format", "topic", "ended", "stateVersion", "idleAfterMs", "members", "jobs", "state"];
+const JOB_FIELDS = ["name", "key", "status", "atMs", "attempts", "lastError"];
+const MEMBER_FIELDS = ["id", "user", "assigns", "leavesAtMs"];
 
 export interface ImportedRoom {
   readonly topic: string;
@@ -72,10 +79,8 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
   if (requireWhole("format", format) > EXPORT_FORMAT)
     throw invalidInput("the line has a later format: upgrade Simurgh");
 
-  // A misspelt `jobs` would lose the timers in silence.
-  const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
-  if (unknown !== undefined)
-    throw invalidInput(`the field ${JSON.stringify(unknown.slice(0, 40))} is none of ${FIELDS.join(", ")}`);
+  requireFields("a line", fields, FIELDS);
+  requireExactJson(line);
 
   const topic = requireTopic(fields.topic);
   const content = {
@@ -87,15 +92,33 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
       ...requireArray("members", members).map((member) => parseMember(member, nowMs)),
     ],
   };
+  // An export has the duplicates that release 0.4.0 has imported.
+  if (fields.format === undefined) requireDistinct(content.jobs);
+
   return { topic, name: ended === undefined ? topic : lastTasksName(topic, requireEndTag(ended)), content };
 }
 
-/** The message of the parser would quote the state. */
 function parseJson(line: string): unknown {
   try {
     return JSON.parse(line);
-  } catch {
-    throw invalidInput("the line is damaged or cut off: each line must be one JSON object");
+  } catch (cause) {
+    // The rest of the message would quote the state.
+    const [fault] = plainMessageOf(cause).split(/, \.*"/);
+    throw invalidInput(`the line is damaged or cut off (${fault}): each line must be one JSON object`);
+  }
+}
+
+/** A node would keep only the last one. */
+function requireDistinct(jobs: readonly Job[]): void {
+  const ids = new Set<string>();
+
+  for (const job of jobs) {
+    if (ids.has(idOf(job))) {
+      const key = `"${shortened(job.key)}"`;
+      if (isMemberJob(job)) throw invalidInput(`two members have the id ${key}`);
+      throw invalidInput(`two jobs have the name "${shortened(nameOf(job))}" and the key ${key}`);
+    }
+    ids.add(idOf(job));
   }
 }
 
@@ -113,7 +136,7 @@ function parseJob(value: unknown, nowMs: number): Job {
     atMs,
     attempts = 0,
     lastError = null,
-  } = requireObject("a job", value);
+  } = requireFields("a job", value, JOB_FIELDS);
   if (status !== "waiting" && status !== "running" && status !== "given up")
     throw invalidInput('the status of a job must be "waiting", "running" or "given up"');
 
@@ -128,7 +151,7 @@ function parseJob(value: unknown, nowMs: number): Job {
 }
 
 function parseMember(value: unknown, nowMs: number): Job {
-  const { id, user, assigns, leavesAtMs } = requireObject("a member", value);
+  const { id, user, assigns, leavesAtMs } = requireFields("a member", value, MEMBER_FIELDS);
 
   const identity = {
     ...(user !== undefined && { user: requireText("user", user) }),

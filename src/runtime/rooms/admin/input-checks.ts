@@ -6,8 +6,15 @@ import { plainMessageOf, SimurghError } from "../../errors.js";
 import { toState } from "../commit/state.js";
 import { isOwnName } from "../store/own-records.js";
 
+const QUOTED_LENGTH_MAX = 40;
+
 export function invalidInput(reason: string): SimurghError {
   return new SimurghError("room_input_invalid", reason);
+}
+
+/** A part of the input, for a message. */
+export function shortened(text: string): string {
+  return text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text;
 }
 
 export function requireText(name: string, value: unknown): string {
@@ -25,6 +32,19 @@ export function requireWhole(name: string, value: unknown, min = 0, max = Number
 export function requireObject(name: string, value: unknown): Readonly<Record<string, unknown>> {
   if (!isRecord(value)) throw invalidInput(`${name} must be an object`);
   return value;
+}
+
+/** An object without other fields. A misspelt `key` or `jobs` would be lost in silence. */
+export function requireFields(
+  name: string,
+  value: unknown,
+  known: readonly string[],
+): Readonly<Record<string, unknown>> {
+  const fields = requireObject(name, value);
+  const unknown = Object.keys(fields).find((field) => !known.includes(field));
+  if (unknown === undefined) return fields;
+
+  throw invalidInput(`in ${name}, the field "${shortened(unknown)}" is none of ${known.join(", ")}`);
 }
 
 export function requireArray(name: string, value: unknown): readonly unknown[] {
