@@ -389,6 +389,25 @@ describe("export and import", () => {
     expect(await stateAt(node)).toBeUndefined();
   });
 
+  it("count the idle time from the write, also if the input has stalled", async () => {
+    const node = await cluster().start(notes());
+    const resumed = deferred();
+    async function* stalling() {
+      yield `${lineWith('"idleAfterMs":10000')}\n`;
+      await resumed.promise;
+    }
+
+    const importing = node.endpoint.storedRooms.import(stalling());
+    await passInLeaps(20_000);
+    resumed.resolve();
+    await settled(importing);
+
+    await passInLeaps(8_000);
+    expect(await stateAt(node)).toEqual({});
+    await passInLeaps(4_000);
+    expect(await stateAt(node)).toBeUndefined();
+  });
+
   it("continue after an interruption, and overwrite only on request", async () => {
     const node = await cluster().start(notes());
     const text = Array.from({ length: 50 }, (_, n) => line(`room:${n}`, "a")).join("\n");

@@ -46,7 +46,8 @@ export interface ImportedRoom {
   readonly topic: string;
   /** In the store. */
   readonly name: string;
-  readonly content: Pick<RoomRecord, "state" | "stateVersion" | "jobs" | "expiresAtMs">;
+  readonly idleAfterMs: number | null;
+  readonly content: Pick<RoomRecord, "state" | "stateVersion" | "jobs">;
 }
 
 export function lineOf({ name, record }: FoundRoom, nowMs: number): string {
@@ -86,7 +87,6 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
   const content = {
     state: requireState(fields.state),
     stateVersion: requireWhole("stateVersion", stateVersion),
-    expiresAtMs: idleAfterMs === null ? null : nowMs + requireWhole("idleAfterMs", idleAfterMs, 0, NEVER_MS),
     jobs: [
       ...requireArray("jobs", jobs).map((job) => parseJob(job, nowMs)),
       ...requireArray("members", members).map((member) => parseMember(member, nowMs)),
@@ -95,7 +95,12 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
   // An export has the duplicates that release 0.4.0 has imported.
   if (fields.format === undefined) requireDistinct(content.jobs);
 
-  return { topic, name: ended === undefined ? topic : lastTasksName(topic, requireEndTag(ended)), content };
+  return {
+    topic,
+    name: ended === undefined ? topic : lastTasksName(topic, requireEndTag(ended)),
+    idleAfterMs: idleAfterMs === null ? null : requireWhole("idleAfterMs", idleAfterMs, 0, NEVER_MS),
+    content,
+  };
 }
 
 function parseJson(line: string): unknown {

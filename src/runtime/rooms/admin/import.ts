@@ -94,16 +94,17 @@ export class Import {
     this.#options.onProgress?.(this.#result);
   }
 
-  async #write({ topic, name, content }: ImportedRoom, nowMs: number): Promise<void> {
+  async #write({ topic, name, idleAfterMs, content }: ImportedRoom, nowMs: number): Promise<void> {
     const host = this.#host;
     const { replace = false } = this.#options;
     const commit = replace ? replaceAsOperator : commitAsOperator;
+    const expiresAtMs = idleAfterMs === null ? null : nowMs + idleAfterMs;
 
     const { record } = await commit(host, name, async (base, next) => {
       if (base !== undefined && !replace) return undefined;
 
       if (base !== undefined) await this.#keepRemains(name, base);
-      return { ...firstRecord(next, nowMs), ...content };
+      return { ...firstRecord(next, nowMs), ...content, expiresAtMs };
     });
 
     this.#counts[record === undefined ? "skipped" : "imported"]++;
