@@ -215,6 +215,10 @@ paths:
         - $ref: "#/components/parameters/Pattern"
         - $ref: "#/components/parameters/Cursor"
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - name: idleForMs
+          in: query
+          description: Only rooms without members, timers and tasks, whose last commit is at least this old
+          schema: { type: integer, minimum: 1000 }
       responses:
         "200":
           description: Done

@@ -90,6 +90,13 @@ describe("stored rooms in the HTTP API", () => {
     expect(await request("show/auction:a1")).toMatchObject([200, { revision: 1 }]);
   });
 
+  it("lists idle rooms", async () => {
+    const { request } = await open();
+
+    expect(await request("list?idleForMs=60000")).toMatchObject([200, { rooms: [] }]);
+    expect(await request("list?idleForMs=30d")).toEqual([400, "room_input_invalid"]);
+  });
+
   it.each(requests)("allows %s only to a key that names it and its topics", async (command, sent) => {
     const { request, store } = await open();
     const statusFor = async (bearer: string) => (await request(command, sent, bearer))[0];

@@ -122,6 +122,25 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     expect(await content()).toContain("of another room");
   });
 
+  it("erases the idle rooms of a pattern, over several pages", async () => {
+    const { run } = await startStore(kind);
+    const topics = Array.from({ length: 130 }, (_, n) => `notes:${n}`).sort();
+    const rooms = [
+      ...[...topics, "other:1"].map((topic) => ({ topic, state: {} })),
+      { topic: "notes:timer", state: {}, jobs: [{ name: "ring", atMs: 1 }] },
+    ];
+    await run("import -", rooms.map((room) => JSON.stringify(room)).join("\n"));
+    expect(await run("erase notes:* --idle-for 1h --yes")).toBe("erased: 0\n");
+
+    const dryRun = async () => JSON.parse(await run("erase notes:* --idle-for 1s --dry-run --json")).topics;
+    await until(async () => (await dryRun()).length === topics.length, "the rooms are idle");
+    expect(JSON.parse(await run("list notes:* --idle-for 1s --limit 200 --json")).rooms).toHaveLength(130);
+
+    const printed = (await run("erase notes:* --idle-for 1s --yes")).trim().split("\n");
+    expect(printed.sort()).toEqual(["erased: 130", ...topics]);
+    expect((await run("list")).match(/^\w+:\w+/gm)?.sort()).toEqual(["notes:timer", "other:1"]);
+  });
+
   it("exports the rooms of 0.3.0, and imports them into a new store", async () => {
     const [source, target] = [await startStore(kind), await startStore(kind)];
     expect(await source.tryRun("export")).toMatchObject({
@@ -248,4 +267,25 @@ it("names the line of a number that set would round, and keeps the state", async
     stderr: expect.stringContaining("line 2: the number 1234567890123456789 would become"),
   });
   expect(await run("show notes:1 --state")).toBe("{}\n");
+});
+
+it("erases several rooms only with an age that has a clear unit, and with --yes", async () => {
+  const { run, tryRun } = await startStore(available[0] ?? expect.fail("no store"));
+  await run("import -", '{"topic":"notes:*","state":{}}\n{"topic":"notes:1","state":{}}');
+
+  const unclear = ["30", "30000", "6m", "1mo", "3Od", "0s", "-1d", ""];
+  const refusals = [
+    ["--idle-for 1s", "add --dry-run"],
+    ["--idle-for 1s --dry-run --yes", "cannot be used with"],
+    ["--dry-run", "need --idle-for"],
+    ["--yes", "need --idle-for"],
+    ...unclear.map((age) => [`--yes --idle-for=${age}`, "such as 30d"]),
+  ];
+  for (const [flags, reason = ""] of refusals) {
+    const refusal = { code: 2, stderr: expect.stringContaining(reason) };
+    expect(await tryRun(`erase notes:* ${flags}`), flags).toMatchObject(refusal);
+  }
+
+  expect(await run("erase notes:*")).toBe("notes:* is erased\n");
+  expect(await run("list")).toMatch(/^TOPIC.*\nnotes:1 .*\n$/);
 });

@@ -1,7 +1,9 @@
-import { Argument, type Command } from "commander";
-import { writeErr, writeOut } from "../../edges/system/output.js";
+import { Argument, type Command, InvalidArgumentError, Option } from "commander";
+import { readDuration } from "../../core/shared/input.js";
+import { asOneLine, writeErr, writeOut } from "../../edges/system/output.js";
 import { SimurghError } from "../../runtime/errors.js";
 import type { AdminHost } from "../../runtime/rooms/admin/admin-host.js";
+import { IDLE_FOR_MS_MIN } from "../../runtime/rooms/admin/idle-rooms.js";
 import { PAGE_MAX } from "../../runtime/rooms/admin/room-names.js";
 import { roomNotFound } from "../../runtime/rooms/admin/set-state.js";
 import { storedRooms } from "../../runtime/rooms/admin/stored-rooms.js";
@@ -26,6 +28,7 @@ These commands read the address of the store from the same variable as "simurgh 
 
 Examples:
   simurgh rooms list 'game:*' --store files
+  simurgh rooms erase 'game:*' --idle-for 30d --dry-run --store files
   simurgh rooms export --store files > rooms.jsonl
   DATABASE_URL=postgresql://… simurgh rooms import rooms.jsonl --store postgres`;
 
@@ -40,6 +43,13 @@ interface ListOptions extends Options {
   readonly limit: number;
   readonly cursor?: string;
   readonly givenUp?: boolean;
+  /** In milliseconds. */
+  readonly idleFor?: number;
+}
+
+interface EraseOptions extends Options, Pick<ListOptions, "idleFor"> {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
 }
 
 export function addRooms(program: Command): void {
@@ -55,6 +65,9 @@ export function addRooms(program: Command): void {
     .option("--limit <count>", "the most rooms of the page", wholeNumber(1, PAGE_MAX), 100)
     .option("--cursor <cursor>", "continue after the page that printed this cursor")
     .option("--given-up", "only rooms with timers or tasks that were given up")
+    .addOption(
+      idleForOption("only rooms that have had no commit for this time, and have no members, timers or tasks"),
+    )
     .action(list);
 
   addWithJson("show", "show the state, members, timers and tasks of a room")
@@ -85,7 +98,12 @@ export function addRooms(program: Command): void {
     .option("--if-revision <revision>", "fail if the room has another revision by now", anyWhole)
     .action(set);
 
-  addWithJson("erase", "remove a room, its log and its history for good").argument("<topic>").action(erase);
+  addWithJson("erase", "remove a room, its log and its history for good")
+    .argument("<topic>", "one topic; with --idle-for, a pattern")
+    .addOption(idleForOption("erase all rooms that list selects with this option; their history stays"))
+    .addOption(new Option("--dry-run", "with --idle-for: only print the topics").conflicts("yes"))
+    .option("--yes", "with --idle-for: erase the rooms; this cannot be undone, and idle does not run")
+    .action(erase);
 
   addWithJson("retry", "start timers and tasks again that were given up")
     .argument("<pattern>", PATTERN)
@@ -104,6 +122,16 @@ export function addRooms(program: Command): void {
         writeOut(`the store ${options.store} has format ${await showOrSwitch(host, wanted)}\n`);
       }),
     );
+}
+
+function idleForOption(about: string): Option {
+  return new Option("--idle-for <duration>", about).argParser((text) => {
+    // A number without a unit becomes NaN. `6m` could be meant as six months.
+    const ms = /^[^a-z]*m\s*$/i.test(text) ? undefined : readDuration(text, Number.NaN);
+    if (typeof ms === "number" && ms >= IDLE_FOR_MS_MIN) return Math.ceil(ms);
+
+    throw new InvalidArgumentError("It must be at least 1s, with the unit d, h, min or s, such as 30d.");
+  });
 }
 
 function withRooms(options: Options, work: (rooms: StoredRooms) => Promise<void>): Promise<void> {
@@ -132,7 +160,11 @@ async function fullPage(stored: StoredRooms, pattern: string, options: ListOptio
   let { cursor } = options;
 
   do {
-    const page = await stored.list(pattern, { cursor, limit: options.limit - rooms.length });
+    const page = await stored.list(pattern, {
+      cursor,
+      limit: options.limit - rooms.length,
+      idleForMs: options.idleFor,
+    });
     rooms.push(...page.rooms.filter(({ givenUp }) => givenUp > 0 || options.givenUp !== true));
     unreadable.push(...page.unreadable);
     cursor = page.cursor ?? undefined;
@@ -175,7 +207,47 @@ async function set(topic: string, file: string, options: Options & SetStateOptio
   });
 }
 
-function erase(topic: string, options: Options): Promise<void> {
+function erase(topic: string, options: EraseOptions, command: Command): Promise<void> {
+  const { idleFor, dryRun, yes } = options;
+  if (idleFor === undefined) {
+    if (dryRun || yes) command.error("error: --dry-run and --yes need --idle-for");
+    return eraseTopic(topic, options);
+  }
+
+  if (!dryRun && !yes)
+    command.error("error: add --dry-run to see the rooms, or --yes to erase them for good");
+  return withRooms(options, (rooms) => eraseIdle(rooms, topic, idleFor, options));
+}
+
+async function eraseIdle(
+  rooms: StoredRooms,
+  pattern: string,
+  idleForMs: number,
+  options: EraseOptions,
+): Promise<void> {
+  const { json, dryRun = false } = options;
+  // A store may list a room twice.
+  const topics = new Set<string>();
+  const unreadable: string[] = [];
+  let cursor: string | undefined;
+
+  do {
+    const page = await rooms[dryRun ? "list" : "eraseIdle"](pattern, { cursor, idleForMs });
+    for (const { topic } of page.rooms) {
+      if (!json && !topics.has(topic)) writeOut(`${asOneLine(topic)}\n`);
+      topics.add(topic);
+    }
+
+    unreadable.push(...page.unreadable);
+    cursor = page.cursor ?? undefined;
+  } while (cursor !== undefined);
+
+  const summary = `${dryRun ? "would be erased" : "erased"}: ${topics.size}\n`;
+  print(options, { dryRun, topics: [...topics], unreadable }, summary);
+  if (!json) for (const reason of unreadable) writeErr(`cannot be read: ${reason}\n`);
+}
+
+function eraseTopic(topic: string, options: Options): Promise<void> {
   return withRooms(options, async (rooms) => {
     const result = await rooms.erase(topic);
     const outcome = result.hadRoom

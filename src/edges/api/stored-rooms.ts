@@ -51,9 +51,14 @@ function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) =>
 
 async function list(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
   const { query } = call;
-  const limit = query.has("limit") ? Number(query.get("limit")) : undefined;
+  const numberOf = (name: string) => (query.has(name) ? Number(query.get(name)) : undefined);
 
-  return json(200, await rooms.list(patternOf(call), { cursor: query.get("cursor") || undefined, limit }));
+  const options = {
+    cursor: query.get("cursor") || undefined,
+    limit: numberOf("limit"),
+    idleForMs: numberOf("idleForMs"),
+  };
+  return json(200, await rooms.list(patternOf(call), options));
 }
 
 async function show(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {

@@ -1,5 +1,12 @@
 import fc from "fast-check";
-import { channel, type ImportInput, memoryStore, type RoomStore, type StoredRooms } from "simurgh";
+import {
+  channel,
+  type ImportInput,
+  memoryStore,
+  type RoomPage,
+  type RoomStore,
+  type StoredRooms,
+} from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { systemRandom } from "../../../src/edges/system/random.js";
 import { parseLine } from "../../../src/runtime/rooms/admin/export-format.js";
@@ -120,6 +127,8 @@ describe("list and show", () => {
     ["phx_format belongs to the nodes", (rooms) => rooms.erase("phx_format")],
     ["state.at is a Date", (rooms) => rooms.set("room:1", { at: new Date() })],
     ["not a pattern", (rooms) => rooms.erase("room:*")],
+    ["idleForMs must be a whole number of at least 1000", (rooms) => rooms.list("*", { idleForMs: 30 })],
+    ["idleForMs must be", (rooms) => rooms.eraseIdle("*", Object({ idleMs: 60_000 }))],
     ["room_not_found", (rooms) => rooms.set("room:1", {})],
   ])("refuse bad input, as the others do: %s", async (message, command) => {
     await expect(on(await cluster().start(notes()), command)).rejects.toThrow(message);
@@ -329,6 +338,90 @@ describe("erase", () => {
 
     await on(node, (rooms) => rooms.erase("room:1"));
     expect((await read()).response).toEqual({ text: "" });
+  });
+});
+
+describe("idle rooms", () => {
+  const idle = { idleForMs: 20_000 };
+  const topicsOf = ({ rooms }: RoomPage) => rooms.map(({ topic }) => topic).sort();
+
+  it("are those with an old commit, and without members, timers or tasks", async () => {
+    const node = await cluster().start(notes());
+    const withJob = (topic: string, job: object) =>
+      JSON.stringify({ topic, state: {}, jobs: [{ name: "ring", atMs: Date.now(), ...job }] });
+    const lines = [
+      line("room:old", "secret"),
+      line("other:old"),
+      line("room:changed"),
+      line("room:joined"),
+      withJob("room:timer", { atMs: Date.now() + 1e9 }),
+      withJob("room:given-up", { status: "given up" }),
+      withJob("room:given-up-long-ago", { status: "given up", atMs: 0 }),
+    ];
+    await on(node, (rooms) => rooms.import(lines.join("\n")));
+    await node.join("room:joined");
+    await call(node, "save", "", "room:task");
+    await passInLeaps(21_000);
+    await call(node, "say", "", "room:changed");
+    await on(node, (rooms) => rooms.import(line("room:just-imported")));
+
+    const selected = ["room:given-up-long-ago", "room:old"];
+    const before = topicsOf(await on(node, (rooms) => rooms.list()));
+    expect(topicsOf(await on(node, (rooms) => rooms.list("room:*", idle)))).toEqual(selected);
+    expect(topicsOf(await on(node, (rooms) => rooms.eraseIdle("room:*", idle)))).toEqual(selected);
+
+    const after = topicsOf(await on(node, (rooms) => rooms.list()));
+    expect(after).toEqual(before.filter((topic) => !selected.includes(topic)));
+    expect(await contentOfStore()).not.toContain("secret");
+  });
+
+  it("are as old as the clock of the store says", async () => {
+    const store = Object.assign(await cluster().open(), { now: async () => Date.now() - 3_600_000 });
+    const node = await cluster().start(notes(), { store: { name: "memory", rooms: async () => store } });
+    await on(node, (rooms) => rooms.import(line("room:1")));
+
+    expect(topicsOf(await on(node, (rooms) => rooms.list("*", idle)))).toEqual([]);
+  });
+
+  it("leave the history, and the last task of an earlier room", async () => {
+    const signals: AbortSignal[] = [];
+    const app = notes({ save: (_, signal) => Promise.all([signals.push(signal), forEver()]) });
+    const node = await cluster().start(app);
+    for (const action of ["finish", "say"]) await call(node, action, "said");
+    // One more commit follows, which empties the outbox.
+    await pass(2_000);
+    await passInLeaps(21_000);
+
+    expect(topicsOf(await on(node, (rooms) => rooms.eraseIdle("*", idle)))).toEqual(["room:1"]);
+    expect((await on(node, (rooms) => rooms.list())).rooms).toMatchObject([{ hasEnded: true }]);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
+    expect((await settled(node.endpoint.history("room:1"))).messages).toHaveLength(1);
+  });
+
+  it.each<[string, (node: RoomNode) => Promise<unknown>]>([
+    ["an action", (node) => node.endpoint.room("room:1").call("say", { text: "" })],
+    ["a member", (node) => node.join("room:1")],
+  ])("stay if %s arrives right before the write that would erase them", async (_, use) => {
+    const [operator, other] = [await cluster().start(notes()), await cluster().start(notes())];
+    await on(operator, (rooms) => rooms.import(`${line("room:1", "kept")}\n${line("room:2")}`));
+    await passInLeaps(21_000);
+
+    const [reached, resumed] = [deferred(), deferred()];
+    operator.writeFault = async ({ room }, passOn) => {
+      if (room !== "room:1") return passOn();
+
+      operator.writeFault = undefined;
+      reached.resolve();
+      await resumed.promise;
+      return passOn();
+    };
+    const erasing = operator.endpoint.storedRooms.eraseIdle("*", idle);
+    await settled(reached.promise);
+    await settled(use(other));
+    resumed.resolve();
+
+    expect(topicsOf(await settled(erasing))).toEqual(["room:2"]);
+    expect(await stateAt(other)).toMatchObject({ text: "kept" });
   });
 });
 

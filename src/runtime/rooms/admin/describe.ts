@@ -49,7 +49,7 @@ export async function showRoom(host: AdminHost, topic: string): Promise<RoomDeta
   });
 }
 
-function summaryOf({ name, record }: FoundRoom, nowMs: number): RoomSummary {
+export function summaryOf({ name, record }: FoundRoom, nowMs: number): RoomSummary {
   const endedTopic = endedTopicOf(name);
 
   return {

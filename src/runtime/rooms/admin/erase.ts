@@ -7,7 +7,13 @@ import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../store/
 import { StoredRoom } from "../store/stored-room.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
-import { firstRecord, type NextHead, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
+import {
+  commitAsOperator,
+  firstRecord,
+  type NextHead,
+  replaceAsOperator,
+  type StoredRecord,
+} from "./operator-commit.js";
 import { findNames, lastTaskNames } from "./room-names.js";
 
 /** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
@@ -51,9 +57,30 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
 
   // Only now, because a topic can end with this character.
   if (base === undefined && topic.endsWith("*"))
-    throw invalidInput("erase takes one topic, not a pattern: list the rooms, and erase each");
+    throw invalidInput(
+      "erase takes one topic, not a pattern: list the rooms and erase each, or select idle rooms",
+    );
 
   return { hadRoom: base?.status === "open" };
+}
+
+/**
+ * Erases a room only if its record still has this tag. The rest of the topic stays, as after an end by `idleMs`: its history, and the
+ * last tasks of earlier rooms, may be in use.
+ */
+export async function eraseIfUnchanged(
+  host: AdminHost,
+  topic: string,
+  tag: string,
+  nowMs: number,
+): Promise<boolean> {
+  const { record } = await commitAsOperator(host, topic, async (base, next) =>
+    base?.tag === tag ? emptyRecord(next, nowMs) : undefined,
+  );
+  if (record === undefined) return false;
+
+  await eraseBesideRecord(host, topic, record.version);
+  return true;
 }
 
 function mayHaveStragglers(

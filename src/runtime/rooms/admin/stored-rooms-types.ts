@@ -17,6 +17,8 @@ export interface StoredRooms {
   set(topic: string, state: unknown, options?: SetStateOptions): Promise<{ readonly revision: number }>;
   /** Removes the room of a topic, its log, its history, and what earlier rooms of the topic have left. It can run again. */
   erase(topic: string): Promise<{ readonly hadRoom: boolean }>;
+  /** Erases the rooms of the page that `list` gives for these arguments, and resolves with them. A room that changes meanwhile stays. */
+  eraseIdle(pattern: string, options: RoomPageOptions & { readonly idleForMs: number }): Promise<RoomPage>;
   /** Starts the timers and tasks again that were given up in the matching rooms. */
   retry(pattern: string, options?: RetryJobsOptions): Promise<{ readonly retried: number }>;
 }
@@ -27,6 +29,8 @@ export interface RoomPageOptions {
   readonly cursor?: string | undefined;
   /** The most rooms of the page, up to 1,000. Default: 100. */
   readonly limit?: number | undefined;
+  /** Only rooms without members, timers and tasks, whose last commit is at least this old. At least 1,000. Default: all rooms. */
+  readonly idleForMs?: number | undefined;
 }
 
 /** A page can be short or empty although more rooms follow. */

@@ -3,6 +3,7 @@ import type { AdminHost } from "./admin-host.js";
 import { listRooms, showRoom } from "./describe.js";
 import { eraseTopic } from "./erase.js";
 import { exportRooms } from "./export.js";
+import { eraseIdleRooms, listIdleRooms } from "./idle-rooms.js";
 import { Import } from "./import.js";
 import { requireTopic } from "./input-checks.js";
 import { retryJobs } from "./retry.js";
@@ -12,12 +13,14 @@ import type { StoredRooms } from "./stored-rooms-types.js";
 /** `host` is called for each command, and may throw. */
 export function storedRooms(host: () => AdminHost): StoredRooms {
   return {
-    list: async (pattern = "*", options = {}) => listRooms(host(), pattern, options),
+    list: async (pattern = "*", options = {}) =>
+      (options.idleForMs === undefined ? listRooms : listIdleRooms)(host(), pattern, options),
     show: async (topic) => showRoom(host(), requireTopic(topic)),
     export: (pattern = "*") => exportRooms(host(), pattern),
     import: async (input, options = {}) => new Import(host(), options).run(input),
     set: async (topic, state, options = {}) => setState(host(), requireTopic(topic), state, options),
     erase: async (topic) => eraseTopic(host(), requireTopic(topic)),
+    eraseIdle: async (pattern, options) => eraseIdleRooms(host(), pattern, { ...options }),
     retry: async (pattern, options = {}) => retryJobs(host(), pattern, options),
   };
 }
