@@ -122,9 +122,12 @@ export class Upkeep {
   async postponeEnd(): Promise<Reply | undefined> {
     const { clock, options } = this.#host.context;
     const { record, definition } = this.room;
-    if (record?.status !== "open" || record.expiresAtMs === null) return undefined;
+    if (record?.status !== "open") return undefined;
 
-    const leftMs = record.expiresAtMs - clock.now();
+    // A room from before `idleMs` was set has no end yet, and gets one with this commit.
+    const expiresAtMs =
+      record.expiresAtMs ?? (definition.idleMs === undefined ? Number.POSITIVE_INFINITY : 0);
+    const leftMs = expiresAtMs - clock.now();
     if (leftMs >= (definition.idleMs ?? 0) || record.jobs.some(isMemberJob)) return undefined;
 
     const using = this.use();

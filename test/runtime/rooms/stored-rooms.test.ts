@@ -375,6 +375,22 @@ describe("idle rooms", () => {
     expect(await contentOfStore()).not.toContain("secret");
   });
 
+  it("get their idle end from a client that only joins", async () => {
+    const quiet = channel()
+      .state(() => ({}), { idleMs: 10_000 })
+      .join(() => {});
+    const node = await cluster().start(quiet);
+    await on(node, (rooms) => rooms.import(line("room:1")));
+    const ada = await node.join("room:1");
+
+    await passInLeaps(21_000);
+    expect(topicsOf(await on(node, (rooms) => rooms.list("*", idle)))).toEqual([]);
+
+    await ada.ask("phx_leave");
+    await passInLeaps(15_000);
+    expect(topicsOf(await on(node, (rooms) => rooms.list()))).toEqual([]);
+  });
+
   it("are as old as the clock of the store says", async () => {
     const store = Object.assign(await cluster().open(), { now: async () => Date.now() - 3_600_000 });
     const node = await cluster().start(notes(), { store: { name: "memory", rooms: async () => store } });
