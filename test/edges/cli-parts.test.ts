@@ -67,11 +67,11 @@ describe("a message between simurgh up and a node", () => {
 });
 
 describe("the command line", () => {
-  test("escapes the control characters of a line, such as one that simurgh up passes on", () => {
+  test("escapes the control characters of a line that simurgh up passes on, except for colours", () => {
     const stream = new PassThrough({ encoding: "utf8" });
-    lineWriter(stream)("n1 | \x1b[2J\x9b\r\tsecond\nthird");
+    lineWriter(stream)("n1 | \x1b[2J\x9b\r\tsecond\n\x1b[32mgreen\x1b[0m");
 
-    expect(stream.read()).toBe("n1 | \\u001b[2J\\u009b\\u000d\tsecond\nthird\n");
+    expect(stream.read()).toBe("n1 | \\u001b[2J\\u009b\\u000d\tsecond\n\x1b[32mgreen\x1b[0m\n");
   });
 
   test("aligns the columns of a table", () => {

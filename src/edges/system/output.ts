@@ -23,6 +23,18 @@ export function asText(text: string): string {
   return text.replace(controlCharacters, (found) => ("\n\t".includes(found) ? found : escaped(found)));
 }
 
+/** A sequence that only sets a colour. */
+const colors = new RegExp(`(${String.fromCharCode(0x1b)}\\[[\\d;]*m)`);
+
+/** Like `asText`, but keeps the colours of the application's own output, which `simurgh up` passes on. */
+function asColoredText(line: string): string {
+  // The sequences are at the odd places.
+  return line
+    .split(colors)
+    .map((part, index) => (index % 2 === 1 ? part : asText(part)))
+    .join("");
+}
+
 /** For the result of a command. Unlike `lineWriter`, it drops nothing. */
 export function writeOut(text: string): void {
   process.stdout.write(asText(text));
@@ -59,7 +71,7 @@ function openOutput(stream: Writable): Output {
   stream.on("error", () => {});
 
   const write = (line: string, lines: number) => {
-    stream.write(`${asText(line)}\n`, (error) => {
+    stream.write(`${asColoredText(line)}\n`, (error) => {
       if (error) dropped += lines;
     });
   };
