@@ -151,7 +151,7 @@ function chooseWorkload(seed: number, { workload, release, clientRelease, deploy
   const haveAllMembers = areAllAmong(releasesWithMembers, chosen);
   const possible = workloads
     .filter(({ needsStore }) => haveAllRooms || !needsStore)
-    .filter(({ needsCurrentRelease }) => haveAllMembers || !needsCurrentRelease);
+    .filter(({ needsRecentRelease }) => haveAllMembers || !needsRecentRelease);
 
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }

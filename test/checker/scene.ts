@@ -64,7 +64,7 @@ export interface Workload {
   /** Whether the nodes need a store. The seed or `--store` chooses it. */
   readonly needsStore?: boolean;
   /** Whether releases before 0.4.0 lack the promises that it judges. The seed then does not choose it for them. */
-  readonly needsCurrentRelease?: boolean;
+  readonly needsRecentRelease?: boolean;
   /** Its faults, instead of those that the seed would choose. */
   readonly faults?: readonly Fault[];
   /** Its code on the nodes. */

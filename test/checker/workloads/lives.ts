@@ -23,7 +23,7 @@ export const lives: Workload = {
   name: "lives",
   setups: [],
   needsStore: true,
-  needsCurrentRelease: true,
+  needsRecentRelease: true,
   parts: { match: {} },
 
   async start(scene) {

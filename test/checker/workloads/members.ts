@@ -15,7 +15,7 @@ export const members: Workload = {
   name: "members",
   setups: [],
   needsStore: true,
-  needsCurrentRelease: true,
+  needsRecentRelease: true,
   parts: { club: {} },
 
   async start(scene) {

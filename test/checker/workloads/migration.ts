@@ -25,7 +25,7 @@ export const migration: Workload = {
   name: "migration",
   setups: [],
   needsStore: true,
-  needsCurrentRelease: true,
+  needsRecentRelease: true,
   faults: [canary, upgrade, rollback],
   parts: { list: {} },
 
