@@ -219,7 +219,7 @@ it.runIf(process.geteuid?.() === 0)(
 
 it("prints control characters as escapes, in JSON with the same values", async () => {
   const { run, tryRun } = await startStore(available[0] ?? expect.fail("no store"));
-  const text = "\u009b2J\u001b[2J\u007f\r\u2028";
+  const text = "\u009b2J\u001b[2J\u007f\r\u2028\u202e";
   const topic = `notes:${text}`;
   const room = {
     topic,
@@ -243,7 +243,7 @@ it("prints control characters as escapes, in JSON with the same values", async (
   for (const [words, input] of commands) {
     const { stdout, stderr } = await tryRun(words, input);
     expect(stdout + stderr, words).toContain("\\u009b");
-    expect((stdout + stderr).replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028]/u);
+    expect((stdout + stderr).replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
   }
 
   for (const [words, value] of [
@@ -253,7 +253,7 @@ it("prints control characters as escapes, in JSON with the same values", async (
     [`show ${topic} --state`, room.state],
   ] as const) {
     const output = await run(words);
-    expect(output.replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028]/u);
+    expect(output.replaceAll("\n", ""), words).not.toMatch(/[\p{Cc}\u2028\u202e]/u);
     expect(JSON.parse(output)).toMatchObject(value);
   }
 });

@@ -47,7 +47,9 @@ export async function importFrom(
   for (const { line, reason } of result.failures) writeErr(`line ${line}: ${reason}\n`);
   if (result.skipped > 0) {
     const some = JSON.stringify(result.skippedTopics.slice(0, SKIPPED_NAMES_MAX)).slice(1, -1);
-    writeErr(`skipped rooms, such as ${some}, exist or have just ended: --replace overwrites them\n`);
+    writeErr(
+      `skipped rooms, such as ${some}, exist, have just ended, or are in the input twice: --replace overwrites them\n`,
+    );
   }
 
   const hasNoMatch = result.imported + result.skipped + result.failed === 0;

@@ -6,8 +6,8 @@ import { systemClock } from "./clock.js";
 /** Maximum size of the queued output. Further lines are dropped. */
 const waitingBytesMax = 1_048_576;
 
-/** Terminals and log viewers read these as commands or line breaks. `JSON.stringify` escapes only those below U+0020. */
-export const controlCharacters = /[\p{Cc}\u2028\u2029]/gu;
+/** Terminals and log viewers read these as commands, line breaks or a change of direction. `JSON.stringify` escapes only those below U+0020. */
+export const controlCharacters = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 function escaped(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
