@@ -42,6 +42,9 @@ const files: Setup = {
         journal.storeStopsFor(downMs);
         renameSync(folder, elsewhere);
         await lasting(downMs);
+
+        // A write that was under way may have left files at the path, which a mount would cover.
+        rmSync(folder, { recursive: true, force: true });
         renameSync(elsewhere, folder);
       },
     };
