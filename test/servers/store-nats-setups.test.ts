@@ -49,16 +49,19 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     const writer = await startNotesNode(storeAt(server));
 
     // Each message is a batch of its own.
-    for (let n = 1; n <= 30; n++) {
+    async function keep(n: number) {
       for (const topic of topics) writer.endpoint.broadcast(topic, "said", { text: String(n) });
       const hasIt = async (topic: string) => (await writer.endpoint.history(topic)).messages.length === n;
       await until(async () => (await Promise.all(topics.map(hasIt))).every(Boolean), "the messages are kept");
     }
-    const config = { durable_name: "other", ack_policy: "explicit" };
+
+    // The only consumer is taken while the histories are short. Later, a read of the writer could still hold it.
+    await keep(1);
     await askJetStream(server, "CONSUMER.DURABLE.CREATE.simurgh_history.other", {
       stream_name: "simurgh_history",
-      config,
+      config: { durable_name: "other", ack_policy: "explicit" },
     });
+    for (let n = 2; n <= 30; n++) await keep(n);
 
     const reader = await startNotesNode(storeAt(server));
     const pages = await Promise.all(topics.map((topic) => reader.endpoint.history(topic)));
