@@ -28,8 +28,6 @@ export class Cluster {
   readonly #services: readonly Service[];
   readonly #balancer: Balancer;
   readonly #started: NodeProcess[] = [];
-  /** The nodes of the release that a deploy begins with. */
-  readonly #earlier: NodeProcess[] = [];
   #lastNumber = 0;
   #hasEnded = false;
 
@@ -44,11 +42,6 @@ export class Cluster {
   /** The nodes that run, and were not told to end. */
   get nodes(): readonly NodeProcess[] {
     return this.#started.filter(({ state }) => state === "running");
-  }
-
-  /** Whether a node of the release before the deploy still runs. Workloads then do not demand what that release never kept. */
-  get hasEarlierRelease(): boolean {
-    return this.#earlier.some(({ hasExited }) => !hasExited);
   }
 
   /** The number of nodes that have been started, including those that have ended. */
@@ -110,7 +103,6 @@ export class Cluster {
     const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts, ...usualTraits, ...traits };
     const node = new NodeProcess(program, settings, join(logFolder, `${name}.log`), journal);
     this.#started.push(node);
-    if (this.release !== plan.release) this.#earlier.push(node);
     this.#balancer.add(node);
     return node;
   }

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { fixture } from "../support/program.js";
+import { lastRelease } from "../support/releases.js";
 import { allowsPostgresEngine, type Choices, engines, faults, workloads } from "./plan.js";
 import { currentRelease } from "./releases.js";
 import { stores } from "./setups/stores.js";
@@ -25,7 +26,7 @@ Instead of what the seed chooses:
 Instead of the sources:
   --release 0.2.0    the nodes and simurgh/client of a release
   --client 0.2.0     simurgh/client of a release, or "current"
-  --from 0.2.0       begin with nodes of a release, and deploy. There is no other fault
+  --from 0.4.0       begin with nodes of the last release, and deploy. There is no other fault
   --no-version-check a store that accepts every write, with which rooms must fail`;
 
 export interface Command {
@@ -95,10 +96,9 @@ export function readCommand(args: readonly string[]): Command {
   });
   const { seeds, parallel, busy, verbose, help, "no-version-check": skipsVersionCheck, ...fixed } = values;
   if (fixed.from !== undefined && fixed.faults !== undefined) throw new Error("--from allows no --faults");
-  if (
-    fixed.engine === "postgres" &&
-    !allowsPostgresEngine({ release: fixed.release, deployFrom: fixed.from })
-  )
+  if (fixed.from !== undefined && ![lastRelease, currentRelease].includes(fixed.from))
+    throw new Error(`--from needs ${lastRelease}: only nodes of two successive releases work in one cluster`);
+  if (fixed.engine === "postgres" && !allowsPostgresEngine({ release: fixed.release }))
     throw new Error("releases before 0.4.0 have no --engine postgres");
 
   const repeatArguments = Object.entries(fixed).flatMap(([option, value]) => [`--${option}`, value]);

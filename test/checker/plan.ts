@@ -145,8 +145,8 @@ function areAllAmong(releases: readonly string[], chosen: readonly (string | und
   return chosen.every((name) => name === undefined || name === currentRelease || releases.includes(name));
 }
 
-function chooseWorkload(seed: number, { workload, release, clientRelease, deployFrom }: Choices): Workload {
-  const chosen = [release, clientRelease, deployFrom];
+function chooseWorkload(seed: number, { workload, release, clientRelease }: Choices): Workload {
+  const chosen = [release, clientRelease];
   const haveAllRooms = areAllAmong(releasesWithStores, chosen);
   const haveAllMembers = areAllAmong(releasesWithMembers, chosen);
   const possible = workloads
@@ -157,8 +157,8 @@ function chooseWorkload(seed: number, { workload, release, clientRelease, deploy
 }
 
 /** Whether all nodes have the engine on PostgreSQL. */
-export function allowsPostgresEngine({ release, deployFrom }: Choices): boolean {
-  return areAllAmong(releasesWithMembers, [release, deployFrom]);
+export function allowsPostgresEngine({ release }: Choices): boolean {
+  return areAllAmong(releasesWithMembers, [release]);
 }
 
 /** Every fifth seed has PostgreSQL alone. The others take turns with three engines and four stores, so 24 seeds in a row have each pair. */
@@ -190,8 +190,7 @@ export function planOf(seed: number, choices: Choices): Plan {
     setups,
     faults: chosenFaults,
     nodes: choices.nodes ?? nodesOfFault ?? pickFrom([3, 3, 3, 4], new Prng(seed, "nodes")),
-    // A node of an earlier release is ready too early, and the deploy would then stop the only one with a copy.
-    beginsWithOne: choices.deployFrom === undefined && new Prng(seed, "beginning").chance(0.5),
+    beginsWithOne: new Prng(seed, "beginning").chance(0.5),
     hasHealthPorts: new Prng(seed, "health ports").chance(0.75),
     skipsVersionCheck: choices.skipsVersionCheck === true,
     balancerClosesWhenDown: new Prng(seed, "balancer").chance(0.5),

@@ -4,7 +4,7 @@ import { channel, createEndpoint, mesh, socket } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/edges/system/logger.js";
 import type { Listening } from "../support/endpoints.js";
-import { loadRelease, type Release } from "../support/releases.js";
+import { lastRelease, loadRelease, type Release } from "../support/releases.js";
 import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/two-users.js";
 
 const secret = "a secret of at least 20 bytes";
@@ -26,12 +26,12 @@ const { one, room, ends, enter, storedTexts, receivedTexts } = cluster;
 
 describeHistoryOfUsers(cluster);
 
-describe("during a deploy from 0.2.0", () => {
+describe("during a deploy from the last release", () => {
   const ada = { user: "ada", name: "a1b2c3d4e5" };
 
   async function startMixed() {
     // The bundle of a release has the mesh, too.
-    const release = (await loadRelease("0.2.0")) as Release & { readonly mesh: typeof mesh };
+    const release = (await loadRelease(lastRelease)) as Release & { readonly mesh: typeof mesh };
     const old = await startNode(release);
     const young = await startNode(undefined, old.meshPort);
     ends.push(() => Promise.all([old.endpoint.stop(), young.endpoint.stop()]));

@@ -5,7 +5,7 @@ import { nats } from "../../src/nats.js";
 import { redis } from "../../src/redis.js";
 import { startNats, startRedis } from "../support/brokers.js";
 import { freePort } from "../support/http.js";
-import { loadRelease, type Release } from "../support/releases.js";
+import { lastRelease, loadRelease, type Release } from "../support/releases.js";
 import { ResumingClient } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -75,7 +75,7 @@ function connect(name: string, port: number): ResumingClient {
 }
 
 const cases = Object.keys(engines).flatMap((engine) => [
-  [engine, "0.2.0", "nothing"] as const,
+  [engine, lastRelease, "nothing"] as const,
   [engine, "this one", "nothing"] as const,
   [engine, "this one", "halls"] as const,
 ]);

@@ -9,7 +9,7 @@ import { freePort } from "../support/http.js";
 import { askJetStream, startJetStream } from "../support/jetstream.js";
 import { pgDump, psql, startPostgres, urlOf } from "../support/postgres.js";
 import { fixture, startProgram } from "../support/program.js";
-import { moduleOf } from "../support/releases.js";
+import { lastRelease, moduleOf } from "../support/releases.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../support/resuming-client.js";
 import { newPrefix } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
@@ -146,9 +146,9 @@ function testErase(createSetUp: () => SetUp): void {
     await expectOnlyPublicText(setUp);
   });
 
-  it("erases beside a node of 0.3.0, while clients push", async () => {
+  it("erases beside a node of the last release, while clients push", async () => {
     const setUp = createSetUp();
-    const nodes = await startNodes(setUp, "0.3.0");
+    const nodes = await startNodes(setUp, lastRelease);
     const [first, second, old] = nodes;
     await say(old, "public", "room:10");
 

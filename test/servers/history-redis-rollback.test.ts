@@ -8,7 +8,7 @@ import { type Broker, startRedis } from "../support/brokers.js";
 import { type Listening, useEndpoints } from "../support/endpoints.js";
 import { useHistoryNodes } from "../support/history-nodes.js";
 import { freePort } from "../support/http.js";
-import { loadRelease } from "../support/releases.js";
+import { lastRelease, loadRelease } from "../support/releases.js";
 import { ResumingClient } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -199,9 +199,9 @@ describe.skipIf(server.missing)("a Redis that goes back in time", () => {
     expect(await heard(client, 2)).toEqual([1, "told", 2]);
   });
 
-  test("leaves a node of release 0.2.0 working beside the others", async () => {
+  test("leaves a node of the last release working beside the others", async () => {
     const broker = await newBroker();
-    const release = await loadRelease("0.2.0");
+    const release = await loadRelease(lastRelease);
     const oldRoom = release
       .channel<{ new_msg: object }>()
       .history("new_msg")
@@ -223,7 +223,7 @@ describe.skipIf(server.missing)("a Redis that goes back in time", () => {
     await say(young, 2);
     await say(old, 3);
 
-    expect(await heard(oldClient, 3)).toEqual([1, 2, 3]);
+    expect(await heard(oldClient, 3)).toEqual([1, "told", 2, 3]);
     expect(await heard(youngClient, 3)).toEqual([1, "told", 2, 3]);
   });
 

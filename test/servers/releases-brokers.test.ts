@@ -3,11 +3,11 @@ import type * as main from "../../src/index.js";
 import { startNats, startRedis } from "../support/brokers.js";
 import { createDatabase, psql } from "../support/postgres.js";
 import {
+  lastRelease,
   loadRelease,
   type Release,
   type ReleaseWithStores,
   readStored,
-  releasesWithMembers,
 } from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { thisRelease } from "../support/stored-app.js";
@@ -73,18 +73,14 @@ async function talk(nodes: Awaited<ReturnType<typeof start>>): Promise<void> {
 
 describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two releases on one broker", () => {
   test.each([
-    ["0.1.0", "nats", "without history", false, false],
-    ["0.1.0", "nats", "while a deploy adds history", false, true],
-    ["0.2.0", "nats", "with history", true, true],
-    ["0.3.0", "nats", "with history", true, true],
-    ["0.4.0", "nats", "with history", true, true],
-    ["0.1.0", "redis", "without history", false, false],
-    ["0.1.0", "redis", "with history", true, true],
-    ["0.1.0", "redis", "while a deploy adds history", false, true],
-    ["0.3.0", "redis", "with history", true, true],
-    ["0.4.0", "redis", "with history", true, true],
-  ] as const)("exchange messages with %s on %s %s", async (version, engine, _, older, newer) => {
-    const before = await loadRelease(version);
+    ["nats", "without history", false, false],
+    ["nats", "with history", true, true],
+    ["nats", "while a deploy adds history", false, true],
+    ["redis", "without history", false, false],
+    ["redis", "with history", true, true],
+    ["redis", "while a deploy adds history", false, true],
+  ] as const)("exchange messages on %s %s", async (engine, _, older, newer) => {
+    const before = await loadRelease(lastRelease);
     await talk(
       await start(await startBroker(engine), [
         [before, older],
@@ -98,18 +94,16 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two rel
 describe.skipIf(requireServer("pg_ctlcluster").missing)(
   "nodes of two releases on the engine postgres",
   () => {
-    test.each(
-      releasesWithMembers.flatMap((version) => [
-        [version, "before the migration", ""],
-        [version, "after the migration", thisRelease.installSql()],
-      ]),
-    )("exchange messages with %s %s", async (version, _, migration) => {
+    test.each([
+      ["before the migration", ""],
+      ["after the migration", thisRelease.installSql()],
+    ])("exchange messages %s", async (_, migration) => {
       // The dump has the batches of an earlier run.
       const { url, end } = await createDatabase(undefined, "");
       onTestFinished(end);
-      await psql(url, readStored(version, "postgres.sql") + migration);
+      await psql(url, readStored(lastRelease, "postgres.sql") + migration);
 
-      const before = await loadRelease<ReleaseWithStores>(version);
+      const before = await loadRelease<ReleaseWithStores>(lastRelease);
       const engineOf = (release: ReleaseWithStores) => release.postgresEngine({ url });
       await talk(
         await start(engineOf, [

@@ -7,13 +7,7 @@ import { freePort } from "../support/http.js";
 import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";
 import { fixture } from "../support/program.js";
-import {
-  loadRelease,
-  type ReleaseWithStores,
-  readStored,
-  releasesWithMembers,
-  releasesWithStores,
-} from "../support/releases.js";
+import { lastRelease, loadRelease, type ReleaseWithStores, readStored } from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { joinAsAnn, storedApp, thisRelease } from "../support/stored-app.js";
 import { until } from "../support/wait.js";
@@ -23,16 +17,13 @@ const topic = "notes:1";
 type Engine = "mesh" | "postgres";
 
 /** Each store beside the mesh, and PostgreSQL alone. */
-function setupsOf(version: string) {
-  return lastingStores.flatMap((lasting) => {
-    const canBeEngine = lasting.name === "postgres" && releasesWithMembers.includes(version);
-    const engines: Engine[] = canBeEngine ? ["mesh", "postgres"] : ["mesh"];
-    return engines.map((engine) => ({ lasting, engine }));
-  });
-}
+const setups = lastingStores.flatMap((lasting) => {
+  const engines: Engine[] = lasting.name === "postgres" ? ["mesh", "postgres"] : ["mesh"];
+  return engines.map((engine) => ({ lasting, engine }));
+});
 
-/** As in a deploy: a node of the release runs. `startNewer` runs the migration, and then starts a node of today. */
-async function startOlder(version: string, { name, start, open }: LastingStore, engine: Engine) {
+/** As in a deploy: a node of the last release runs. `startNewer` runs the migration, and then starts a node of today. */
+async function startOlder({ name, start, open }: LastingStore, engine: Engine) {
   const server = await start();
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
@@ -60,8 +51,8 @@ async function startOlder(version: string, { name, start, open }: LastingStore, 
     return { endpoint, port, room: endpoint.room(topic) };
   }
 
-  const release = await loadRelease<ReleaseWithStores>(version);
-  const older = await startNode(release, meshPorts[0], readStored(version, "postgres-install.sql"));
+  const release = await loadRelease<ReleaseWithStores>(lastRelease);
+  const older = await startNode(release, meshPorts[0], readStored(lastRelease, "postgres-install.sql"));
 
   async function startNewer() {
     const newer = await startNode(thisRelease, meshPorts[1], thisRelease.installSql());
@@ -86,14 +77,14 @@ async function enter({ connect, history }: typeof thisClient, port: number) {
   return { room, noted, texts: (): string[] => Object(room.state).texts ?? [] };
 }
 
-describe.each(releasesWithStores)("nodes of release %s and this one", (version) => {
-  for (const { lasting, engine } of setupsOf(version)) {
+describe("nodes of the last release and this one", () => {
+  for (const { lasting, engine } of setups) {
     const { name, program } = lasting;
     const setup = `${name}, with the engine ${engine}`;
     const isMissing = program !== undefined && requireServer(program).missing;
 
     it.skipIf(isMissing)(`lose nothing of the pushes during the deploy, in ${setup}`, async () => {
-      const { server, older, startNewer } = await startOlder(version, lasting, engine);
+      const { server, older, startNewer } = await startOlder(lasting, engine);
       const client = thisClient.connect(`ws://127.0.0.1:${older.port}/socket`, { transport: WebSocket });
       onTestFinished(() => client.disconnect());
 
@@ -131,9 +122,9 @@ describe.each(releasesWithStores)("nodes of release %s and this one", (version) 
     });
 
     it.skipIf(isMissing)(`share rooms and history in ${setup}`, async () => {
-      const { older, startNewer } = await startOlder(version, lasting, engine);
+      const { older, startNewer } = await startOlder(lasting, engine);
       const newer = await startNewer();
-      const olderClient = await import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
+      const olderClient = await import(pathToFileURL(fixture(`release-clients/${lastRelease}.mjs`)).href);
       const pages = [await enter(thisClient, older.port), await enter(olderClient, newer.port)];
 
       // Both sides act at the same time.

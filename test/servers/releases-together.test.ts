@@ -3,10 +3,10 @@ import { afterEach, describe, expect, it } from "vitest";
 import { freePort } from "../support/http.js";
 import { collect, outcome, phoenixVariants } from "../support/phoenix-clients.js";
 import { fixture, type Program, startProgram } from "../support/program.js";
-import { moduleOf, releases } from "../support/releases.js";
+import { lastRelease, moduleOf } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
-const pairs = releases.map((version, at) => [version, releases[at + 1] ?? "this one"] as const);
+const [older, newer] = [lastRelease, "this one"];
 
 interface Node {
   readonly name: string;
@@ -28,10 +28,7 @@ async function start(nodes: readonly (readonly [version: string, keeps: string])
   const started = nodes.map(async ([version, KEEPS], at) => {
     const name = `n${at + 1}`;
     const PEERS = ports.map((port) => `127.0.0.1:${port}`).join();
-    // The leaders of these releases pass over a node that has only just started.
-    const startsLate = KEEPS !== "" && ["0.1.0", "0.2.0"].includes(version);
     const env = {
-      REPORTS_HISTORY: String(startsLate),
       RELEASE: moduleOf(version),
       NAME: name,
       MESH_PORT: String(ports[at]),
@@ -41,7 +38,6 @@ async function start(nodes: readonly (readonly [version: string, keeps: string])
     const program = startProgram(process.execPath, [fixture("release-node.mjs")], env);
     programs.push(program);
 
-    if (startsLate) await program.line("history available");
     return { name, program, port: Number((await program.line("listens")).split(" ")[1]) };
   });
   return Promise.all(started);
@@ -85,7 +81,7 @@ async function talk(clients: readonly (readonly [user: string, client: Client])[
   }
 }
 
-describe.each(pairs)("nodes of release %s and %s in one cluster", (older, newer) => {
+describe("nodes of the last release and this one in one cluster", () => {
   it("share messages, presence, history, revocations and drains", async () => {
     const [old, young, another] = (await start([
       [older, "room:*"],

@@ -11,7 +11,7 @@ import { lasting } from "../support/lasting.js";
 import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";
 import { systemParts } from "../support/pubsub-engines.js";
-import { loadRelease, type ReleaseWithStores, readStored } from "../support/releases.js";
+import { lastRelease, loadRelease, type ReleaseWithStores, readStored } from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { thisRelease } from "../support/stored-app.js";
 import { until } from "../support/wait.js";
@@ -43,9 +43,10 @@ async function startStore({ name, variable, start, open }: LastingStore, { onTes
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
 
-  async function startNode(release: ReleaseWithStores, place: 0 | 1) {
-    const sql =
-      release === thisRelease ? thisRelease.installSql() : readStored("0.3.0", "postgres-install.sql");
+  async function startNode(version: string, place: 0 | 1) {
+    const isThisOne = version === "this one";
+    const release = isThisOne ? thisRelease : await loadRelease<ReleaseWithStores>(version);
+    const sql = isThisOne ? thisRelease.installSql() : readStored(version, "postgres-install.sql");
     if (name === "postgres") await psql(server.address, sql);
 
     const endpoint = release.createEndpoint({
@@ -120,17 +121,19 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
 
   for (const kind of lastingStores) {
     it.skipIf(isMissing(kind))(
-      `is 1 after a deploy from 0.3.0, and switches both ways, in ${kind.name}`,
+      `is 1 in a store of 0.3.0, and switches both ways, in ${kind.name}`,
       async (context) => {
         const { expect } = context;
         const { startNode, runFormat, formatOfRecord } = await startStore(kind, context);
-        const oldRelease = await loadRelease<ReleaseWithStores>("0.3.0");
         const board = { cards: cardsOf(100), notes: [] as string[] };
 
-        const older = await startNode(oldRelease, 0);
-        await older.room.call("fill", { count: 100 });
+        const creator = await startNode("0.3.0", 0);
+        await creator.room.call("fill", { count: 100 });
+        await creator.endpoint.stop();
+
+        const older = await startNode(lastRelease, 0);
         const newer = await whileNoting(older.room, board.notes, async () => {
-          const node = await startNode(thisRelease, 1);
+          const node = await startNode("this one", 1);
           await until(
             () => [older, node].every(({ endpoint }) => endpoint.nodes().length === 1),
             "they are linked",
@@ -139,25 +142,22 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
         });
 
         await note(newer.room, board.notes);
-        const refused = whileNoting(older.room, board.notes, () => runFormat("2").then(String, String));
-        expect(await refused).toContain("the node n0 runs Simurgh 0.3.0");
-
-        await whileNoting(newer.room, board.notes, () => older.endpoint.stop());
-        await until(() => newer.endpoint.nodes().length === 0, "the old node has left");
-        await note(newer.room, board.notes);
         expect(await formatOfRecord()).toBe(1);
         expect(await newer.room.state()).toEqual(board);
 
-        expect(await whileNoting(newer.room, board.notes, () => runFormat("2"))).toContain(
+        expect(await whileNoting(older.room, board.notes, () => runFormat("2"))).toContain(
           "has format 2 now",
         );
         await note(newer.room, board.notes);
         expect(await formatOfRecord()).toBe(2);
+        expect(await older.room.state()).toEqual(board);
 
+        await whileNoting(newer.room, board.notes, () => older.endpoint.stop());
+        await until(() => newer.endpoint.nodes().length === 0, "the old node has left");
         expect(await runFormat("1")).toContain("has format 1 now; rooms rewritten: 1");
         await newer.endpoint.stop();
 
-        const returned = await startNode(oldRelease, 0);
+        const returned = await startNode("0.3.0", 0);
         await note(returned.room, board.notes);
         expect(JSON.stringify(await returned.room.state())).toBe(JSON.stringify(board));
       },
@@ -172,7 +172,7 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
         const { startNode, runFormat, formatOfRecord } = await startStore(kind, context);
         const board = { cards: cardsOf(800), notes: [] as string[] };
 
-        const first = await startNode(thisRelease, 0);
+        const first = await startNode("this one", 0);
         expect(await first.room.call("fill", { count: 800 })).toMatchObject({ status: "ok" });
         // Enough for several snapshots.
         for (let count = 0; count < 60; count++) await note(first.room, board.notes, 3_200);
@@ -181,7 +181,7 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
         expect(await runFormat()).toContain("has format 2");
         expect(await formatOfRecord()).toBe(2);
 
-        const second = await startNode(thisRelease, 0);
+        const second = await startNode("this one", 0);
         expect(JSON.stringify(board).length).toBeGreaterThan(990_000);
         expect(JSON.stringify(await second.room.state()) === JSON.stringify(board)).toBe(true);
       },
@@ -193,7 +193,7 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
       "lets NATS store the refusal of an invalid payload of 600 KB",
       async (context) => {
         const { expect } = context;
-        const { endpoint, room } = await (await startStore(kind, context)).startNode(thisRelease, 0);
+        const { endpoint, room } = await (await startStore(kind, context)).startNode("this one", 0);
         await note(room, []);
 
         // The issue of a strict schema repeats the unknown key.

@@ -64,35 +64,41 @@ describe.skipIf(natsServer.missing)("the history in the store NATS", () => {
   testStoreHistory({ createStore, crash: () => crash(server) });
 });
 
-describe.skipIf(redisServer.missing || natsServer.missing)("a cluster of release 0.2.0 on a broker", () => {
-  let url: string;
-  let servers: string;
+describe.skipIf(redisServer.missing || natsServer.missing)(
+  "a cluster of the last release on a broker",
+  () => {
+    let url: string;
+    let servers: string;
 
-  beforeAll(async () => {
-    const brokers = await Promise.all([startRedis(redisServer), startJetStream(natsServer)]);
-    url = `redis://127.0.0.1:${brokers[0].port}`;
-    servers = `127.0.0.1:${brokers[1].port}`;
-    return () => Promise.all(brokers.map((broker) => broker.end()));
-  });
+    beforeAll(async () => {
+      const brokers = await Promise.all([startRedis(redisServer), startJetStream(natsServer)]);
+      url = `redis://127.0.0.1:${brokers[0].port}`;
+      servers = `127.0.0.1:${brokers[1].port}`;
+      return () => Promise.all(brokers.map((broker) => broker.end()));
+    });
 
-  const missed = { from: "onNew", n: 4 };
+    const missed = { from: "onNew", n: 4 };
 
-  it("gets the store NATS in a rolling deploy on NATS", async () => {
-    const options = { servers, prefix: newPrefix() };
-    expect(await addInRollingDeploy(natsStore(options), (code) => code.nats(options))).toEqual([
-      "told",
-      missed,
-    ]);
-  });
+    it("gets the store NATS in a rolling deploy on NATS", async () => {
+      const options = { servers, prefix: newPrefix() };
+      expect(await addInRollingDeploy(natsStore(options), (code) => code.nats(options))).toEqual([
+        "told",
+        missed,
+      ]);
+    });
 
-  it("gets the store NATS in a rolling deploy on Redis", async () => {
-    const prefix = newPrefix();
-    const store = natsStore({ servers, prefix });
-    expect(await addInRollingDeploy(store, (code) => code.redis({ url, prefix }))).toEqual(["told", missed]);
-  });
+    it("gets the store NATS in a rolling deploy on Redis", async () => {
+      const prefix = newPrefix();
+      const store = natsStore({ servers, prefix });
+      expect(await addInRollingDeploy(store, (code) => code.redis({ url, prefix }))).toEqual([
+        "told",
+        missed,
+      ]);
+    });
 
-  it("keeps its history if the store has the streams of the engine", async () => {
-    const options = { url, prefix: newPrefix() };
-    expect(await addInRollingDeploy(redisStore(options), (code) => code.redis(options))).toEqual([missed]);
-  });
-});
+    it("keeps its history if the store has the streams of the engine", async () => {
+      const options = { url, prefix: newPrefix() };
+      expect(await addInRollingDeploy(redisStore(options), (code) => code.redis(options))).toEqual([missed]);
+    });
+  },
+);

@@ -7,7 +7,7 @@ import { startFleet } from "../support/fleet.js";
 import { freePort } from "../support/http.js";
 import { createDatabase, pgDump } from "../support/postgres.js";
 import { fixture, main, runSimurgh, startProgram } from "../support/program.js";
-import { loadRelease, type ReleaseWithStores } from "../support/releases.js";
+import { lastRelease, loadRelease, type ReleaseWithStores } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
 let folder = "";
@@ -156,7 +156,7 @@ it("simurgh restored fails for a mistyped schema, and does not create it", async
   expect(await pgDump(postgres.DATABASE_URL)).not.toContain("mistyped");
 });
 
-it("a node of 0.3.0 goes on serving rooms beside a younger node with another store", async () => {
+it("a node of the last release goes on serving rooms beside a younger node with another store", async () => {
   const start = async (
     { channel, createEndpoint, mesh, socket }: typeof current,
     port: number,
@@ -180,7 +180,7 @@ it("a node of 0.3.0 goes on serving rooms beside a younger node with another sto
   };
 
   const port = await freePort();
-  const older = await start(await loadRelease<ReleaseWithStores>("0.3.0"), port, []);
+  const older = await start(await loadRelease<ReleaseWithStores>(lastRelease), port, []);
   const younger = await start(current, 0, [`127.0.0.1:${port}`]);
 
   await until(async () => !(await younger.serves()), "the nodes have met");

@@ -182,7 +182,6 @@ describe("the plans of the checker", () => {
       planOf(5, readCommand(["--workload", "chat", ...args]).choices).setups.map(({ name }) => name);
 
     expect(namesOf()).toEqual(["postgres", "postgres"]);
-    expect(namesOf("--from", "0.3.0")).toEqual(["redis"]);
     expect(namesOf("--release", "0.3.0")).toEqual(["redis"]);
     expect(namesOf("--from", "0.4.0")).toEqual(["postgres", "postgres"]);
     expect(namesOf("--release", "0.4.0")).toEqual(["postgres", "postgres"]);
@@ -195,22 +194,23 @@ describe("the plans of the checker", () => {
   });
 
   it("have no workload that release 0.3.0 lacks", () => {
-    const { choices } = readCommand(["--from", "0.3.0"]);
+    const { choices } = readCommand(["--release", "0.3.0"]);
     const chosen = plans.map(({ seed }) => planOf(seed, choices).workload.name);
     expect(new Set(chosen)).toEqual(new Set(["chat", "outbox", "rooms"]));
   });
 
   it("have no other fault in a deploy from an earlier release", () => {
-    const { choices } = readCommand(["--from", "0.2.0"]);
+    const { choices } = readCommand(["--from", "0.4.0"]);
     expect(planOf(1, choices).faults.map(({ name }) => name)).toEqual(["deploy"]);
   });
 
   it.each([
     ["--seeds 5-3", "--seeds needs a whole number from 5"],
     ["--engine kafka", "choose from mesh, nats, redis"],
-    ["--from 0.3.0 --engine postgres", "releases before 0.4.0 have no --engine postgres"],
+    ["--from 0.3.0", "only nodes of two successive releases"],
+    ["--release 0.3.0 --engine postgres", "releases before 0.4.0 have no --engine postgres"],
     ["--release 9.9.9", 'no release "9.9.9"'],
-    ["--from 0.2.0 --faults kill", "--from allows no --faults"],
+    ["--from 0.4.0 --faults kill", "--from allows no --faults"],
   ])("are refused for %s", (line, error) => {
     expect(() => readCommand(line.split(" "))).toThrow(error);
   });

@@ -25,6 +25,9 @@ export const releases = readdirSync(fixture("releases"))
   .flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? [])
   .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 
+/** The release whose nodes work in one cluster with this one. */
+export const lastRelease = releases.at(-1) ?? "";
+
 /** The releases that have rooms and stores. */
 export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
 

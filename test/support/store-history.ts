@@ -7,7 +7,7 @@ import { defaultLimits, type HistoryLimits } from "../../src/core/history/limits
 import { freePort } from "./http.js";
 import { MemoryLogger } from "./node.js";
 import { systemParts } from "./pubsub-engines.js";
-import { loadRelease, type Release } from "./releases.js";
+import { lastRelease, loadRelease, type Release } from "./releases.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "./resuming-client.js";
 import { newPrefix } from "./room-stores.js";
 import { until } from "./wait.js";
@@ -248,13 +248,13 @@ export function testStoreHistory(server: HistoryServer): void {
     expect([await listens(), await listens()]).toEqual([true, false]);
   });
 
-  it("can be added to a cluster of release 0.2.0 in a rolling deploy", async () => {
+  it("can be added to a cluster of the last release in a rolling deploy", async () => {
     expect(await addInRollingDeploy(newStore())).toEqual(["told", { from: "onNew", n: 4 }]);
   });
 }
 
 /**
- * A node with a store joins one of release 0.2.0, and a client moves to it. Without `createEngine`, they form a mesh. Resolves with what
+ * A node with a store joins one of the last release, and a client moves to it. Without `createEngine`, they form a mesh. Resolves with what
  * the client receives after its move.
  */
 export async function addInRollingDeploy(
@@ -263,7 +263,7 @@ export async function addInRollingDeploy(
 ): Promise<unknown[]> {
   const startNode = clusterOfNodes(createEngine);
   // The release has these functions, too.
-  const old = await startNode("old", undefined, { code: (await loadRelease("0.2.0")) as Code });
+  const old = await startNode("old", undefined, { code: (await loadRelease(lastRelease)) as Code });
   const onOld = await join("onOld", old.port);
   await pushAll([onOld], 3);
 

@@ -27,8 +27,8 @@ export const chat: Workload = {
 
     /** Up to 0.2.0, a repeated push broadcasts an event without history again. Client and node must both be newer. */
     function promiseWithoutHistory(): Sent["promise"] {
-      const { plan, cluster } = scene;
-      const hasMixedReleases = cluster.hasEarlierRelease || plan.clientRelease !== plan.release;
+      const { plan } = scene;
+      const hasMixedReleases = plan.clientRelease !== plan.release;
       return hasMixedReleases ? "may repeat" : "at most once";
     }
 

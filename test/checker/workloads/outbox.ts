@@ -43,9 +43,7 @@ export const outbox: Workload = {
         outcome: "unknown",
       } as const;
       const kept: Sent = { ...common, id: `kept/${name}`, promise: "kept" };
-      // Nodes of 0.2.0 do not order the two kinds of events with each other.
-      const follows = scene.cluster.hasEarlierRelease ? undefined : kept.id;
-      const plain: Sent = { ...common, id: `plain/${name}`, promise: "may repeat", follows };
+      const plain: Sent = { ...common, id: `plain/${name}`, promise: "may repeat", follows: kept.id };
       audience.sent.push(kept, plain);
 
       const broadcasts = "select simurgh.broadcast($1, 'kept', $2), simurgh.broadcast($1, 'plain', $3)";
