@@ -74,15 +74,14 @@ export interface NodeDetails {
     /** Undefined: no channel of the node has state. */
     readonly rooms?: Totals | undefined;
   };
-  /** As `simurgh_rooms_open`. Pages of 0.3.0 show the sum. Undefined: no channel of the node has state. */
+  /** As `simurgh_rooms_open`. Only pages of 0.4.0 read it. Undefined, as is the next one: no channel of the node has state. */
   readonly openRooms?: number | undefined;
-  /** Undefined also for nodes of 0.3.0. */
   readonly roomsInUse?: RoomsInUse | undefined;
   /** The busiest topics, with or without state. Earlier releases send and expect this name. */
   readonly rooms: readonly BusyTopic[];
-  /** Those with the most lag. Undefined for nodes of earlier releases, as is the next one. */
-  readonly slowTopics?: readonly SlowTopic[];
-  readonly blockingHandlers?: readonly BlockingHandler[];
+  /** Those with the most lag. */
+  readonly slowTopics: readonly SlowTopic[];
+  readonly blockingHandlers: readonly BlockingHandler[];
   /** Messages that wait in the database, which all nodes share. Undefined: the node has no outbox. */
   readonly outbox?: { readonly messages: number; readonly oldestS: number } | undefined;
 }

@@ -187,13 +187,12 @@ export class EndpointCore {
     );
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
-    const hasEarlierNodes = () => this.statuses?.hasEarlierNodes === true;
     const hasOtherRooms = (node: string) => this.rooms?.hasOtherStore(node) === true;
     const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,
-      { ...context, hasEarlierNodes, store: options.store, oldNodes },
+      { ...context, store: options.store, oldNodes },
       historyLimits,
     );
 

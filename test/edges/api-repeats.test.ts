@@ -3,8 +3,7 @@ import { identifyRequest, Repeats } from "../../src/edges/api/repeats.js";
 import type { PubSub } from "../../src/runtime/delivery/pubsub.js";
 
 const body = new Uint8Array();
-const ofUser = (user: string, n: number) =>
-  identifyRequest({ kind: "user", secret: "token", user }, `${n}`, "/", body);
+const ofUser = (user: string, n: number) => identifyRequest({ kind: "user", user }, `${n}`, "/", body);
 const ofServer = identifyRequest({ kind: "server", secret: "key" }, "0", "/", body);
 
 const createRepeats = () => new Repeats({ subscribe() {}, broadcast() {} } as unknown as PubSub);

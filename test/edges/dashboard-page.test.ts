@@ -5,7 +5,15 @@ import { Fleet } from "../../src/dashboard/web/fleet.js";
 afterEach(() => vi.useRealTimers());
 
 const report = (startedAtMs: number, ok = 0): NodeDetails => ({
-  ...{ name: "n1", version: "", startedAtMs, canResume: false, rooms: [] },
+  ...{
+    name: "n1",
+    version: "",
+    startedAtMs,
+    canResume: false,
+    rooms: [],
+    slowTopics: [],
+    blockingHandlers: [],
+  },
   totals: { connects: { ok }, joins: {}, closes: {}, limits: {}, messages: {} },
 });
 

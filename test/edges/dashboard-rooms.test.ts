@@ -37,7 +37,7 @@ describe("the rooms of the dashboard", () => {
     await third.join("room:1");
     const { reports, rooms } = openDashboard();
     const copies = () => reports().filter(({ openRooms }) => openRooms === 1).length;
-    const one = { count: 1, isEstimate: false, isPartial: false, largest: [{ topic: "room:1", value: 17 }] };
+    const one = { count: 1, isEstimate: false, largest: [{ topic: "room:1", value: 17 }] };
     expect([copies(), rooms()]).toMatchObject([3, one]);
     expect(JSON.stringify(reports())).not.toContain("secret");
 
@@ -90,14 +90,5 @@ describe("the rooms of the dashboard", () => {
     expect(rooms()?.count).toBeCloseTo(600, -2);
     expect(rooms()?.largest.map(({ value }) => value)).toEqual(Array.from({ length: 10 }, (_, n) => 610 - n));
     for (const { roomsInUse } of reports()) expect(JSON.stringify(roomsInUse).length).toBeLessThan(9_000);
-  });
-
-  it("are marked as partial beside a node of 0.3.0", async () => {
-    await (await cluster().start(notes)).join("room:1");
-    const reports = openDashboard().reports();
-    const earlier = reports.map(({ roomsInUse: _, ...report }) => report);
-
-    expect(earlier).toMatchObject([{ openRooms: 1, rooms: [["room:1", 1, 0]] }]);
-    expect(fleetRoomsOf([...reports, ...earlier])).toMatchObject({ count: 1, isPartial: true });
   });
 });

@@ -10,8 +10,10 @@ const entries = [
   { epoch: "e1", id: "m", data: undefined },
 ];
 
+const view = { incarnation: "a", isLeaving: false, linked: ["b"], missing: [], ping: 1, pong: 0 };
+
 const frames: readonly NodeFrame[] = [
-  { kind: "available", isAvailable: true },
+  { kind: "available", isAvailable: true, view },
   { kind: "lead", epoch: "e1" },
   { kind: "follow", epoch: undefined, isMember: true, at, entries },
   { kind: "fetch", at: undefined },

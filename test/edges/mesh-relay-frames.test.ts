@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { encodeFrame, kinds, relayVersion } from "../../src/edges/pubsub/mesh/wire.js";
+import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
 import { type MeshNode, startNode } from "../support/mesh-node.js";
 import { dialLinked, type RawPeer } from "../support/raw-peer.js";
 import { until } from "../support/wait.js";
@@ -11,7 +11,7 @@ const data = (text: string) => encodeFrame(kinds.relay, Buffer.concat([id, Buffe
 const nextText = async (peer: RawPeer) => (await peer.next(kinds.relay)).subarray(id.length).toString();
 
 async function linkedPeer(node: MeshNode, name: string): Promise<RawPeer> {
-  const peer = await dialLinked(node.address, name, { version: relayVersion });
+  const peer = await dialLinked(node.address, name);
   const { sequence } = JSON.parse((await peer.next(kinds.interest)).toString());
   peer.send(encodeFrame(kinds.interestAck, String(sequence)));
   await until(() => node.mesh.nodes().includes(name), "the link is up");

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Link, Network } from "../../src/contracts/network.js";
 import type { MeshOptions } from "../../src/edges/pubsub/mesh/options.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
 import { MemoryNetwork } from "../support/memory-network.js";
 import { type MeshNode, startNode, untilMeshed } from "../support/mesh-node.js";
 import { until } from "../support/wait.js";
@@ -189,27 +188,6 @@ describe("two mesh nodes that cannot reach each other", () => {
     await until(() => b.warnings("queue overflow").length > 0, "the direct link is closed");
     gate.open();
     await untilMeshed(nodes);
-  });
-
-  it("are linked directly without an interruption if the one that dials has an earlier release", async () => {
-    const blocked = new Set(["1 3"]);
-    // Such a node ignores the relayed link in this frame, and does not answer.
-    const accepting = (link: Link): Link => {
-      if (!link.remote.startsWith("dialler")) return link;
-      const write = (bytes: Uint8Array) =>
-        link.write(bytes[4] === kinds.accept ? encodeFrame(kinds.accept) : bytes);
-      return { ...link, write };
-    };
-    const start = nodeStarter(3, blocked, accepting);
-    const nodes = await Promise.all([start(1), start(2), start(3, [2])]);
-    await untilMeshed(nodes);
-    const [a, , c] = nodes;
-    // The first interest is larger than a frame of the handshake.
-    for (let n = 0; n < 200; n++) void a.mesh.subscribe(`room:${n}`);
-    blocked.clear();
-    await until(() => a.stat("links_relayed") + c.stat("links_relayed") === 0, "the direct link is open");
-    await untilMeshed(nodes);
-    expect(nodes.flatMap((node) => node.warnings())).toEqual([]);
   });
 
   it("do not wait when they are linked directly before both know that they were linked", async () => {

@@ -2,7 +2,7 @@ import net from "node:net";
 import { onTestFinished } from "vitest";
 import { FrameReader } from "../../src/edges/pubsub/mesh/frame-reader.js";
 import { Handshake, type Hello } from "../../src/edges/pubsub/mesh/handshake.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { encodeFrame, kinds, wireVersion } from "../../src/edges/pubsub/mesh/wire.js";
 import { systemParts, testSecret } from "./pubsub-engines.js";
 import { until } from "./wait.js";
 
@@ -76,7 +76,7 @@ export const encodeHello = (hello: Hello): Buffer => encodeFrame(kinds.hello, JS
 /** A hello with fresh nonce and incarnation. */
 export function rawHello(name: string, changes: Partial<Hello> = {}): Hello {
   return {
-    version: 1,
+    version: wireVersion,
     nonce: Buffer.from(systemParts.random.bytes(16)).toString("hex"),
     incarnation: Buffer.from(systemParts.random.bytes(16)).toString("hex"),
     frameBytesMax: 1_048_576,

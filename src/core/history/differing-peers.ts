@@ -18,7 +18,7 @@ export class DifferingPeers {
     return this.#invited.has(peer);
   }
 
-  /** `keeps`: what the peer has announced. Version 0.1.0 announces nothing. */
+  /** `keeps`: what the peer has announced, if it knows what its channels keep. */
   onAnnounced(peer: string, keeps: string | undefined): void {
     if (keeps === undefined || keeps !== this.#host.keeps) this.#invited.set(peer, new Set());
   }

@@ -5,14 +5,6 @@ import { formatPosition, isSamePosition, type Position } from "./position.js";
 import type { RoleTopic } from "./role.js";
 import { entriesAfter, type Segment } from "./segment.js";
 
-/** What a term begins with, beside the log. */
-export interface Inheritance {
-  /** Entries that continue the log. A follower that is out of reach may have delivered them, so they keep their positions. */
-  readonly tail: readonly Entry[];
-  /** Entries that get new positions. */
-  readonly unplaced: readonly Entry[];
-}
-
 /** The first stage of a term: the new leader collects what the other nodes have, and takes over the longest log. */
 export class Election {
   readonly #topic: RoleTopic;
@@ -46,8 +38,11 @@ export class Election {
     else this.#topic.merge(log);
   }
 
-  /** Call it when all nodes have consented. Returns undefined while this node fetches the longest log. */
-  conclude(epoch: string): Inheritance | undefined {
+  /**
+   * Call it when all nodes have consented. Returns the entries that continue the log, or undefined while this node fetches the longest
+   * log. A follower that is out of reach may have delivered these entries, so they keep their positions.
+   */
+  conclude(epoch: string): readonly Entry[] | undefined {
     if (this.#fetch !== undefined) return undefined;
 
     const topic = this.#topic;
@@ -64,10 +59,10 @@ export class Election {
     const { terms } = log;
     if (this.#forkedTerms !== undefined || reported.some((at) => isFork(at, terms))) {
       this.#endForkedLogs(epoch, [...terms, ...(this.#forkedTerms ?? []), ...reported]);
-      return { tail: [], unplaced: [] };
+      return [];
     }
 
-    return { tail: this.#longestTail(log.last), unplaced: reports.flatMap(({ unplaced = [] }) => unplaced) };
+    return this.#longestTail(log.last);
   }
 
   /**

@@ -2,9 +2,7 @@ import type { Entry } from "./message-log.js";
 import type { Position } from "./position.js";
 import type { Segment } from "./segment.js";
 
-/**
- * What one node tells another. Earlier releases close the link when they receive an unknown kind, but ignore unknown fields.
- */
+/** What one node tells another. A node closes the link when it receives an unknown kind, but ignores unknown fields. */
 export type NodeFrame = Announcement | TopicFrame;
 
 /** The state of the sender. It is the first frame on each link, and is repeated when it changes. */
@@ -14,8 +12,7 @@ export interface Announcement {
   readonly isAvailable: boolean;
   /** Equal on nodes whose channels keep the same events. */
   readonly keeps?: string | undefined;
-  /** Undefined in the frames of earlier releases. */
-  readonly view?: View | undefined;
+  readonly view: View;
 }
 
 /** How a node sees the cluster. It names nodes by their incarnation, because a restart loses all logs. */
@@ -30,7 +27,7 @@ export interface View {
   /** A number that the receiver returns as `pong` whenever it has grown. */
   readonly ping: number;
   readonly pong: number;
-  /** A node has become available, and a log of the sender still lacks a second copy. Undefined in the frames of earlier releases. */
+  /** A node has become available, and a log of the sender still lacks a second copy. */
   readonly isCopying?: boolean;
 }
 
@@ -62,8 +59,6 @@ export interface Follow {
   readonly at: Position | undefined;
   /** The tail of the sender: the entries after `at` that it had sent as the leader, and that no follower has confirmed. */
   readonly entries: readonly Entry[];
-  /** A tail whose positions are unknown. Only `earlier-releases.ts` sets it; it is never sent. */
-  readonly unplaced?: readonly Entry[];
 }
 
 /** Entries of the log: a new one, or all that the receiver lacks. */

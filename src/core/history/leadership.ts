@@ -214,18 +214,17 @@ export class Leadership implements Role {
   }
 
   #begin(election: Election): void {
-    const inheritance = election.conclude(this.#epoch);
+    const tail = election.conclude(this.#epoch);
     const last = this.#topic.log?.last;
-    if (inheritance === undefined || last === undefined) return;
+    if (tail === undefined || last === undefined) return;
 
     this.#stage = "copying";
     this.#end = last;
     this.#topic.tail = undefined;
-    for (const entry of inheritance.tail) this.#addToTail(this.#end, entry);
+    for (const entry of tail) this.#addToTail(this.#end, entry);
 
     // Followers come first: a node that gets its first log does not deliver the messages in it.
     this.#replicate();
-    for (const { id, data } of inheritance.unplaced) if (data !== undefined) this.publish(id, data);
     this.#topic.onReady();
   }
 

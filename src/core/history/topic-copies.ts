@@ -2,7 +2,6 @@ import { textHash } from "../shared/text-hash.js";
 import { Announcer } from "./announcer.js";
 import { Cluster, missingTicks, type NodeState, tickMs } from "./cluster.js";
 import { DifferingPeers } from "./differing-peers.js";
-import { EarlierReleases } from "./earlier-releases.js";
 import type { Announcement, NodeFrame, TopicFrame } from "./frames.js";
 import { readAcrossGaps } from "./gaps.js";
 import type { HistoryHost, KeptMessage } from "./host.js";
@@ -25,7 +24,6 @@ export class TopicCopies {
   readonly #retention: Retention;
   readonly #topics: TopicTable;
   readonly #differing: DifferingPeers;
-  readonly #earlierReleases: EarlierReleases;
   /** The last tick before this node became available. */
   #startedAfterTick = 0;
   /** The topics that have not had a second copy since another node last became available. */
@@ -43,7 +41,6 @@ export class TopicCopies {
     this.#announcer = announcer;
     this.#retention = retention;
     this.#differing = differing;
-    this.#earlierReleases = new EarlierReleases(cluster);
     this.#topics = new TopicTable(
       { host, cluster, announcer, retention },
       {
@@ -62,7 +59,6 @@ export class TopicCopies {
   /** MUST be called every `tickMs`: repeats questions, ends waits and removes what is too old. */
   tick(): void {
     this.#cluster.tick();
-    this.#earlierReleases.tick();
     if (this.#cluster.state === "starting" && this.#hasFoundCluster()) this.#becomeAvailable();
 
     this.#retention.expire(this.#host.now());
@@ -183,7 +179,6 @@ export class TopicCopies {
     const wasAnnounced = this.#cluster.stateOf(peer) !== undefined;
     this.#cluster.onLost(peer);
     this.#differing.onLost(peer);
-    this.#earlierReleases.onLost(peer);
     if (wasAnnounced) {
       this.#announcer.onChanged();
       this.#changeAll((topic) => topic.onLost(peer));
@@ -205,8 +200,7 @@ export class TopicCopies {
 
   onFrame(peer: string, name: string, frame: NodeFrame): void {
     if (frame.kind === "available") this.#onAnnouncement(peer, frame);
-    else if (this.#cluster.stateOf(peer) !== undefined)
-      this.#onTopicFrame(peer, name, this.#earlierReleases.upgrade(peer, frame));
+    else if (this.#cluster.stateOf(peer) !== undefined) this.#onTopicFrame(peer, name, frame);
   }
 
   #onAnnouncement(peer: string, announcement: Announcement): void {
@@ -216,7 +210,7 @@ export class TopicCopies {
 
     const stateBefore = cluster.stateOf(peer);
     const pingBefore = cluster.viewOf(peer)?.ping ?? 0;
-    const view = this.#earlierReleases.viewIn(peer, announcement);
+    const { view } = announcement;
     cluster.onAnnounced(peer, announcement.isAvailable, view);
 
     const hasChanged = cluster.stateOf(peer) !== stateBefore;

@@ -22,7 +22,7 @@ export function delayRows(fleet: Fleet): HTMLElement[] {
 
 function handlerRows(reports: readonly NodeDetails[]): Row[] {
   const longest = new Map<string, number>();
-  for (const [route, event, longestMs] of reports.flatMap((report) => report.blockingHandlers ?? [])) {
+  for (const [route, event, longestMs] of reports.flatMap((report) => report.blockingHandlers)) {
     const name = `${event} in ${route}`;
     longest.set(name, Math.max(longestMs, longest.get(name) ?? 0));
   }
@@ -36,7 +36,7 @@ function handlerRows(reports: readonly NodeDetails[]): Row[] {
 
 function topicRows(reports: readonly NodeDetails[]): Row[] {
   const topics = new Map<string, { clients: number; lagMs: number }>();
-  for (const [topic, clients, lagMs] of reports.flatMap((report) => report.slowTopics ?? [])) {
+  for (const [topic, clients, lagMs] of reports.flatMap((report) => report.slowTopics)) {
     const others = topics.get(topic) ?? { clients: 0, lagMs: 0 };
     topics.set(topic, { clients: others.clients + clients, lagMs: Math.max(others.lagMs, lagMs) });
   }

@@ -91,7 +91,7 @@ function roomsTile(rooms: FleetRooms | undefined): [string, string, string, stri
   if (rooms === undefined) return [];
 
   const count = `${rooms.isEstimate ? "≈" : ""}${countText(rooms.count)}`;
-  return [["Rooms in use", count, rooms.isPartial ? " or more" : "", ""]];
+  return [["Rooms in use", count, "", ""]];
 }
 
 /** The messages that wait in a database, if the nodes have one. */

@@ -5,18 +5,15 @@ const hashRange = 2 ** 32;
 /** The rooms that any node has in memory, each once. */
 export interface FleetRooms extends Omit<RoomsInUse, "hashes"> {
   readonly isEstimate: boolean;
-  /** Whether a node of 0.3.0 may have further rooms. */
-  readonly isPartial: boolean;
 }
 
 /** Undefined: no channel has state. */
 export function fleetRoomsOf(reports: readonly NodeDetails[]): FleetRooms | undefined {
-  if (reports.every(({ openRooms }) => openRooms === undefined)) return undefined;
+  if (reports.every(({ roomsInUse }) => roomsInUse === undefined)) return undefined;
 
   const nodes = reports.flatMap(({ roomsInUse }) => roomsInUse ?? []).filter(({ count }) => count > 0);
   return {
     ...countOnce(nodes),
-    isPartial: reports.some(({ openRooms = 0, roomsInUse }) => openRooms > 0 && roomsInUse === undefined),
     busiest: listOnce(nodes.flatMap(({ busiest }) => busiest)),
     largest: listOnce(nodes.flatMap(({ largest }) => largest)),
   };

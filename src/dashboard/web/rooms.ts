@@ -8,7 +8,6 @@ export function showRooms(rooms: FleetRooms | undefined): void {
   if (rooms === undefined) return;
 
   const rateText = (perSecond: number) => `${perSecond < 100 ? perSecond : countText(perSecond)}\u00a0/s`;
-  find("rooms-partial", HTMLElement).hidden = !rooms.isPartial;
   showList("busiest-rooms", rooms.busiest, rateText, "No action in the last seconds.");
   showList("largest-rooms", rooms.largest, countText, "No room is in use.");
 }

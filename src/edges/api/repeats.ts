@@ -15,23 +15,18 @@ export interface KeyedRequest {
   /** Of the caller and the key. */
   readonly keyDigest: string;
   readonly contentDigest: string;
-  /** Nodes of 0.2.0 record the requests of users like those of servers, with the token as the caller. */
-  readonly earlierKeyDigest?: string;
 }
 
 /** The requests of one owner by `keyDigest`, the oldest first. */
 type Records = Map<string, { readonly contentDigest: string; readonly progress: Progress }>;
 
-/**
- * Nodes tell each other of requests in these topics. The event is the owner, and the payload has the bytes of both digests. Nodes of
- * 0.2.0 know only `done`.
- */
+/** Nodes tell each other of requests in these topics. The event is the owner, and the payload has the bytes of both digests. */
 const topics: Readonly<Record<Progress, string>> = {
   started: `${API_PREFIX}started`,
   done: `${API_PREFIX}done`,
 };
 
-/** The owner of the requests of all servers. Nodes of 0.2.0 send this event. */
+/** The owner of the requests of all servers. */
 const SERVERS = "done";
 
 const DIGEST_BYTES = 32;
@@ -43,18 +38,18 @@ const ALL_USERS_REQUESTS_MAX = 50_000;
 
 /** Names a request. The keys of different callers never meet. */
 export function identifyRequest(
-  caller: Pick<ServerCaller, "kind" | "secret"> | Pick<UserCaller, "kind" | "secret" | "user">,
+  caller: Pick<ServerCaller, "kind" | "secret"> | Pick<UserCaller, "kind" | "user">,
   idempotencyKey: string,
   path: string,
   body: Uint8Array,
 ): KeyedRequest {
   const contentDigest = digestOf(path, body);
-  const bySecret = digestOf(caller.secret, idempotencyKey);
-  if (caller.kind === "server") return { owner: SERVERS, keyDigest: bySecret, contentDigest };
+  if (caller.kind === "server")
+    return { owner: SERVERS, keyDigest: digestOf(caller.secret, idempotencyKey), contentDigest };
 
   // A user may renew the token between two attempts.
   const owner = digestOf(caller.user);
-  return { owner, keyDigest: digestOf(owner, idempotencyKey), contentDigest, earlierKeyDigest: bySecret };
+  return { owner, keyDigest: digestOf(owner, idempotencyKey), contentDigest };
 }
 
 /** Remembers the requests with an `Idempotency-Key` that any node of the cluster has received. */
@@ -71,9 +66,9 @@ export class Repeats implements Subscriber {
   }
 
   /** Undefined: the request is new. Throws an `ApiFailure` if another request had the same key. */
-  progressOf({ owner, keyDigest, contentDigest, earlierKeyDigest }: KeyedRequest): Progress | undefined {
+  progressOf({ owner, keyDigest, contentDigest }: KeyedRequest): Progress | undefined {
     const records = owner === SERVERS ? this.#ofServers : this.#ofUsers.get(owner);
-    const known = records?.get(keyDigest) ?? this.#ofServers.get(earlierKeyDigest ?? "");
+    const known = records?.get(keyDigest);
 
     if (known !== undefined && known.contentDigest !== contentDigest) {
       throw new ApiFailure(422, "idempotency_key_reused", "another request had this Idempotency-Key");

@@ -57,7 +57,6 @@ type Check = (value: unknown) => boolean;
 
 const text: Check = (value) => typeof value === "string";
 const flag: Check = (value) => typeof value === "boolean";
-const absent: Check = (value) => value === undefined;
 const count: Check = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 const optional =
   (check: Check): Check =>
@@ -84,15 +83,9 @@ const entries = list(record({ epoch: text, id: text, data: optional(count) }));
 
 /** Payloads are still lengths. */
 const checks: Readonly<Record<NodeFrame["kind"], Check>> = {
-  available: record({ isAvailable: flag, view: optional(view) }),
+  available: record({ isAvailable: flag, view }),
   lead: record({ epoch: text }),
-  follow: record({
-    epoch: optional(text),
-    isMember: flag,
-    at: optional(position),
-    entries,
-    unplaced: absent,
-  }),
+  follow: record({ epoch: optional(text), isMember: flag, at: optional(position), entries }),
   fetch: record({ at: optional(position) }),
   log: record({ epoch: optional(text), after: position, entries, terms: optional(list(position)) }),
   push: record({ id: text, data: count }),

@@ -3,7 +3,7 @@ import type { Logger } from "../../contracts/logger.js";
 import type { Broadcast } from "../delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../delivery/pubsub.js";
 import type { ClusterClock } from "./cluster-clock.js";
-import { type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
+import { logOutdatedPeer, type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
 
 const EVENT = "status";
 
@@ -39,8 +39,6 @@ const nodesPerPeriod = 16;
 export class NodeStatuses implements Subscriber {
   readonly #context: StatusContext;
   readonly #others = new Map<string, NodeStatus>();
-  /** The names of the nodes of version 0.2.0. */
-  readonly #earlierNodes = new Set<string>();
   /** Nodes that sent a message since the last own one: how far their clock is ahead, minus the latency. */
   readonly #aheadMs = new Map<string, number>();
   #lagsMs: number[] = [];
@@ -87,13 +85,7 @@ export class NodeStatuses implements Subscriber {
 
   #forget(node: string): void {
     this.#others.delete(node);
-    this.#earlierNodes.delete(node);
     this.#context.clusterClock.forget(node);
-  }
-
-  /** Whether the cluster has a node of version 0.2.0. */
-  get hasEarlierNodes(): boolean {
-    return this.#earlierNodes.size > 0;
   }
 
   /** A running node is heard within this time after the start of this one. */
@@ -149,6 +141,7 @@ export class NodeStatuses implements Subscriber {
         sentAtMs,
         clockMs: clock.now(),
         echoes,
+        // Without it, a node of 0.4.0 takes this one for a node of 0.2.0.
         scopesIds: true,
         storesHistory: this.#context.storesHistory(),
       };
@@ -170,14 +163,14 @@ export class NodeStatuses implements Subscriber {
     const { name } = status;
     if (name === pubsub.nodeName) return;
 
+    if (!scopesIds && !this.#others.has(name)) logOutdatedPeer(logger, name);
+
     // That node may have started after the last status of this one, and should not wait for an idle period.
     if (pubsub.idlePeriodMs > 0 && !this.#others.has(name)) this.#publishSoon();
 
     if (clockMs !== undefined) clusterClock.report(name, clockMs);
     const nowMs = clock.monotonic();
     this.#others.set(name, { ...status, measuredAtMs: nowMs });
-    if (scopesIds) this.#earlierNodes.delete(name);
-    else this.#earlierNodes.add(name);
 
     // The echo is the time of our last message plus the time that the other node has held it. The rest is the way there and back.
     if (this.#aheadMs.size < echoesMax) this.#aheadMs.set(name, sentAtMs - nowMs);

@@ -1,3 +1,4 @@
+import type { Logger } from "../../contracts/logger.js";
 import {
   isNodeStage,
   type NodeReport,
@@ -17,6 +18,14 @@ export interface NodeStatus extends NodeReport {
   readonly connectsTotal: number;
   /** Set if the node has no secret, and its tokens depend on a key that it has made up: the time of its start. */
   readonly madeUpKeySinceMs?: number;
+}
+
+/** For a peer of 0.3.0 or older. The mesh refuses such a node, but a broker lets it in. */
+export function logOutdatedPeer(logger: Logger, peer: string): void {
+  logger.error("peer runs Simurgh 0.3 or older, so messages and changes of rooms can be lost", {
+    peer,
+    fix: "upgrade all nodes to 0.4 first, one release at a time, or stop the old nodes before you start the new ones",
+  });
 }
 
 /**
@@ -41,9 +50,9 @@ export function readStatus(payload: unknown) {
     connectsTotal,
     ...(typeof madeUpKeySinceMs === "number" && { madeUpKeySinceMs }),
     sentAtMs,
-    /** The wall clock of the sender. Nodes of version 0.1.0 do not send it. */
+    /** The wall clock of the sender. */
     clockMs: typeof clockMs === "number" ? clockMs : undefined,
-    /** Whether the sender scopes the ids of pushes by user. Nodes of version 0.2.0 do not. */
+    /** False if the sender runs 0.2.0 or older. */
     scopesIds: payload.scopesIds === true,
     /** Whether the history of the sender is in its store. */
     storesHistory: payload.storesHistory === true,

@@ -1,6 +1,6 @@
 /**
- * The ids of broadcasts beside nodes of 0.2.0. These nodes use the name and the push id as the client chose them. During a deploy, a
- * client can repeat a push at such a node, or come from one, and the history must still recognize the repeat.
+ * The ids that 0.2.0 has stored with broadcasts. They have the name and the push id as the client chose them. After an upgrade, a client
+ * can repeat such a push, and the history must still recognize the repeat.
  */
 
 import type { HistoryStore } from "../../contracts/history-store.js";
@@ -10,17 +10,14 @@ import type { MessageOrigin } from "./message-ids.js";
 /** Shorter ids of pushes are likely counters, which many clients have in common. */
 const DISTINCT_ID_LENGTH_MIN = 16;
 
-interface Deploy {
-  /** Whether the cluster has a node of 0.2.0. */
-  readonly hasEarlierNodes: boolean;
-  readonly store: HistoryStore | undefined;
-}
-
-/** The id of 0.2.0 for a broadcast, while such a node runs or the store has a message with this id. Otherwise undefined. */
-export function earlierIdInUse(topic: string, origin: MessageOrigin, deploy: Deploy): string | undefined {
+/** The id of 0.2.0 for a broadcast, if the store has a message with this id. Otherwise undefined. */
+export function storedEarlierId(
+  topic: string,
+  origin: MessageOrigin,
+  store: HistoryStore | undefined,
+): string | undefined {
   const id = earlierId(origin);
-  const isInUse = deploy.hasEarlierNodes || deploy.store?.has?.(topic, id) === true;
-  return isInUse ? id : undefined;
+  return store?.has?.(topic, id) ? id : undefined;
 }
 
 /** Whether an id of 0.2.0 says that this client has sent the message with `broadcastFrom`. */

@@ -6,7 +6,7 @@ import { Broadcast, type Payload } from "../delivery/broadcast.js";
 import { SimurghError } from "../errors.js";
 import type { ClientIdentity } from "../session/client-identity.js";
 import { traced, traces } from "../tracing.js";
-import { earlierIdInUse, hasEarlierSender } from "./earlier-releases.js";
+import { hasEarlierSender, storedEarlierId } from "./earlier-releases.js";
 import { eraseTopic } from "./erase-topic.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
 import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
@@ -20,8 +20,6 @@ export interface HistoryContext extends StoreHistoryContext {
   readonly keptEventsHash: string;
   /** Tells the clients of this node in a topic that they missed messages. */
   readonly missed: (topic: string, position: string) => void;
-  /** For `earlier-releases.ts`. */
-  readonly hasEarlierNodes: () => boolean;
 }
 
 /** What a reader wants of the history of a topic. */
@@ -211,8 +209,7 @@ export class NodeHistory {
 
   /** The id of a broadcast of a channel. */
   idOf(topic: string, origin: MessageOrigin): string {
-    const deploy = { hasEarlierNodes: this.#context.hasEarlierNodes(), store: this.#store };
-    return earlierIdInUse(topic, origin, deploy) ?? messageId(origin);
+    return storedEarlierId(topic, origin, this.#store) ?? messageId(origin);
   }
 
   /** Resolves when this node has the messages of a topic. The caller MUST call `close` afterwards. */

@@ -29,7 +29,7 @@ import type { SessionPlace, SessionToken } from "./session-tokens.js";
 /** Time between two checks for abandoned sessions. */
 const SWEEP_MS = 1_000;
 
-/** Nodes of version 0.1 refuse more posts at the same time. */
+/** How many messages of one request are forwarded at the same time. */
 const POSTS_MAX = 8;
 
 export interface PollNode {

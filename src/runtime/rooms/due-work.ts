@@ -46,8 +46,7 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
     const { name, lease } = job;
     const canStart = tasks.has(name) && writer.freeTasks > 0;
 
-    if (lease !== undefined && writer.holdsLease(lease.id))
-      ownAtMs = Math.min(ownAtMs, renewalAtMs(job, writer.leaseMs));
+    if (lease !== undefined && writer.holdsLease(lease.id)) ownAtMs = Math.min(ownAtMs, renewalAtMs(job));
     else if (canStart && writer.inherits(job)) ownAtMs = 0;
     else if (canStart || runsInCommit(job, writer.definition))
       sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));

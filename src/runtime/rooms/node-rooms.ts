@@ -137,8 +137,8 @@ export class NodeRooms implements Watched, InboxListener {
     );
     const inbox = new Inbox(pubsub, context.logger, this);
 
-    const format = new StoreFormat(store, context, () => peers.oldNode);
-    const leases = new ProcessLeases(store, context, () => peers.oldNode !== undefined);
+    const format = new StoreFormat(store, context);
+    const leases = new ProcessLeases(store, context);
     const isStopping = (): boolean => this.#isStopping;
     const gatherer = new CommitGatherer(context, this.hasCostlyCommits);
     const host = {

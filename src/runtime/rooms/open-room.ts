@@ -1,5 +1,5 @@
 import { applyChanges } from "../../core/rooms/changes.js";
-import { isAlive, isLastRecord, isSameLife } from "../../core/rooms/lives.js";
+import { isLastRecord, isSameLife } from "../../core/rooms/lives.js";
 import { heapBytesOfMembers } from "../../core/rooms/members.js";
 import { hasLastTasks, headOf, type RoomRecord, type StoredReply } from "../../core/rooms/record.js";
 import { derive, SMALL_STATE_BYTES } from "../../core/rooms/snapshots.js";
@@ -126,7 +126,7 @@ export class OpenRoom {
 
   /** Calls as many of a client's actions as can travel together, and at least the first. */
   callGroup(actions: readonly ActionCall[]): Promise<Reply>[] {
-    return this.#calls.callGroup(this.#host.peers.oldNode === undefined ? actions : actions.slice(0, 1));
+    return this.#calls.callGroup(actions);
   }
 
   /** Returns the name of the node that gets the operations, or their reply if none takes them. */
@@ -138,11 +138,6 @@ export class OpenRoom {
     const writer = peers.chooseWriter(this.need(codeFor(operations)), silence);
     if (writer === undefined) return this.refuseAsOutdated();
     if (writer === pubsub.nodeName) return submitHere();
-
-    // A node of 0.3.0 would run such an action in the next room.
-    const actions = operations.filter((operation) => operation.kind === "action");
-    const isForEarlierRoom = ({ epoch }: ActionCall) => epoch !== undefined && !isAlive(this.#record, epoch);
-    if (peers.oldNode !== undefined && actions.some(isForEarlierRoom)) return submitHere();
 
     // The reply comes with a commit, which this node must not miss.
     const send = (): void => inbox.send(writer, this.topic, operations);
@@ -373,8 +368,7 @@ export class OpenRoom {
         { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } },
         entry,
       );
-      if (!peers.isAlone)
-        this.#link.publish(record, commit, peers.oldNode === undefined ? changes : undefined);
+      if (!peers.isAlone) this.#link.publish(record, commit, changes);
       this.#claims.withdraw();
       this.#historySender.send(record.outbox);
     });
@@ -419,7 +413,7 @@ export class OpenRoom {
   }
 
   /** Undefined unless the notice is about the next commit. */
-  #follow({ head, changes, snapshot, commit, from }: Notice): Advance | undefined {
+  #follow({ head, changes, snapshot, commit }: Notice): Advance | undefined {
     const base = this.#record;
     const isNext = this.#knowledge !== "unread" && commit.parent === (base?.tag ?? null);
 
@@ -434,9 +428,7 @@ export class OpenRoom {
 
     this.#measure(record);
 
-    // A node of 0.3.0 sends the whole state.
-    const diff = from === undefined ? undefined : { from: base?.state, changes };
-    return { record, commits: [commit], hasGap: false, diff };
+    return { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } };
   }
 
   // 4. On every node.
@@ -678,7 +670,7 @@ export class OpenRoom {
       hasClients: this.clients.size > 0,
       isGuest: this.#isGuest,
       hasStoreFailedLately: storeHealth.hasFailedLately,
-      mayHaveOldNodes: !format.writesChanges,
+      writesFormat1: !format.writesChanges,
       firstState: () => this.#firstState.get(),
       uptimeMs: () => uptime.ms,
       stateBytesMax: format.stateBytesMax,
@@ -686,7 +678,6 @@ export class OpenRoom {
       hasMemoryToGrow: context.memory.takesStates,
       isStoreFull: context.memory.isFull(store),
       freeTasks: this.#freeTasks,
-      leaseMs: leases.roomLeaseMs,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
       inherits: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
       chooseHeir: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),

@@ -34,7 +34,7 @@ export interface ActionCall extends Identified {
   readonly assigns: string;
   /** The action counts only in the room that has had this epoch. Undefined: in any room of the topic, which it may begin. */
   readonly epoch?: string | undefined;
-  /** For nodes of 0.3.0, in place of `epoch`. An action of a channel begins no room. */
+  /** An action of a channel begins no room, even if an action before it in the same commit has ended the room of its `epoch`. */
   readonly from: "channel" | "server";
   /** The id of the member that calls the action. It counts only while that member is in the room. */
   readonly member?: string | undefined;

@@ -27,8 +27,8 @@ function topicOfA(): string {
 const topic = topicOfA();
 const entry = (epoch: string, id: string) => ({ epoch, id, data: new Uint8Array(1) });
 
-/** Node `a`, which has asked `b` and `c` for their consent to the term `new`. `earlier`: a peer of release 0.2.0. */
-function electing(earlier?: string) {
+/** Node `a`, which has asked `b` and `c` for their consent to the term `new`. */
+function electing() {
   const sent: NodeFrame[] = [];
   const told: string[] = [];
   const copies = new TopicCopies(
@@ -46,8 +46,7 @@ function electing(earlier?: string) {
     defaultLimits,
   );
   for (const name of ["b", "c"]) {
-    const view = name === earlier ? undefined : viewOf(name);
-    copies.onFrame(name, "", { kind: "available", isAvailable: true, keeps: "room:*", view });
+    copies.onFrame(name, "", { kind: "available", isAvailable: true, keeps: "room:*", view: viewOf(name) });
   }
   for (let ticks = 0; ticks < 4; ticks++) copies.tick();
   copies.open(topic);
@@ -76,16 +75,6 @@ describe("a new leader", () => {
 
     receive("c", { kind: "ack", at: { epoch: "old", offset: 2 } });
     expect(told).toEqual(["m2 at old-2"]);
-  });
-
-  it("gives new positions to the tail of an earlier release", () => {
-    const { told, receive, report, sendLog } = electing("b");
-    report("b", afterFirst, [entry("older", "m2")]);
-    report("c", undefined);
-    sendLog();
-
-    receive("c", { kind: "ack", at: { epoch: "new", offset: 2 } });
-    expect(told).toEqual(["m2 at new-2"]);
   });
 
   it("drops the tail of a paused leader that a later term has passed", () => {

@@ -20,11 +20,19 @@ describe("a topic with clients on a node that does not know of its history", () 
     };
     const copies = new TopicCopies(host, defaultLimits);
     copies.onLinked("old");
-    copies.onFrame("old", "", { kind: "available", isAvailable: true });
+    const view = { incarnation: "old", isLeaving: false, linked: [], missing: [], ping: 0, pong: 0 };
+    copies.onFrame("old", "", { kind: "available", isAvailable: true, keeps: "hall:*", view });
     const after = { epoch: "e0", offset: 0 };
     copies.open("room:1");
     copies.onFrame("old", "room:1", { kind: "lead", epoch: "e0" });
-    copies.onFrame("old", "room:1", { kind: "log", epoch: "e0", after, entries: [], terms: [] });
+    copies.onFrame("old", "room:1", {
+      kind: "log",
+      epoch: "e0",
+      after,
+      entries: [],
+      terms: [],
+      isCatchUp: true,
+    });
     copies.publish("room:1", { id: "a", data: new Uint8Array(1) }, () => {});
     expect(sent).toContain("keep to old");
     expect(sent).not.toContain("push to old");

@@ -274,28 +274,6 @@ describe("consecutive actions on three nodes", () => {
     expect(countsOf((await settled(Promise.all(replies))).flat())).toEqual(range(1, 60));
     expect(await stateAt(second)).toEqual({ items: range(1, 60) });
   });
-
-  it("travel one by one while a node of 0.3.0 is linked", async () => {
-    const [first, other] = [await cluster().start(list), await cluster().start(list)];
-    const ada = await first.join("room:1");
-    const { pubsub } = other.core;
-    const broadcast = pubsub.broadcast.bind(pubsub);
-    const asOldNode = vi
-      .spyOn(pubsub, "broadcast")
-      .mockImplementation((topic, event, payload, from) =>
-        broadcast(topic, event, topic === "phx_rooms" ? { ...payload, protocol: undefined } : payload, from),
-      );
-    const writesFor = async (items: number[]) => {
-      await pass(6_000);
-      const before = first.writes + other.writes;
-      expect(countsOf(await settled(add(ada, items)))).toEqual(items);
-      return first.writes + other.writes - before;
-    };
-
-    expect(await writesFor(range(1, 5))).toBe(5);
-    asOldNode.mockRestore();
-    expect(await writesFor(range(6, 10))).toBe(1);
-  });
 });
 
 describe("after store unavailable", () => {

@@ -1,12 +1,11 @@
 import { channel, type EndpointOptions, type RoomStore, type Store } from "simurgh";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { LOG_MS } from "../../../src/core/rooms/record.js";
 import { SLOTS, slotKey } from "../../../src/core/rooms/snapshots.js";
 import { systemClock } from "../../../src/edges/system/clock.js";
 import { systemRandom } from "../../../src/edges/system/random.js";
 import { Pacer } from "../../../src/runtime/pacer.js";
-import { Peers } from "../../../src/runtime/rooms/cluster/peers.js";
 import { Ids } from "../../../src/runtime/rooms/room-context.js";
 import type { RoomFormat } from "../../../src/runtime/rooms/store/store-format.js";
 import { StoredRoom } from "../../../src/runtime/rooms/store/stored-room.js";
@@ -568,31 +567,6 @@ describe("writers in a split that pause, fail and die between any two requests",
     expect(faultOf(JSON.parse(await textAt(reader)), answered)).toBeUndefined();
     expect(answered.length).toBeGreaterThan(STEPS / 2);
     expect(snapshots.size).toBeGreaterThan(5);
-  });
-});
-
-describe("the notice of a commit during which a node of 0.3.0 appears", () => {
-  it.each([
-    ["has the record of a small room", 1, "commit"],
-    ["has no record of format 2, which that node cannot read", 40, "changed"],
-  ])("%s", async (_rule, cards, event) => {
-    const nodes = await cluster().startThree(boards);
-    const [owner] = await cluster().ownerAndOthers(() => act(nodes[0], "resize", cards));
-    await act(owner, "count", 1);
-    await pass(2_000);
-
-    const oldNode = vi.spyOn(Peers.prototype, "oldNode", "get");
-    onTestFinished(() => oldNode.mockRestore());
-    owner.writeFault = (_write, passOn) => {
-      oldNode.mockReturnValue("old");
-      return passOn();
-    };
-
-    const broadcast = vi.spyOn(owner.core.pubsub, "broadcast");
-    await act(owner, "count", 2);
-
-    const notices = broadcast.mock.calls.filter(([to]) => to.endsWith(topic));
-    expect(notices.map(([, name]) => name)).toEqual([event]);
   });
 });
 

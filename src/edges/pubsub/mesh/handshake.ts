@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { isNodeName } from "../../../core/cluster/node-address.js";
 import { readRecord } from "../../../core/shared/json.js";
-import { encodeFrame, kinds } from "./wire.js";
+import { encodeFrame, kinds, wireVersionMin } from "./wire.js";
 
 /** Reasons to refuse a link, with the text for the log. */
 export const refusals = {
@@ -105,6 +105,7 @@ export class Handshake {
     this.peer = kind === kinds.hello ? decodeHello(body) : undefined;
     this.#peerHello = encodeFrame(kinds.hello, body);
     if (this.peer === undefined) return "protocol";
+    if (this.peer.version < wireVersionMin) return "version";
 
     // Host names, which can be a part of the name, have no case.
     const name = this.peer.name.toLowerCase();

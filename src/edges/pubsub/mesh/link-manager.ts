@@ -7,7 +7,7 @@ import type { Refusal } from "./handshake.js";
 import { logUnreachable } from "./link-log.js";
 import { type LinkOwner, PeerLink } from "./peer-link.js";
 import { Relays } from "./relay.js";
-import { encodeFrame, kinds, peerUpVersion } from "./wire.js";
+import { encodeFrame, kinds } from "./wire.js";
 
 /** Manages all connections of a node and decides which of them become links. */
 export class LinkManager implements LinkOwner {
@@ -201,7 +201,7 @@ export class LinkManager implements LinkOwner {
 
     const frame = encodeFrame(kinds.peerUp, name);
     for (const [other, link] of this.links) {
-      if (other !== name && (link.peer?.version ?? 0) >= peerUpVersion) link.sendFrame(frame);
+      if (other !== name) link.sendFrame(frame);
     }
   }
 

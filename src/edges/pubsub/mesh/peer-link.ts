@@ -358,14 +358,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   /** Handles the first frame after the handshake. */
   #onAnswer(kind: number, body: Buffer): void {
     if (kind === kinds.accept) this.#owner.onAccepted(this, body.toString());
-    else if (kind === kinds.interest) this.#onAnswerOfEarlierRelease(body);
     else this.#fault(`frame kind ${kind} before the connection was accepted`);
-  }
-
-  /** Only for earlier releases: they do not answer the offer to continue a relayed link, but send their interest at once. */
-  #onAnswerOfEarlierRelease(interest: Buffer): void {
-    this.#owner.onAccepted(this, "");
-    this.#onControl(kinds.interest, interest);
   }
 
   #onLinkControl(kind: number, body: Buffer): void {

@@ -4,18 +4,13 @@ import type { MeshContext } from "./context.js";
 import type { Target } from "./dialer.js";
 import type { LinkManager } from "./link-manager.js";
 import type { PeerLink } from "./peer-link.js";
-import { encodeFrame, kinds, relayVersion } from "./wire.js";
+import { encodeFrame, kinds } from "./wire.js";
 
 /** Each connection through another node has a random id. */
 const idBytes = 8;
 
 /** Longest piece of a relayed stream, so that other frames do not wait long. */
 const pieceBytesMax = 65_536;
-
-/** Whether a node passes on connections, and its link works. */
-function isCarrier({ up, peer }: PeerLink): boolean {
-  return up && (peer?.version ?? 0) >= relayVersion;
-}
 
 /** A frame with an id and no bytes closes the connection. */
 const closingFrame = (id: Buffer): Buffer => encodeFrame(kinds.relay, id);
@@ -61,7 +56,7 @@ export class Relays {
   /** Tries to reach a peer through a random other one. Returns false if there is none. `failure`: of the direct dial. */
   dial(target: Target, failure: string): boolean {
     const { random } = this.#context;
-    const carriers = [...this.#manager.links.values()].filter(isCarrier);
+    const carriers = [...this.#manager.links.values()].filter(({ up }) => up);
     const carrier = carriers[Math.floor(random.fraction() * carriers.length)];
     if (carrier === undefined) return false;
 
@@ -161,7 +156,7 @@ export class Relays {
 
   /** Passes a connection on between two peers. */
   #forward(from: PeerLink, to: PeerLink | undefined, id: Buffer): void {
-    if (to === undefined || to === from || !isCarrier(to)) {
+    if (to === undefined || to === from || !to.up) {
       from.sendFrame(closingFrame(id));
       return;
     }

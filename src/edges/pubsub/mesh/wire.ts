@@ -8,11 +8,8 @@
  */
 export const wireVersion = 3;
 
-/** Nodes relay connections from this version on. */
-export const relayVersion = 2;
-
-/** Nodes understand `peerUp` from this version on. */
-export const peerUpVersion = 3;
+/** Peers with a lower version are refused. They run 0.3.0 or older. */
+export const wireVersionMin = 3;
 
 /** Bytes of the length at the beginning of each frame. The length does not count them. */
 export const lengthBytes = 4;

@@ -57,12 +57,11 @@ local function rememberId()
   return true
 end
 
--- While a deploy adds history to an application, some nodes subscribe only to the plain channel of the topic. Earlier releases
--- do not say that they keep a topic, but then they subscribe to its stream, too.
+-- While a deploy adds history to an application, some nodes subscribe only to the plain channel of the topic.
 local function hasNodeWithoutHistory()
-  local counts = redis.pcall('PUBSUB', 'NUMSUB', plain, plain .. '${keeperSuffix}', log, log .. '${keeperSuffix}')
+  local counts = redis.pcall('PUBSUB', 'NUMSUB', plain, plain .. '${keeperSuffix}')
   if counts.err then return false end
-  return counts[2] - counts[4] > counts[6] - counts[8]
+  return counts[2] > counts[4]
 end
 
 local function removeOldEntries()

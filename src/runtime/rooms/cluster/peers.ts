@@ -2,6 +2,7 @@ import type { Cancel } from "../../../contracts/clock.js";
 import { type Candidate, rankNodes } from "../../../core/rooms/ranking.js";
 import type { Job } from "../../../core/rooms/record.js";
 import type { PubSub } from "../../delivery/pubsub.js";
+import { logOutdatedPeer } from "../../fleet/status-message.js";
 import type { RoomDefinition, RoomRoute } from "../../session/room-definition.js";
 import type { Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
@@ -58,17 +59,21 @@ interface Announcement {
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
-  /** Nodes of 0.3.0 do not send it. They know neither groups of actions, notices with changes, leases of processes, nor format 2. */
+  /** Nodes of 0.3.0 do not send it, and are ignored. Nodes of 0.4.0 recognize a current peer by it. */
   readonly protocol?: 2;
-  /** Nodes of 0.3.0 send none of these times. */
+  /** Undefined while the node starts. */
   readonly startedAtMs?: number;
+}
+
+/** With what the sender adds each time. */
+interface SentAnnouncement extends Announcement {
   /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
-  readonly sentAtMs?: number;
-  readonly uptimeMs?: number;
+  readonly sentAtMs: number;
+  readonly uptimeMs: number;
   readonly marks?: readonly string[];
-  readonly storeAges?: StoreAges;
-  /** The node runs, but its stage says `stopped`: a node of 0.3.0 serves no rooms while it knows a peer with another store. */
-  readonly standsBack?: boolean;
+  readonly storeAges: StoreAges;
+  /** The node runs, but has another store than an older one. Its stage then says `stopped`, so that no node sends it operations. */
+  readonly standsBack: boolean;
 }
 
 interface Peer {
@@ -144,7 +149,7 @@ export class Peers {
     const pubsub = this.#pubsub;
     const subscriber = {
       // Only nodes can publish on this topic.
-      receive: ({ payload }: { payload: unknown }) => this.#hear(payload as Announcement),
+      receive: ({ payload }: { payload: unknown }) => this.#hear(payload as SentAnnouncement),
     };
     this.#cancels.push(
       () => pubsub.unsubscribe(TOPIC, subscriber),
@@ -190,14 +195,6 @@ export class Peers {
   /** The name of the linked node that runs a process. */
   nodeOf(process: string): string | undefined {
     for (const [node, { announcement }] of this.#peers) if (announcement.process === process) return node;
-    return undefined;
-  }
-
-  /** The name of a linked node that runs 0.3.0, if there is one. */
-  get oldNode(): string | undefined {
-    for (const { announcement } of this.#peers.values()) {
-      if (announcement.protocol === undefined) return announcement.node;
-    }
     return undefined;
   }
 
@@ -372,9 +369,14 @@ export class Peers {
       this.#unlinked.set(node, { ...peer, isSuspect: true });
   }
 
-  #hear(announcement: Announcement): void {
+  #hear(announcement: SentAnnouncement): void {
     const { node, process, store, stage, standsBack } = announcement;
     if (process === this.#own.process) return;
+
+    if (announcement.protocol === undefined) {
+      logOutdatedPeer(this.#context.logger, node);
+      return;
+    }
 
     const hasStopped = stage === "stopped" && !standsBack;
     const isPeer = stage !== "stopped" && store === this.#own.store;
@@ -395,8 +397,8 @@ export class Peers {
     this.#onAnnouncement?.();
   }
 
-  #keep(announcement: Announcement): void {
-    const { node, process, sentAtMs, uptimeMs = 0 } = announcement;
+  #keep(announcement: SentAnnouncement): void {
+    const { node, process, sentAtMs, uptimeMs } = announcement;
     const isNew = this.#peers.get(node)?.announcement.process !== process;
     const heardAtMs = this.#context.clock.monotonic();
     const hasOtherVersion = Object.entries(announcement.code).some(
@@ -406,7 +408,7 @@ export class Peers {
     this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
     this.marks?.hear(announcement.marks ?? []);
 
-    if (isNew && sentAtMs !== undefined) this.#context.clusterClock.report(node, sentAtMs);
+    if (isNew) this.#context.clusterClock.report(node, sentAtMs);
     if (isNew) this.#uptime.inherit(uptimeMs);
   }
 }

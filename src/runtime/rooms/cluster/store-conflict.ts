@@ -3,9 +3,6 @@ import type { RoomContext } from "../room-context.js";
 /** A node that has vanished without a stop still counts for this time, because it may be restarting or cut off. */
 const VANISHED_MS = 15_000;
 
-/** A node of 0.3.0 tells no age. With this one, it is older than a node that is joining, and younger than a running cluster. */
-const ASSUMED_AGE_MS = 60_000;
-
 /** For how many milliseconds linked nodes have used each store. Unlike times, ages do not depend on a correct clock. */
 export type StoreAges = Readonly<Record<string, number>>;
 
@@ -13,8 +10,7 @@ interface StoreUser {
   readonly node: string;
   readonly process: string;
   readonly store: string;
-  readonly stage: string;
-  readonly storeAges?: StoreAges;
+  readonly storeAges: StoreAges;
 }
 
 /**
@@ -56,15 +52,13 @@ export class StoreConflict {
   }
 
   hear(user: StoreUser): void {
-    const { node, process, store, stage, storeAges } = user;
-    const isAlreadyRunning = this.processOf(node) !== process && stage !== "starting";
-    const ages = storeAges ?? { [store]: isAlreadyRunning ? ASSUMED_AGE_MS : 0 };
+    const { node, store, storeAges } = user;
     this.#users.set(node, { user });
 
     // A node inherits the age of its store, so that neither a deploy nor a restart makes a cluster young.
     const nowMs = this.#context.clock.monotonic();
     for (const one of [store, this.#store]) {
-      const sinceMs = nowMs - (ages[one] ?? 0);
+      const sinceMs = nowMs - (storeAges[one] ?? 0);
       this.#usedSinceMs.set(one, Math.min(sinceMs, this.#usedSinceMs.get(one) ?? sinceMs));
     }
 
@@ -104,7 +98,7 @@ export class StoreConflict {
       });
   }
 
-  #yieldsTo({ store, storeAges = {} }: StoreUser): boolean {
+  #yieldsTo({ store, storeAges }: StoreUser): boolean {
     const ownView = isOlder(store, this.#store, this.ages);
     const rivalsView = this.#store in storeAges ? isOlder(store, this.#store, storeAges) : ownView;
 

@@ -31,18 +31,12 @@ export interface Notice {
   /** Set if the store holds the record in format 2. */
   readonly snapshot?: SnapshotName | undefined;
   readonly commit: Commit;
-  /** The node that has made the commit. Nodes of 0.3.0 do not say. */
-  readonly from?: string;
+  /** The node that has made the commit. */
+  readonly from: string;
 }
 
 /** There is a commit that only the store can tell. */
-export type BareNotice = Pick<Notice, "from">;
-
-/** A notice as nodes of 0.3.0 send and understand it. */
-interface WholeNotice {
-  readonly record: RoomRecord;
-  readonly commit: Commit;
-}
+export type BareNotice = Partial<Pick<Notice, "from">>;
 
 interface CommitListener {
   onNotice(notice: Notice | BareNotice): void;
@@ -74,16 +68,12 @@ export class CommitLink implements Subscriber {
     this.isAnnounced = this.announced === undefined;
   }
 
-  /** Without `changes`, it sends the whole record, for nodes of 0.3.0. */
-  publish(record: RoomRecord, commit: Commit, changes: readonly Change[] | undefined): void {
+  publish(record: RoomRecord, commit: Commit, changes: readonly Change[]): void {
     const snapshot = record.derivation?.snapshot;
     const from = this.#pubsub.nodeName;
 
     try {
-      if (changes !== undefined)
-        this.#send("changes", { head: headOf(record), changes, snapshot, commit, from });
-      else if (snapshot === undefined) this.#send("commit", { record, commit });
-      else this.#send("changed");
+      this.#send("changes", { head: headOf(record), changes, snapshot, commit, from });
     } catch {
       // The notice is too large for the engine.
       this.#send("changed");
@@ -98,7 +88,7 @@ export class CommitLink implements Subscriber {
     this.#send("replies", { replies });
   }
 
-  #send(event: string, notice?: Notice | WholeNotice | SentClaim | SentReplies): void {
+  #send(event: string, notice?: Notice | SentClaim | SentReplies): void {
     this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
   }
 
@@ -112,10 +102,9 @@ export class CommitLink implements Subscriber {
     }
 
     // Only nodes can publish on this topic. A later format of notices gets another event.
-    const notice = broadcast.payload as unknown as Notice & WholeNotice & SentClaim & SentReplies;
+    const notice = broadcast.payload as unknown as Notice & SentClaim & SentReplies;
 
     if (event === "changes") this.#listener.onNotice(notice);
-    else if (event === "commit") this.#listener.onNotice(asChanges(notice));
     else if (event === "claim") this.#listener.onClaim(notice.from, notice);
     else if (event === "replies") this.#listener.onReplies(notice.replies);
     else this.#listener.onNotice({});
@@ -129,10 +118,6 @@ export class CommitLink implements Subscriber {
 /** Tells all nodes that have a room open, also this one, of a commit that only the store has. */
 export function announceCommit(pubsub: PubSub, room: string): void {
   pubsub.broadcast(commitsTopic(room), "changed", {});
-}
-
-function asChanges({ record, commit }: WholeNotice): Notice {
-  return { head: headOf(record), changes: [["set", [], record.state]], commit };
 }
 
 export interface InboxListener {
@@ -150,8 +135,8 @@ interface InboxPayload {
   readonly operation: Forwardable;
   /** Only in the event `group`. */
   readonly operations: readonly Forwardable[];
-  /** The node that has sent the operations. Nodes of 0.3.0 do not say. */
-  readonly from?: string;
+  /** The node that has sent the operations. */
+  readonly from: string;
   /** Only in the event `refused`. */
   readonly ids: readonly string[];
 }
@@ -179,7 +164,6 @@ export class Inbox implements Subscriber {
     const isAlone = operations.length === 1 && (operation?.kind === "action" || operation?.kind === "use");
 
     try {
-      // Nodes of 0.3.0 understand only the first form.
       if (isAlone) this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation, from });
       else this.#pubsub.broadcast(inboxTopic(node), "group", { room, operations, from });
     } catch (cause) {
@@ -201,10 +185,10 @@ export class Inbox implements Subscriber {
     else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onStandby(room));
   }
 
-  #passOn(room: string, operations: readonly Forwardable[], from: string | undefined): void {
+  #passOn(room: string, operations: readonly Forwardable[], from: string): void {
     this.#pubsub.afterDispatch(() => {
       const isTaken = this.#listener.onOperations(room, operations);
-      if (isTaken || from === undefined) return;
+      if (isTaken) return;
 
       this.#pubsub.broadcast(inboxTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
     });

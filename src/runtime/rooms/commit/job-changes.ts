@@ -11,6 +11,7 @@ import {
   idOf,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
+  ROOM_LEASE_MS,
   renewalAtMs,
   retriedMs,
   retryDelayMs,
@@ -30,7 +31,6 @@ export interface JobWriter {
   readonly hasStoreFailedLately: boolean;
   /** How many more tasks the node can start. */
   readonly freeTasks: number;
-  readonly leaseMs: number;
   /** Earlier than the job says, if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
   inherits(job: Job): boolean;
@@ -181,7 +181,6 @@ export class JobChanges {
   /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
   leaseTasks(freeTasks: number): void {
     const nowMs = this.#nowMs;
-    const { leaseMs } = this.#writer;
 
     for (const job of [...this.#room.jobs.values()]) {
       // The `givenUp` of an earlier task may have cancelled this one.
@@ -189,7 +188,7 @@ export class JobChanges {
       if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
 
       if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
-        if (renewalAtMs(job, leaseMs) <= nowMs) this.#lease(job);
+        if (renewalAtMs(job) <= nowMs) this.#lease(job);
         continue;
       }
 
@@ -239,7 +238,7 @@ export class JobChanges {
 
   #lease(job: Job): void {
     this.hasLeases = true;
-    this.#setTask({ ...job, dueAtMs: this.#nowMs + this.#writer.leaseMs });
+    this.#setTask({ ...job, dueAtMs: this.#nowMs + ROOM_LEASE_MS });
   }
 
   #setTask(job: Job): void {

@@ -6,9 +6,9 @@ export const PROCESS_LEASE_MS = 5_000;
 /** The lease of a task in its room. It decides only if no node has noticed the loss of the process. */
 export const ROOM_LEASE_MS = 60_000;
 
-/** When a task's lease of this length should be renewed. A short one has less time to spare. */
-export function renewalAtMs({ dueAtMs }: Job, leaseMs: number): number {
-  return dueAtMs - leaseMs * (leaseMs === ROOM_LEASE_MS ? 0.5 : 0.7);
+/** When a task's lease should be renewed. */
+export function renewalAtMs({ dueAtMs }: Job): number {
+  return dueAtMs - ROOM_LEASE_MS / 2;
 }
 
 /** The heir of a task has this time to take it. Then any node may. */

@@ -50,8 +50,8 @@ const IDLE_MARGIN = 1.25;
 
 /** What a commit must know about the node that writes it. */
 export interface Writer extends StateLimits, JobWriter, MemberWriter {
-  /** Whether a node of 0.3.0 may write the room next. */
-  readonly mayHaveOldNodes: boolean;
+  /** A store with format 1 can be rolled back to 0.3.0, so a node of that release may write the room next. */
+  readonly writesFormat1: boolean;
   /** See `FirstState.get`. */
   firstState(): Json | Reply;
   readonly hasClients: boolean;
@@ -438,7 +438,7 @@ export class NextCommit {
   #lastJobs(): Job[] {
     const { tag, nowMs, definition } = this.#next;
     const { lastTasks, givenUp, status } = this.#room;
-    const { mayHaveOldNodes, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
+    const { writesFormat1, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
 
     const givenUpTasks = [...givenUp.values()].filter((job) => definition.tasks.has(nameOf(job)));
     const tasks = [...lastTasks, ...givenUpTasks];
@@ -450,7 +450,7 @@ export class NextCommit {
 
     // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
     const fitsTwice = sizeOf(state).jsonBytes <= recordBytesMax * COPIED_STATE_SHARE;
-    const needsState = status === "absent" || (mayHaveOldNodes && fitsTwice);
+    const needsState = status === "absent" || (writesFormat1 && fitsTwice);
 
     const last = { tasks, state: needsState ? state : undefined, stateVersion };
     return [{ name: "phx_last", key: tag, dueAtMs: nowMs, attempts: 0, last }];

@@ -30,7 +30,6 @@ interface Look {
 export class ProcessLeases {
   readonly #store: RoomStore;
   readonly #context: RoomContext;
-  readonly #hasOldNodes: () => boolean;
   readonly #key: string;
   /** Its value is the end of the lease. Undefined: this process has none, or does not know it. */
   #own: OwnRecord<number> | undefined = undefined;
@@ -41,16 +40,10 @@ export class ProcessLeases {
   /** For `findDead`, by process. */
   #looks = new Map<string, Look>();
 
-  constructor(store: RoomStore, context: RoomContext, hasOldNodes: () => boolean) {
+  constructor(store: RoomStore, context: RoomContext) {
     this.#store = store;
     this.#context = context;
-    this.#hasOldNodes = hasOldNodes;
     this.#key = PREFIX + context.ids.process;
-  }
-
-  /** The length of a new lease in a room. A node of 0.3.0 knows only these leases, so they must be short then. */
-  get roomLeaseMs(): number {
-    return this.#hasOldNodes() ? PROCESS_LEASE_MS : ROOM_LEASE_MS;
   }
 
   /** The end of each lease that has run out, by its process. */

@@ -19,13 +19,11 @@ export type RoomFormat = 1 | 2;
 
 export interface FormatSetting {
   readonly roomFormat: RoomFormat;
-  /** A node of 0.3.0. The nodes that are linked with it write the setting again after each read, so that a command can tell that it runs. */
-  readonly oldNode?: string | undefined;
   /** The node that chose format 1 could not tell whether the store is new. The node that has created the store corrects that. */
   readonly isGuess?: boolean;
 }
 
-/** Undefined if no node of this release has used the store. */
+/** Undefined if no node of 0.4.0 or later has used the store. */
 export function readFormat(store: RoomStore): Promise<OwnRecord<FormatSetting> | undefined> {
   return readOwn(store, KEY);
 }
@@ -44,21 +42,18 @@ export async function writeFormat(
 export class StoreFormat {
   readonly #store: RoomStore;
   readonly #context: RoomContext;
-  readonly #findOldNode: () => string | undefined;
   #format: RoomFormat = 1;
   /** Monotonic. */
   #readAtMs = Number.NEGATIVE_INFINITY;
   #reading: Promise<void> | undefined = undefined;
 
-  constructor(store: RoomStore, context: RoomContext, findOldNode: () => string | undefined) {
+  constructor(store: RoomStore, context: RoomContext) {
     this.#store = store;
     this.#context = context;
-    this.#findOldNode = findOldNode;
   }
 
-  /** A node of 0.3.0 could not read format 2, whatever the setting says. */
   get writesChanges(): boolean {
-    return this.#format === 2 && this.#findOldNode() === undefined;
+    return this.#format === 2;
   }
 
   get stateBytesMax(): number {
@@ -88,17 +83,15 @@ export class StoreFormat {
     const beganAtMs = clock.monotonic();
     const setting = await readFormat(this.#store);
 
-    const oldNode = this.#findOldNode();
     const isNew = this.#store.isNew === true;
     const isUndecided = setting === undefined || (isNew && setting.value.isGuess === true);
-    const firstFormat = isNew && oldNode === undefined ? 2 : 1;
+    const firstFormat = isNew ? 2 : 1;
     const roomFormat = isUndecided ? firstFormat : setting.value.roomFormat;
 
-    if (isUndecided || oldNode !== undefined) {
-      const isGuess = !isNew && oldNode === undefined;
-      const isWritten = await writeFormat(this.#store, setting, { roomFormat, oldNode, isGuess }, ids);
+    if (isUndecided) {
+      const isWritten = await writeFormat(this.#store, setting, { roomFormat, isGuess: !isNew }, ids);
       // Another node was first, and may have chosen the other format. `refresh` reads again.
-      if (!isWritten && isUndecided) return;
+      if (!isWritten) return;
     }
 
     this.#format = roomFormat;

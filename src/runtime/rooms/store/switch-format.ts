@@ -26,8 +26,6 @@ export async function switchFormat(
   roomFormat: RoomFormat,
   context: Context,
 ): Promise<number> {
-  if (roomFormat === 2) await requireNoOldNode(store, context);
-
   for (
     let attempt = 1;
     !(await writeFormat(store, await readFormat(store), { roomFormat }, context.ids));
@@ -36,20 +34,8 @@ export async function switchFormat(
     if (attempt === CONFLICTS_MAX) throw refusal("nodes keep changing the setting: run the command again");
   }
 
-  await waitForNodes(context);
+  await pause(context.clock, NOTICE_MS);
   return roomFormat === 1 ? rewriteLargeRooms(store, context) : 0;
-}
-
-async function requireNoOldNode(store: RoomStore, context: Context): Promise<void> {
-  const before = await readFormat(store);
-  await waitForNodes(context);
-  const after = await readFormat(store);
-
-  const oldNode = after?.tag === before?.tag ? undefined : after?.value.oldNode;
-  if (oldNode === undefined) return;
-  throw refusal(
-    `the node ${oldNode} runs Simurgh 0.3.0, which cannot read format 2: finish the deploy first`,
-  );
 }
 
 async function rewriteLargeRooms(store: RoomStore, context: Context): Promise<number> {
@@ -87,10 +73,6 @@ async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
   // After a conflict, the commit of a node has done the same. In a busy room, this one would never win.
   await room.removeSnapshots(record);
   return isWritten && base.derivation !== undefined;
-}
-
-function waitForNodes({ clock }: Context): Promise<void> {
-  return pause(clock, NOTICE_MS);
 }
 
 function refusal(reason: string): SimurghError {
