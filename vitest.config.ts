@@ -46,7 +46,7 @@ export default defineConfig({
     coverage: {
       include: ["src/**/*.ts"],
       // These run only in other processes or in a browser, where Vitest does not measure.
-      exclude: ["src/dashboard/web", "src/edges/transports/bun"],
+      exclude: ["src/dashboard/web", "src/transports/bun"],
       reporter: [["text", { skipFull: true }], "html", "json"],
       reportOnFailure: true,
     },

@@ -1,6 +1,6 @@
 import { WebSocket } from "ws";
 import { type connect as connectByDefault, createClient } from "./client/connect.js";
-import { BROKEN_WS, isWsBroken } from "./edges/transports/ws-bundling.js";
+import { BROKEN_WS, isWsBroken } from "./transports/node/ws-bundling.js";
 
 export * from "./client.js";
 

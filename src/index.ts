@@ -1,6 +1,17 @@
 /** Phoenix Channels for TypeScript, built to scale out. */
 
-export type { App, AppEndpoint, NodeContext } from "./app-host.js";
+export { type FileStoreOptions, fileStore } from "./adapters/files/file-store.js";
+export { local } from "./adapters/memory/local-engine.js";
+export { memoryStore } from "./adapters/memory/memory-store.js";
+export { type MeshAdapter, type MeshPeer, mesh } from "./adapters/mesh/mesh.js";
+export type { MeshLimits, MeshOptions, MeshTiming } from "./adapters/mesh/options.js";
+export type {
+  PermissionSource,
+  Revocation,
+  SocketAuth,
+  TokenLifeOptions,
+} from "./auth/auth-options.js";
+export type { Permission, Permissions, PermissionsOfTopic } from "./auth/permissions.js";
 export type {
   PhoenixToken,
   PhoenixTokenResult,
@@ -11,66 +22,43 @@ export {
   type PhoenixTokenVerifierOptions,
   phoenixTokenVerifier,
 } from "./auth/phoenix-token/verifier.js";
-export type { HandoverMark, HistoryListener, HistoryStore } from "./contracts/history-store.js";
-export type { LogFields, Logger } from "./contracts/logger.js";
-export type { PubSubAdapter, PubSubEvent, PubSubHost } from "./contracts/pubsub-adapter.js";
+export type { TokenRefusal, TokenVerifier, Verification, VerifiedToken } from "./auth/token.js";
+export {
+  type AnyChannel,
+  type Channel,
+  channel,
+  type PushTypes,
+} from "./channels/channel-definition.js";
 export type {
-  DueRoom,
-  RoomNames,
-  RoomNamesRequest,
-  RoomStore,
-  RoomStoreHost,
-  RoomWrite,
-  Store,
-  StoredRoom,
-  StoreHistoryHost,
-} from "./contracts/store.js";
-export type { TokenRefusal, TokenVerifier, Verification, VerifiedToken } from "./contracts/token.js";
-export type { Permission, Permissions, PermissionsOfTopic } from "./core/auth/permissions.js";
-export type { AutoscalePolicyInput, SignalTarget } from "./core/autoscale/policy.js";
-export type { NodeReport, NodeStage, SignalName, SignalValues } from "./core/cluster/node-report.js";
-export type { KeptMessage } from "./core/history/host.js";
-export type { Resumed } from "./core/history/replay.js";
-export type { Json, JsonObject } from "./core/shared/json.js";
-export { createEndpoint } from "./create-endpoint.js";
-export type { ApiAction } from "./edges/api/caller.js";
-export type { ApiKey } from "./edges/api/keys.js";
-export type { PublicApiOptions } from "./edges/api/public-api.js";
-export type { ApiLimits } from "./edges/api/user-limits.js";
-export type { ApiRights } from "./edges/api/users.js";
-export { local } from "./edges/pubsub/local.js";
-export { type MeshAdapter, type MeshPeer, mesh } from "./edges/pubsub/mesh/mesh.js";
-export type { MeshLimits, MeshOptions, MeshTiming } from "./edges/pubsub/mesh/options.js";
-export { type FileStoreOptions, fileStore } from "./edges/stores/files/file-store.js";
-export { memoryStore } from "./edges/stores/memory.js";
-export { type LineLoggerOptions, type LogFormat, type LogLevel, lineLogger } from "./edges/system/logger.js";
-export { phoenixToken, type SystemPhoenixTokenOptions } from "./edges/system/phoenix-token.js";
+  ChannelContext,
+  EventPayload,
+  SocketInfo,
+  SocketRef,
+  TerminateReason,
+} from "./channels/channel-types.js";
+export type { BroadcastEvent, Payload } from "./channels/delivery/broadcast.js";
+export type { AutoscalePolicyInput, SignalTarget } from "./cluster/autoscale/policy.js";
+export type { NodeReport, NodeStage, SignalName, SignalValues } from "./cluster/node-report.js";
+export type { PubSubAdapter, PubSubEvent, PubSubHost } from "./cluster/pubsub-adapter.js";
+export type { NodeStatus } from "./cluster/status-message.js";
+export type { App, AppEndpoint, NodeContext } from "./endpoint/app-host.js";
+export { createEndpoint } from "./endpoint/create-endpoint.js";
 export type {
   Endpoint,
   EndpointOptions,
   EndpointStats,
   ListenOptions,
   TypedEndpoint,
-} from "./endpoint-types.js";
-export type {
-  PermissionSource,
-  Revocation,
-  SocketAuth,
-  TokenLifeOptions,
-} from "./runtime/auth/auth-options.js";
-export type { BroadcastEvent, Payload } from "./runtime/delivery/broadcast.js";
-export { type ErrorCode, SimurghError } from "./runtime/errors.js";
-export type { NodeStatus } from "./runtime/fleet/status-message.js";
-export type {
-  AuthenticatedRequest,
-  ConnectInfo,
-  ConnectRequest,
-  Params,
-  Peer,
-} from "./runtime/handshake/connect-request.js";
-export type { HttpAnswer, SessionSource } from "./runtime/http-answer.js";
-export type { MountOptions } from "./runtime/mount-options.js";
-export type { NodeLimits } from "./runtime/options/node-limits.js";
+} from "./endpoint/endpoint-types.js";
+export type { KeptMessage } from "./history/replicated/host.js";
+export type { Resumed } from "./history/replicated/replay.js";
+export type { HandoverMark, HistoryListener, HistoryStore } from "./history/store.js";
+export type { ApiAction } from "./http-api/caller.js";
+export type { ApiKey } from "./http-api/keys.js";
+export type { PublicApiOptions } from "./http-api/public-api.js";
+export type { ApiLimits } from "./http-api/user-limits.js";
+export type { ApiRights } from "./http-api/users.js";
+export type { NodeLimits } from "./options/node-limits.js";
 export type {
   DrainOptions,
   EndpointAuthOptions,
@@ -78,11 +66,11 @@ export type {
   FrontBalancer,
   LongPollOptions,
   WebSocketOptions,
-} from "./runtime/options/option-groups.js";
-export type { RoomOptions } from "./runtime/options/room-options.js";
-export type { SocketLimits } from "./runtime/options/socket-limits.js";
-export type { PresenceStats } from "./runtime/presence/node-presence.js";
-export { presence } from "./runtime/presence/presence.js";
+} from "./options/option-groups.js";
+export type { RoomOptions } from "./options/room-options.js";
+export type { SocketLimits } from "./options/socket-limits.js";
+export type { PresenceStats } from "./presence/node-presence.js";
+export { presence } from "./presence/presence.js";
 export type {
   AnyPresence,
   AsyncPresenceOptions,
@@ -101,18 +89,7 @@ export type {
   Presences,
   PresenceTopicOptions,
   TrackedMeta,
-} from "./runtime/presence/presence-types.js";
-export {
-  error,
-  type HandlerResult,
-  type MaybePromise,
-  type Refuse,
-  type Reply,
-  reply,
-  type Sendable,
-  type Stop,
-  stop,
-} from "./runtime/result.js";
+} from "./presence/presence-types.js";
 export type {
   ImportInput,
   ImportOptions,
@@ -126,21 +103,8 @@ export type {
   RoomSummary,
   SetStateOptions,
   StoredRooms,
-} from "./runtime/rooms/admin/stored-rooms-types.js";
-export type { RoomStats } from "./runtime/rooms/node-rooms.js";
-export {
-  type AnyChannel,
-  type Channel,
-  channel,
-  type PushTypes,
-} from "./runtime/session/channel-definition.js";
-export type {
-  ChannelContext,
-  EventPayload,
-  SocketInfo,
-  SocketRef,
-  TerminateReason,
-} from "./runtime/session/channel-types.js";
+} from "./rooms/admin/stored-rooms-types.js";
+export type { RoomStats } from "./rooms/node-rooms.js";
 export type {
   ActionCaller,
   ActionReply,
@@ -157,7 +121,41 @@ export type {
   StateOptions,
   Task,
   Viewer,
-} from "./runtime/session/room-types.js";
+} from "./rooms/room-types.js";
+export type {
+  DueRoom,
+  RoomNames,
+  RoomNamesRequest,
+  RoomStore,
+  RoomStoreHost,
+  RoomWrite,
+  Store,
+  StoredRoom,
+  StoreHistoryHost,
+} from "./rooms/store.js";
+export { type ErrorCode, SimurghError } from "./shared/errors.js";
+export type { HttpAnswer, SessionSource } from "./shared/http-answer.js";
+export type { Json, JsonObject } from "./shared/json.js";
+export type { LogFields, Logger } from "./shared/logger.js";
+export {
+  error,
+  type HandlerResult,
+  type MaybePromise,
+  type Refuse,
+  type Reply,
+  reply,
+  type Sendable,
+  type Stop,
+  stop,
+} from "./shared/result.js";
+export type {
+  AuthenticatedRequest,
+  ConnectInfo,
+  ConnectRequest,
+  Params,
+  Peer,
+} from "./sockets/connect-request.js";
+export type { MountOptions } from "./sockets/mount-options.js";
 export {
   type AnySocket,
   type AuthenticatedSocketOptions,
@@ -165,4 +163,6 @@ export {
   type Socket,
   type SocketOptions,
   socket,
-} from "./runtime/socket-definition.js";
+} from "./sockets/socket-definition.js";
+export { type LineLoggerOptions, type LogFormat, type LogLevel, lineLogger } from "./system/logger.js";
+export { phoenixToken, type SystemPhoenixTokenOptions } from "./system/phoenix-token.js";

@@ -2,4 +2,4 @@
 
 export type { JwtAlgorithm } from "./auth/jwt/algorithms.js";
 export type { JwtOptions, JwtSurroundings, PublicKey } from "./auth/jwt/options.js";
-export { jwt, type SystemJwtOptions } from "./edges/system/jwt.js";
+export { jwt, type SystemJwtOptions } from "./system/jwt.js";

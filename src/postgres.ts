@@ -1,14 +1,14 @@
 /** PostgreSQL as the engine and the store of a cluster, and broadcasts from its transactions. */
 
-export type { OutboxHost, OutboxMessage, OutboxRelay, OutboxStats } from "./contracts/outbox-relay.js";
-export type { PostgresClientOptions } from "./edges/postgres/connection/access.js";
-export { installSql } from "./edges/postgres/install-sql.js";
+export type { PostgresClientOptions } from "./adapters/postgres/connection/access.js";
+export { installSql } from "./adapters/postgres/install-sql.js";
 export {
   broadcast,
   broadcastOf,
   type Transaction,
   type TypedTransactionBroadcast,
-} from "./edges/postgres/outbox/broadcast.js";
-export { type PostgresOptions, postgres } from "./edges/postgres/outbox/relay.js";
-export { type PostgresEngineOptions, postgresEngine } from "./edges/postgres/postgres-engine.js";
-export { type PostgresStoreOptions, postgresStore } from "./edges/postgres/store/postgres-store.js";
+} from "./adapters/postgres/outbox/broadcast.js";
+export { type PostgresOptions, postgres } from "./adapters/postgres/outbox/relay.js";
+export { type PostgresEngineOptions, postgresEngine } from "./adapters/postgres/postgres-engine.js";
+export { type PostgresStoreOptions, postgresStore } from "./adapters/postgres/store/postgres-store.js";
+export type { OutboxHost, OutboxMessage, OutboxRelay, OutboxStats } from "./endpoint/outbox-relay.js";

@@ -4,7 +4,7 @@ export type {
   BoundChannel,
   /** @deprecated Use `BoundChannel`. */
   BoundChannel as Room,
-} from "./bindings/channel-binding.js";
+} from "./client/bindings/channel-binding.js";
 export {
   useChannel,
   useConnectionError,
@@ -13,4 +13,4 @@ export {
   useEventList,
   useHistoryNotice,
   usePresence,
-} from "./react/hooks.js";
+} from "./client/react/hooks.js";

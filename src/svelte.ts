@@ -11,4 +11,4 @@ export {
   useEventList,
   useHistoryNotice,
   usePresence,
-} from "./svelte/readables.js";
+} from "./client/svelte/readables.js";

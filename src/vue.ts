@@ -11,4 +11,4 @@ export {
   useEventList,
   useHistoryNotice,
   usePresence,
-} from "./vue/composables.js";
+} from "./client/vue/composables.js";

@@ -1,6 +1,6 @@
 /** Changes of a stored conversation. Each leaves messages that a model accepts: providers refuse a tool call without a result. */
 
-import type { Room } from "../runtime/session/room-types.js";
+import type { Room } from "../rooms/room-types.js";
 import { type ChatState, isDecided, isText, isToolCall, type Message, type Part } from "./chat-state.js";
 
 /** The room of a chat, in an action or an update. */

@@ -1,7 +1,7 @@
-import { invalid } from "../runtime/options/option-checks.js";
-import { error, type HandlerResult } from "../runtime/result.js";
-import type { AnyChannel, Channel } from "../runtime/session/channel-definition.js";
-import type { RoomTypes } from "../runtime/session/room-types.js";
+import type { AnyChannel, Channel } from "../channels/channel-definition.js";
+import { invalid } from "../options/option-checks.js";
+import type { RoomTypes } from "../rooms/room-types.js";
+import { error, type HandlerResult } from "../shared/result.js";
 import {
   actions,
   type ChatState,

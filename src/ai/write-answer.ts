@@ -1,4 +1,4 @@
-import type { Task } from "../runtime/session/room-types.js";
+import type { Task } from "../rooms/room-types.js";
 import type { ChatState, Chunk, Message } from "./chat-state.js";
 import { bytesOf, closeText, interrupt, partsToContinue } from "./conversation.js";
 

@@ -1,9 +1,9 @@
 import { InvalidArgumentError } from "commander";
-import type { DiscoveryStrategy } from "../contracts/discovery.js";
-import { dns } from "../edges/discovery/dns.js";
-import { gossip } from "../edges/discovery/gossip.js";
-import { kubernetes } from "../edges/discovery/kubernetes.js";
-import { SimurghError } from "../runtime/errors.js";
+import { dns } from "../cluster/discovery/dns.js";
+import { gossip } from "../cluster/discovery/gossip.js";
+import { kubernetes } from "../cluster/discovery/kubernetes.js";
+import type { DiscoveryStrategy } from "../cluster/discovery/strategy.js";
+import { SimurghError } from "../shared/errors.js";
 
 /** Reads `NAME[:PORT][@SERVER,…]`. */
 function readDns(text: string): DiscoveryStrategy {

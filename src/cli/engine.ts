@@ -1,6 +1,6 @@
-import type { PubSubAdapter } from "../contracts/pubsub-adapter.js";
-import { splitAddresses, withoutCredentials } from "../edges/servers/address-list.js";
-import type { BrokerOptions } from "../edges/servers/broker-options.js";
+import { splitAddresses, withoutCredentials } from "../adapters/shared/address-list.js";
+import type { BrokerOptions } from "../adapters/shared/broker-options.js";
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
 import { variables } from "./fleet/messages.js";
 
 export type EngineChoice = "mesh" | BrokerChoice;
@@ -42,21 +42,21 @@ type CreateEngine = (
 /** Loads an engine and its npm package, which is optional. Rejects with `engine_not_installed`. */
 export async function loadEngine(choice: BrokerChoice): Promise<CreateEngine> {
   if (choice === "nats") {
-    const { loadNats } = await import("../edges/nats/connection/nats-driver.js");
-    const { nats } = await import("../edges/nats/nats-engine.js");
+    const { loadNats } = await import("../adapters/nats/connection/nats-driver.js");
+    const { nats } = await import("../adapters/nats/nats-engine.js");
     await loadNats();
     return (url, options) => nats({ servers: splitAddresses(url), ...options });
   }
 
   if (choice === "postgres") {
-    const { loadPg } = await import("../edges/postgres/connection/client.js");
-    const { postgresEngine } = await import("../edges/postgres/postgres-engine.js");
+    const { loadPg } = await import("../adapters/postgres/connection/client.js");
+    const { postgresEngine } = await import("../adapters/postgres/postgres-engine.js");
     await loadPg();
     return (url, options) => postgresEngine({ url, createTables: true, ...options });
   }
 
-  const { loadRedis } = await import("../edges/redis/connection/redis-package.js");
-  const { redis } = await import("../edges/redis/redis-engine.js");
+  const { loadRedis } = await import("../adapters/redis/connection/redis-package.js");
+  const { redis } = await import("../adapters/redis/redis-engine.js");
   await loadRedis();
   return (url, options) => redis({ url: splitAddresses(url), client: redisClientOptions(url), ...options });
 }

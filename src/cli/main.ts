@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from "commander";
-import { flushOutput, writeErr } from "../edges/system/output.js";
-import { build } from "../edges/system/process-metrics.js";
-import { SimurghError, stackOf } from "../runtime/errors.js";
+import { SimurghError, stackOf } from "../shared/errors.js";
+import { flushOutput, writeErr } from "../system/output.js";
+import { build } from "../system/process-metrics.js";
 import { createPrinter } from "./support/printer.js";
 import { limitYoungGeneration } from "./support/young-generation.js";
 

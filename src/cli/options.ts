@@ -1,22 +1,15 @@
 import { readFile } from "node:fs/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { AutoscalePolicy } from "../core/autoscale/policy.js";
-import { readPolicy } from "../core/autoscale/read-policy.js";
-import { isNodeName } from "../core/cluster/node-address.js";
-import {
-  encodingOf,
-  findName,
-  plainJson,
-  type Reading,
-  readDuration,
-  readNumber,
-} from "../core/shared/input.js";
-import { isRecord } from "../core/shared/json.js";
-import { brokerPrefix, isBrokerPrefix } from "../edges/servers/broker-options.js";
-import { DEFAULT_STORE_FOLDER } from "../edges/stores/files/file-store.js";
-import { type LogFormat, type LogLevel, lineLogger } from "../edges/system/logger.js";
-import { MEMORY_VARIABLE } from "../edges/system/memory.js";
-import { SimurghError } from "../runtime/errors.js";
+import { DEFAULT_STORE_FOLDER } from "../adapters/files/file-store.js";
+import { brokerPrefix, isBrokerPrefix } from "../adapters/shared/broker-options.js";
+import type { AutoscalePolicy } from "../cluster/autoscale/policy.js";
+import { readPolicy } from "../cluster/autoscale/read-policy.js";
+import { isNodeName } from "../cluster/node-address.js";
+import { SimurghError } from "../shared/errors.js";
+import { encodingOf, findName, plainJson, type Reading, readDuration, readNumber } from "../shared/input.js";
+import { isRecord } from "../shared/json.js";
+import { type LogFormat, type LogLevel, lineLogger } from "../system/logger.js";
+import { MEMORY_VARIABLE } from "../system/memory.js";
 import { nodesMax } from "./control/messages.js";
 import { brokerNeeds, type EngineChoice } from "./engine.js";
 import { variables } from "./fleet/messages.js";

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Store } from "../contracts/store.js";
-import { natsStore } from "../edges/nats/store/nats-store.js";
-import { defaultSchema } from "../edges/postgres/install-sql.js";
-import { postgresStore } from "../edges/postgres/store/postgres-store.js";
-import { redisStore } from "../edges/redis/store/redis-store.js";
-import { withoutQuotes } from "../edges/servers/address-list.js";
-import { DEFAULT_STORE_FOLDER, fileStore } from "../edges/stores/files/file-store.js";
-import { memoryStore } from "../edges/stores/memory.js";
+import { DEFAULT_STORE_FOLDER, fileStore } from "../adapters/files/file-store.js";
+import { memoryStore } from "../adapters/memory/memory-store.js";
+import { natsStore } from "../adapters/nats/store/nats-store.js";
+import { defaultSchema } from "../adapters/postgres/install-sql.js";
+import { postgresStore } from "../adapters/postgres/store/postgres-store.js";
+import { redisStore } from "../adapters/redis/store/redis-store.js";
+import { withoutQuotes } from "../adapters/shared/address-list.js";
+import type { Store } from "../rooms/store.js";
 import { brokerUrl, redisClientOptions } from "./engine.js";
 import { variables } from "./fleet/messages.js";
 

@@ -1,4 +1,4 @@
-import type { Json } from "../core/shared/json.js";
+import type { Json } from "../shared/json.js";
 import { ChannelError } from "./errors.js";
 import { noticeEvent } from "./history.js";
 import { add, Listeners, safely } from "./listeners.js";

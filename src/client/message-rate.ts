@@ -1,4 +1,4 @@
-import { TokenBucket, unlimited } from "../core/limits/token-bucket.js";
+import { TokenBucket, unlimited } from "../limits/token-bucket.js";
 
 /** What a server tells of its limits in the reply to the first heartbeat. A missing limit does not exist. */
 export interface ServerLimits {

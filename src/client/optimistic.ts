@@ -1,5 +1,5 @@
-import { isList } from "../core/rooms/changes.js";
-import type { Json } from "../core/shared/json.js";
+import { isList } from "../rooms/state/changes.js";
+import type { Json } from "../shared/json.js";
 import type { Push } from "./pushes.js";
 
 /** The option `optimistic` of a push. In JavaScript, it may return nothing. */

@@ -1,4 +1,4 @@
-import { OPTIMISTIC_SUFFIX } from "../core/protocol/room.js";
+import { OPTIMISTIC_SUFFIX } from "../channels/protocol/room.js";
 import { ChannelError } from "./errors.js";
 import { MessageRate } from "./message-rate.js";
 import type { PushOptions } from "./options.js";

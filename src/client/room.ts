@@ -1,8 +1,8 @@
-import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../core/protocol/room.js";
-import { applyChanges } from "../core/rooms/changes.js";
-import { keepEqualParts } from "../core/rooms/equal-parts.js";
-import { deepFreeze } from "../core/rooms/plain-json.js";
-import type { Json } from "../core/shared/json.js";
+import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../channels/protocol/room.js";
+import { applyChanges } from "../rooms/state/changes.js";
+import { keepEqualParts } from "../rooms/state/equal-parts.js";
+import { deepFreeze } from "../rooms/state/plain-json.js";
+import type { Json } from "../shared/json.js";
 import { OptimisticChanges, type Updater } from "./optimistic.js";
 import type { PushObserver } from "./pushes.js";
 import type { ServerFeatures } from "./server-features.js";

@@ -1,4 +1,4 @@
-import { phx } from "../core/protocol/message.js";
+import { phx } from "../channels/protocol/message.js";
 import { Connection, type ConnectionOwner } from "./connection.js";
 import { Inbox } from "./inbox.js";
 import { register } from "./instances.js";

@@ -1,4 +1,4 @@
-import { phx } from "../core/protocol/message.js";
+import { phx } from "../channels/protocol/message.js";
 import { ChannelError } from "./errors.js";
 import type { Push, PushTopic } from "./pushes.js";
 import { isTemporary } from "./refusals.js";

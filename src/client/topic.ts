@@ -1,11 +1,11 @@
-import { phx } from "../core/protocol/message.js";
+import { phx } from "../channels/protocol/message.js";
 import {
   REJOIN_PARAM,
   REJOIN_PUSHES_MAX,
   ROOM_ENDED_CLOSE,
   type RoomRejoin,
   roomEvents,
-} from "../core/protocol/room.js";
+} from "../channels/protocol/room.js";
 import { Backoff } from "./backoff.js";
 import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";

@@ -1,5 +1,5 @@
-import type { PatternOf, ChannelsOf as SocketChannels } from "../runtime/session/channel-contract.js";
-import type { PushTypes } from "../runtime/session/channel-definition.js";
+import type { PatternOf, ChannelsOf as SocketChannels } from "../channels/channel-contract.js";
+import type { PushTypes } from "../channels/channel-definition.js";
 
 /** What a handler of another server takes. */
 type TakenBy<Handler> = Handler extends (payload: infer Payload) => unknown ? Payload : undefined;

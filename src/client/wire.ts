@@ -1,5 +1,5 @@
-import { isTooDeep, nestingMax } from "../core/protocol/json-depth.js";
-import { phx } from "../core/protocol/message.js";
+import { isTooDeep, nestingMax } from "../channels/protocol/json-depth.js";
+import { phx } from "../channels/protocol/message.js";
 import { toBytes, toText } from "./text.js";
 
 /** A message of the server. */

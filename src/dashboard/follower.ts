@@ -1,9 +1,9 @@
-import type { Frame, FrameBatch } from "../contracts/frame.js";
-import { closeCodes } from "../core/protocol/close-codes.js";
-import { decodeV1, decodeV2 } from "../core/protocol/json.js";
-import type { BroadcastEvent } from "../runtime/delivery/broadcast.js";
-import type { EndpointCore } from "../runtime/endpoint.js";
-import type { AttachedSession, SessionAttachment } from "../runtime/session/attachment.js";
+import type { AttachedSession, SessionAttachment } from "../channels/attachment.js";
+import type { BroadcastEvent } from "../channels/delivery/broadcast.js";
+import type { Frame, FrameBatch } from "../channels/frame.js";
+import { closeCodes } from "../channels/protocol/close-codes.js";
+import { decodeV1, decodeV2 } from "../channels/protocol/json.js";
+import type { EndpointCore } from "../endpoint/endpoint.js";
 import type { FollowParams, FrameLine, FrameLines } from "./protocol.js";
 
 /** A request to follow. It is repeated every second. */

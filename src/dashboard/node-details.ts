@@ -1,9 +1,9 @@
-import { build } from "../edges/system/process-metrics.js";
-import { clientsBehind } from "../runtime/clients-behind.js";
-import { isReserved } from "../runtime/delivery/reserved-names.js";
-import type { EndpointCore } from "../runtime/endpoint.js";
-import type { CountBy } from "../runtime/metrics/count-by.js";
-import type { RoomStats } from "../runtime/rooms/node-rooms.js";
+import { isReserved } from "../channels/delivery/reserved-names.js";
+import type { EndpointCore } from "../endpoint/endpoint.js";
+import { clientsBehind } from "../metrics/clients-behind.js";
+import type { CountBy } from "../metrics/count-by.js";
+import type { RoomStats } from "../rooms/node-rooms.js";
+import { build } from "../system/process-metrics.js";
 import {
   type BlockingHandler,
   type BusyTopic,

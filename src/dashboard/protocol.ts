@@ -1,5 +1,5 @@
 /** What the page of the dashboard and its server tell each other. It is part of both, so it imports only types. */
-import type { NodeReport } from "../core/cluster/node-report.js";
+import type { NodeReport } from "../cluster/node-report.js";
 
 /** The topic that every open dashboard joins. */
 export const VIEW_TOPIC = "phx_dashboard:view";

@@ -1,9 +1,9 @@
-import type { Clock } from "../contracts/clock.js";
-import { endedTopicOf } from "../core/rooms/last-task-names.js";
-import { textHash } from "../core/shared/text-hash.js";
-import { sizeOf } from "../runtime/rooms/commit/state-size.js";
-import type { NodeRooms } from "../runtime/rooms/node-rooms.js";
-import type { Upkeep } from "../runtime/rooms/upkeep.js";
+import { endedTopicOf } from "../rooms/jobs/last-task-names.js";
+import type { NodeRooms } from "../rooms/node-rooms.js";
+import { sizeOf } from "../rooms/state/state-size.js";
+import type { Upkeep } from "../rooms/upkeep.js";
+import type { Clock } from "../shared/clock.js";
+import { textHash } from "../shared/text-hash.js";
 import { LISTED_ROOMS_MAX, type RankedRoom, type RoomsInUse } from "./protocol.js";
 
 const HASHES_MAX = 500;

@@ -1,8 +1,8 @@
-import type { Revocation } from "../runtime/auth/auth-options.js";
-import type { HistoryPage } from "../runtime/history/node-history.js";
-import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../runtime/session/channel-contract.js";
-import type { CheckedTopic, TopicsOf } from "../runtime/session/checked-topic.js";
-import type { CallOptions, RoomHandle } from "../runtime/session/room-types.js";
+import type { Revocation } from "../auth/auth-options.js";
+import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel-contract.js";
+import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
+import type { HistoryPage } from "../history/node-history.js";
+import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { PublishError } from "./publish-error.js";
 import { type PublisherOptions, type RequestOptions, requester } from "./requests.js";
 

@@ -1,4 +1,4 @@
-import { readRecord } from "../core/shared/json.js";
+import { readRecord } from "../shared/json.js";
 import { PublishError } from "./publish-error.js";
 
 /** Options of `createPublisher`. */

@@ -1,3 +1,4 @@
+import { type RoomStatePayload, roomEvents } from "../channels/protocol/room.js";
 import type {
   ChannelAt,
   JoinArguments,
@@ -10,8 +11,7 @@ import type {
   StateOf,
   TopicOf,
 } from "../client/types.js";
-import { type RoomStatePayload, roomEvents } from "../core/protocol/room.js";
-import type { Presences } from "../runtime/presence/presence-types.js";
+import type { Presences } from "../presence/presence-types.js";
 import type { CloseFrame, Connection } from "./connection.js";
 
 /** A connection, join or push that the server has refused. */

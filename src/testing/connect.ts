@@ -1,10 +1,10 @@
-import { pathOf } from "../core/socket/path.js";
-import type { EndpointCore } from "../runtime/endpoint.js";
-import { connect as decide } from "../runtime/handshake/connect.js";
-import type { Handshake } from "../runtime/handshake/connect-request.js";
-import { TOKEN_PREFIX } from "../runtime/handshake/connect-token.js";
-import type { Mount } from "../runtime/mount.js";
-import type { PushTypes } from "../runtime/session/channel-definition.js";
+import type { PushTypes } from "../channels/channel-definition.js";
+import type { EndpointCore } from "../endpoint/endpoint.js";
+import { pathOf } from "../shared/request-path.js";
+import { connect as decide } from "../sockets/connect.js";
+import type { Handshake } from "../sockets/connect-request.js";
+import { TOKEN_PREFIX } from "../sockets/connect-token.js";
+import type { Mount } from "../sockets/mount.js";
 import { createClient, RefusedError, type TestClient } from "./client.js";
 import { Connection, turn } from "./connection.js";
 import { TestedEndpoint } from "./tested-endpoint.js";

@@ -1,12 +1,12 @@
+import type { Frame, FrameBatch } from "../channels/frame.js";
+import { roomEvents } from "../channels/protocol/room.js";
+import type { Session } from "../channels/session.js";
+import type { Sink } from "../channels/transport.js";
 import { bytesOf, decode, encode, type ServerMessage } from "../client/wire.js";
-import type { Frame, FrameBatch } from "../contracts/frame.js";
-import type { Sink } from "../contracts/transport.js";
-import { roomEvents } from "../core/protocol/room.js";
-import type { EndpointCore } from "../runtime/endpoint.js";
-import { openSession } from "../runtime/handshake/connect.js";
-import type { AcceptedConnect } from "../runtime/handshake/connect-decision.js";
-import type { Mount } from "../runtime/mount.js";
-import type { Session } from "../runtime/session/session.js";
+import type { EndpointCore } from "../endpoint/endpoint.js";
+import { openSession } from "../sockets/connect.js";
+import type { AcceptedConnect } from "../sockets/connect-decision.js";
+import type { Mount } from "../sockets/mount.js";
 
 // Fake timers of a test runner may replace the global function later.
 const { setImmediate } = globalThis;

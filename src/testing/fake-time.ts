@@ -1,6 +1,6 @@
-import type { Cancel } from "../contracts/clock.js";
-import { SessionAuth } from "../runtime/auth/session-auth.js";
-import type { EndpointCore } from "../runtime/endpoint.js";
+import { SessionAuth } from "../auth/session-auth.js";
+import type { EndpointCore } from "../endpoint/endpoint.js";
+import type { Cancel } from "../shared/clock.js";
 
 /** After each call of a test client, periodic work keeps its usual pace for this time. */
 const AWAKE_MS = 60_000;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { HistoryListener, HistoryStore } from "../contracts/history-store.js";
-import type { KeptMessage } from "../core/history/host.js";
-import type { HistoryLimits } from "../core/history/limits.js";
-import type { Resumed } from "../core/history/replay.js";
+import type { KeptMessage } from "../history/replicated/host.js";
+import type { Resumed } from "../history/replicated/replay.js";
+import type { HistoryListener, HistoryStore } from "../history/store.js";
+import type { HistoryLimits } from "../options/history-limits.js";
 
 /** Creates the stores of a new cluster: one node for each listener. */
 export type CreateHistoryStores = (

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RoomStore, RoomWrite } from "../contracts/store.js";
+import type { RoomStore, RoomWrite } from "../rooms/store.js";
 import { assertCurrent, assertInLog, type Check, commit, nextWrite, ROOM } from "./room-store-steps.js";
 
 /** Pages may be empty, as in a database with much other data. A list with more pages counts as endless. */

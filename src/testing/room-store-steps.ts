@@ -1,7 +1,7 @@
 /** What the cases of `roomStoreCases` share. */
 
 import assert from "node:assert/strict";
-import type { RoomStore, RoomWrite } from "../contracts/store.js";
+import type { RoomStore, RoomWrite } from "../rooms/store.js";
 
 /** One case, with two nodes on an empty store. */
 export type Check = (first: RoomStore, second: RoomStore) => Promise<void>;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RoomStore, RoomWrite } from "../contracts/store.js";
+import type { RoomStore, RoomWrite } from "../rooms/store.js";
 import { operatorChecks } from "./room-store-operators.js";
 import { assertCurrent, assertInLog, type Check, commit, nextWrite, ROOM } from "./room-store-steps.js";
 

@@ -1,5 +1,5 @@
-import { EndpointCore } from "../runtime/endpoint.js";
-import type { Mount } from "../runtime/mount.js";
+import { EndpointCore } from "../endpoint/endpoint.js";
+import type { Mount } from "../sockets/mount.js";
 import { whenQuiet } from "./connection.js";
 import { FakeTime } from "./fake-time.js";
 

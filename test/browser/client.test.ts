@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { channel, createEndpoint, type Endpoint, socket } from "simurgh";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { type Browser, startBrowser } from "../support/browser.js";
 import { freePort } from "../support/http.js";
 import { requireChromium } from "../support/servers.js";

@@ -5,7 +5,7 @@ import { build, type Plugin } from "esbuild";
 import { compile } from "svelte/compiler";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { compileScript, parse } from "vue/compiler-sfc";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { checkRoom } from "../frameworks/checks.mjs";
 import { createRooms } from "../frameworks/project/servers/endpoint.mjs";
 import { startBrowser } from "../support/browser.js";

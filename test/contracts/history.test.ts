@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { HistoryStore } from "../../src/contracts/history-store.js";
-import { local } from "../../src/edges/pubsub/local.js";
+import { local } from "../../src/adapters/memory/local-engine.js";
+import type { HistoryStore } from "../../src/history/store.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../src/testing/index.js";
 import { storesOf } from "../support/history-stores.js";
 import { startCluster } from "../support/mesh-node.js";

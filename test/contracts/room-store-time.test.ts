@@ -4,7 +4,7 @@ import { readdirSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { Clock } from "../../src/contracts/clock.js";
+import type { Clock } from "../../src/shared/clock.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { systemParts } from "../support/pubsub-engines.js";
 import { clockAheadBy, newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { identifyRequest, Repeats } from "../../src/edges/api/repeats.js";
-import type { PubSub } from "../../src/runtime/delivery/pubsub.js";
+import type { PubSub } from "../../src/channels/delivery/pubsub.js";
+import { identifyRequest, Repeats } from "../../src/http-api/repeats.js";
 
 const body = new Uint8Array();
 const ofUser = (user: string, n: number) => identifyRequest({ kind: "user", user }, `${n}`, "/", body);

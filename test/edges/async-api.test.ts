@@ -4,9 +4,9 @@ import { Ajv } from "ajv";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { asyncApi } from "../../src/cli/schema/async-api.js";
-import { diff } from "../../src/core/rooms/diff.js";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { type AnySocket, channel, createEndpoint, socket } from "../../src/index.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
+import { diff } from "../../src/rooms/state/diff.js";
 
 // Without `meta: false`, Ajv adds the draft 7 schema a second time. The specification contains it.
 const isAsyncApi = new Ajv({

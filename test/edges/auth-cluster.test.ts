@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { connectChannels, replyFrame } from "../support/channel-client.js";
 import type { PubSubEngineUnderTest } from "../support/contract/pubsub-env.js";

@@ -4,8 +4,8 @@ import {
   type EmbeddedBalancerOptions,
   embeddedBalancer,
 } from "../../src/cli/balancer/embedded/embedded-balancer.js";
-import type { Address } from "../../src/contracts/network.js";
-import { lineLogger, silentLogger } from "../../src/edges/system/logger.js";
+import type { Address } from "../../src/cluster/network.js";
+import { lineLogger, silentLogger } from "../../src/system/logger.js";
 import { startBackend } from "../support/backend.js";
 import { balancerCases } from "../support/balancer/balancer-cases.js";
 import { startBalancer } from "../support/balancer/fixture.js";

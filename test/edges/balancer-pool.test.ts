@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import type { ServerState } from "../../src/cli/balancer/balancer.js";
 import { Pool } from "../../src/cli/balancer/embedded/pool.js";
-import { type ProbeAnswer, type ProbeFailure, startTimeout } from "../../src/edges/system/probe.js";
+import { type ProbeAnswer, type ProbeFailure, startTimeout } from "../../src/system/probe.js";
 import { statusOf } from "../support/balancer/status.js";
 import { turn } from "../support/node.js";
 

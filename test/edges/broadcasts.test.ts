@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { EndpointOptions } from "../../src/endpoint-types.js";
-import { stop } from "../../src/runtime/result.js";
-import { type AnyChannel, channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { type AnyChannel, channel } from "../../src/channels/channel-definition.js";
+import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
+import { stop } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { closeFrame, connectChannels } from "../support/channel-client.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { memoryEngine } from "../support/memory-engine.js";

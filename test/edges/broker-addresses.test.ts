@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { splitAddresses, withoutCredentials } from "../../src/adapters/shared/address-list.js";
 import { describeEngine, loadEngine } from "../../src/cli/engine.js";
-import { splitAddresses, withoutCredentials } from "../../src/edges/servers/address-list.js";
 
 afterEach(() => void vi.unstubAllEnvs());
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { SimurghError } from "../../src/runtime/errors.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import { brokerNode } from "../support/broker-node.js";
 import type { FakeLink } from "../support/fake-broker.js";
 

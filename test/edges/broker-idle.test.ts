@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
-import { BrokerEngine } from "../../src/edges/pubsub/broker/engine.js";
-import { resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { BrokerEngine } from "../../src/adapters/broker/engine.js";
+import { resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
 import { presence, socket } from "../../src/index.js";
 import { brokerNode } from "../support/broker-node.js";
 import { FakeDriver } from "../support/fake-broker.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { SimurghError } from "../../src/runtime/errors.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import { brokerNode, turn } from "../support/broker-node.js";
 
 const fault = (reason: string) => new SimurghError("engine_unreachable", reason);

@@ -1,16 +1,20 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { clientOptionsOf, parseServer } from "../../src/edges/nats/connection/nats-driver.js";
-import { nats } from "../../src/edges/nats/nats-engine.js";
-import { decodeBatch, encodeBatch } from "../../src/edges/postgres/engine/batch.js";
-import { connectClient } from "../../src/edges/redis/connection/redis-client.js";
-import { isRefusedCommand } from "../../src/edges/redis/connection/redis-errors.js";
-import { createPublisherId } from "../../src/edges/redis/connection/redis-link.js";
-import { loadRedis, redisPackage } from "../../src/edges/redis/connection/redis-package.js";
-import { redis } from "../../src/edges/redis/redis-engine.js";
-import { brokerLimits, brokerTiming, resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
-import { topicNames } from "../../src/edges/servers/topic-names.js";
+import { clientOptionsOf, parseServer } from "../../src/adapters/nats/connection/nats-driver.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
+import { decodeBatch, encodeBatch } from "../../src/adapters/postgres/engine/batch.js";
+import { connectClient } from "../../src/adapters/redis/connection/redis-client.js";
+import { isRefusedCommand } from "../../src/adapters/redis/connection/redis-errors.js";
+import { createPublisherId } from "../../src/adapters/redis/connection/redis-link.js";
+import { loadRedis, redisPackage } from "../../src/adapters/redis/connection/redis-package.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
+import {
+  brokerLimits,
+  brokerTiming,
+  resolveBrokerOptions,
+} from "../../src/adapters/shared/broker-options.js";
+import { topicNames } from "../../src/adapters/shared/topic-names.js";
 import { systemParts } from "../support/pubsub-engines.js";
 
 const nameOf = topicNames("simurgh", ".");

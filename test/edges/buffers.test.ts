@@ -1,9 +1,9 @@
 import { connect, type Socket } from "node:net";
 import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { startPolling } from "../support/poll-client.js";

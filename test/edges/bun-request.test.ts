@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { BunRequest } from "../../src/edges/transports/bun/request.js";
+import { BunRequest } from "../../src/transports/bun/request.js";
 
 test.each([
   ["GET", [0]],

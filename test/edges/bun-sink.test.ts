@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { Frame } from "../../src/contracts/frame.js";
-import type { BunSocket } from "../../src/edges/transports/bun/api.js";
-import { BunSink } from "../../src/edges/transports/bun/sink.js";
-import { Batch, EncodedFrame } from "../../src/runtime/delivery/frame.js";
+import { Batch, EncodedFrame } from "../../src/channels/delivery/encoded-frame.js";
+import type { Frame } from "../../src/channels/frame.js";
+import type { BunSocket } from "../../src/transports/bun/api.js";
+import { BunSink } from "../../src/transports/bun/sink.js";
 
 /** Creates a sink on a fake Bun socket that writes up to `capacity` bytes at once, and queues the rest. */
 function connect(capacity = Number.POSITIVE_INFINITY, frameBytesMax = 10_000_000, compress = false) {

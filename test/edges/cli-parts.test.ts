@@ -6,7 +6,7 @@ import { readBounds } from "../../src/cli/options.js";
 import { detailTables, listTable } from "../../src/cli/rooms/room-tables.js";
 import { createBackoff } from "../../src/cli/support/backoff.js";
 import { freePorts, tryBind } from "../../src/cli/support/ports.js";
-import { lineWriter } from "../../src/edges/system/output.js";
+import { lineWriter } from "../../src/system/output.js";
 import { until } from "../support/wait.js";
 
 describe("the delay before a restart", () => {

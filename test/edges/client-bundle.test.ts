@@ -28,11 +28,14 @@ it("simurgh/client is at most 12 % larger than the client of Socket.IO", async (
   expect(ours.bytes).toBeLessThan(theirs.bytes * 1.12);
 });
 
+/** The client itself, and what it shares with the server. */
+const clientCode = /^src\/(client|react|shared|channels\/protocol|rooms\/state|limits\/token-bucket)\b/;
+
 it.each(["client", "react"])(
   "simurgh/%s contains no code of the server or of other packages",
   async (entry) => {
     const { inputs } = await bundle(`src/${entry}.ts`);
     expect(inputs).toContain(`src/${entry}.ts`);
-    expect(inputs.filter((path) => !/^src\/(client|bindings|react|core)\b/.test(path))).toEqual([]);
+    expect(inputs.filter((path) => !clientCode.test(path))).toEqual([]);
   },
 );

@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { connectChannels } from "../support/channel-client.js";
 import { useEndpoints } from "../support/endpoints.js";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Endpoint } from "simurgh";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createConformanceServer } from "../../examples/conformance/src/server.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { memoryEngine } from "../support/memory-engine.js";
 import { until } from "../support/wait.js";
 import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../support/wire-client.js";

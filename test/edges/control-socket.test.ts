@@ -12,7 +12,7 @@ import {
   removeFleetFolder,
 } from "../../src/cli/control/folder.js";
 import { type ControlServer, startControl } from "../../src/cli/control/server.js";
-import { SimurghError } from "../../src/runtime/errors.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import { freePort } from "../support/http.js";
 import { until } from "../support/wait.js";
 

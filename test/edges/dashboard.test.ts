@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
+import { channel } from "../../src/channels/channel-definition.js";
 import { DASHBOARD_PATH } from "../../src/dashboard/dashboard.js";
 import { Follower } from "../../src/dashboard/follower.js";
 import { FOLLOW_PREFIX, type FrameLines, VIEW_TOPIC } from "../../src/dashboard/protocol.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { type ChannelClient, connectChannels, replyFrame } from "../support/channel-client.js";
 import { buildDashboardPage } from "../support/dashboard-build.js";
 import { ask } from "../support/http.js";

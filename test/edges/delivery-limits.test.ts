@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { connect } from "../../src/client-node.js";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
 import { channel, type EndpointOptions, mesh, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { collect, disconnect, phoenixVariants } from "../support/phoenix-clients.js";

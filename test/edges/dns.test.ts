@@ -1,8 +1,8 @@
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { type DnsOptions, dns } from "../../src/edges/discovery/dns.js";
-import { domainOf, type KubernetesOptions, kubernetes } from "../../src/edges/discovery/kubernetes.js";
+import { type DnsOptions, dns } from "../../src/cluster/discovery/dns.js";
+import { domainOf, type KubernetesOptions, kubernetes } from "../../src/cluster/discovery/kubernetes.js";
 import { type DnsReply, DnsServer } from "../support/dns-server.js";
 import { startStrategy } from "../support/strategy.js";
 import { until } from "../support/wait.js";

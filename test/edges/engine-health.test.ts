@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { Network } from "../../src/contracts/network.js";
-import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { mesh } from "../../src/adapters/mesh/mesh.js";
+import type { Network } from "../../src/cluster/network.js";
 import { createEndpoint } from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { brokerNode } from "../support/broker-node.js";
 import { ask, freePort } from "../support/http.js";
 import { MemoryNetwork } from "../support/memory-network.js";

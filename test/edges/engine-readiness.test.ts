@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { PubSubEvent } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { ask } from "../support/http.js";

@@ -3,8 +3,8 @@ import { startAutoscaler } from "../../src/cli/fleet/autoscaler.js";
 import { type Fleet, serversOf } from "../../src/cli/fleet/fleet.js";
 import type { FleetNode } from "../../src/cli/fleet/fleet-node.js";
 import { requestHandler } from "../../src/cli/fleet/request-handler.js";
-import { policyDefaults } from "../../src/core/autoscale/policy.js";
-import type { NodeStage } from "../../src/core/cluster/node-report.js";
+import { policyDefaults } from "../../src/cluster/autoscale/policy.js";
+import type { NodeStage } from "../../src/cluster/node-report.js";
 import { noProcess } from "../support/backend.js";
 
 beforeEach(() => void vi.useFakeTimers());

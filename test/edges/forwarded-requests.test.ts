@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { ask } from "../support/http.js";
 import { RawWebSocket } from "../support/raw-websocket.js";

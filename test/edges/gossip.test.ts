@@ -1,12 +1,12 @@
 import { Socket } from "node:dgram";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import type { DiscoveredNode, DiscoveryHost } from "../../src/contracts/discovery.js";
 import {
   encodePacket,
   type GossipMessage,
   type GossipOptions,
   gossip,
-} from "../../src/edges/discovery/gossip.js";
+} from "../../src/cluster/discovery/gossip.js";
+import type { DiscoveredNode, DiscoveryHost } from "../../src/cluster/discovery/strategy.js";
 import { keepingLogger, type LogLine } from "../support/mesh-node.js";
 import { systemParts, testSecret } from "../support/pubsub-engines.js";
 import { freeUdpPort, gossipTap } from "../support/udp.js";

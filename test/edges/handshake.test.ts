@@ -1,8 +1,8 @@
 import type { RequestListener } from "node:http";
 import { describe, expect, it } from "vitest";
-import type { ConnectRequest } from "../../src/runtime/handshake/connect-request.js";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import type { ConnectRequest } from "../../src/sockets/connect-request.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { type HandshakeOptions, shakeHands } from "../support/handshake.js";
 import { ask } from "../support/http.js";

@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, it } from "vitest";
-import { type HealthServer, startHealthServer } from "../../src/edges/system/health-server.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { type HealthServer, startHealthServer } from "../../src/system/health-server.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { ask, freePort, sendRaw } from "../support/http.js";
 import { until } from "../support/wait.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
 import { type MeshAdapter, mesh } from "../../src/index.js";
 import type { Listening } from "../support/endpoints.js";
 import { useHistoryNodes } from "../support/history-nodes.js";

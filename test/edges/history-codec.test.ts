@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { NodeFrame } from "../../src/core/history/frames.js";
-import { decodeNodeFrame, encodeNodeFrame } from "../../src/edges/pubsub/history-codec.js";
+import type { NodeFrame } from "../../src/history/replicated/frames.js";
+import { decodeNodeFrame, encodeNodeFrame } from "../../src/history/replicated/history-codec.js";
 import { Prng } from "../support/prng.js";
 import { seed } from "../support/seed.js";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { HistoryStore } from "../../src/contracts/history-store.js";
+import type { HistoryStore } from "../../src/history/store.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { MemoryNetwork } from "../support/memory-network.js";
 import { type MeshNode, startNode } from "../support/mesh-node.js";

@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import { channel, createEndpoint, socket } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { connectChannels } from "../support/channel-client.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { ask } from "../support/http.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { allActions } from "../../src/edges/api/caller.js";
+import { allActions } from "../../src/http-api/caller.js";
 import { socket } from "../../src/index.js";
 import { expectDocumented } from "../support/api-document.js";
 import { useEndpoints } from "../support/endpoints.js";

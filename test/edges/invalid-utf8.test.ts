@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { decodeBinary } from "../../src/channels/delivery/binary-message.js";
 import { channel, socket } from "../../src/index.js";
-import { decodeBinary } from "../../src/runtime/delivery/binary-message.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { ask } from "../support/http.js";
 import { startPolling } from "../support/poll-client.js";

@@ -3,8 +3,8 @@ import { syncBuiltinESMExports } from "node:module";
 import zlib from "node:zlib";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { until } from "../support/wait.js";
 

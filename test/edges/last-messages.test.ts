@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
 import { channel, mesh, socket } from "../../src/index.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { useEndpoints } from "../support/endpoints.js";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { expect, it } from "vitest";
-import { answerAndClose } from "../../src/edges/transports/http-responses.js";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
+import { answerAndClose } from "../../src/transports/http-responses.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { ask, freePort, openSocket } from "../support/http.js";

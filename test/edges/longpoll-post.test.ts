@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import type { LongPollOptions } from "../../src/runtime/options/option-groups.js";
+import type { LongPollOptions } from "../../src/options/option-groups.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { replyFrame as answer, closeFrame } from "../support/channel-client.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { type AskOptions, ask } from "../support/http.js";

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { phoenixToken } from "../../src/edges/system/phoenix-token.js";
-import type { EndpointOptions } from "../../src/endpoint-types.js";
-import type { ConnectRequest } from "../../src/runtime/handshake/connect-request.js";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import type { LongPollOptions } from "../../src/runtime/options/option-groups.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
+import type { LongPollOptions } from "../../src/options/option-groups.js";
+import type { ConnectRequest } from "../../src/sockets/connect-request.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
+import { phoenixToken } from "../../src/system/phoenix-token.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { replyFrame as answer } from "../support/channel-client.js";
 import { useEndpoints } from "../support/endpoints.js";

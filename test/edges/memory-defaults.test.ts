@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
+import type { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { createEndpoint, type EndpointOptions } from "../../src/index.js";
-import type { EndpointCore } from "../../src/runtime/endpoint.js";
 
 const MIB = 1_048_576;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { type MeshNode, startCluster } from "../support/mesh-node.js";
 import { Prng } from "../support/prng.js";
 import { dialLinked, dialRaw, encodeHello, rawHello } from "../support/raw-peer.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { Handshake, refusals } from "../../src/edges/pubsub/mesh/handshake.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { Handshake, refusals } from "../../src/adapters/mesh/handshake.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
 import { testSecret } from "../support/pubsub-engines.js";
 import { dialLinked, dialRaw, encodeHello, listenRaw, rawHello } from "../support/raw-peer.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { decodeInterest, encodeInterest } from "../../src/edges/pubsub/mesh/interest-sync.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { decodeInterest, encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { freePort } from "../support/http.js";
 import { MemoryNetwork } from "../support/memory-network.js";

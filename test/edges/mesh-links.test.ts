@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { Address } from "../../src/contracts/network.js";
-import { refusals } from "../../src/edges/pubsub/mesh/handshake.js";
+import { refusals } from "../../src/adapters/mesh/handshake.js";
+import type { Address } from "../../src/cluster/network.js";
 import { freePort } from "../support/http.js";
 import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
 import { systemParts } from "../support/pubsub-engines.js";

@@ -1,22 +1,22 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { backoffMs } from "../../src/core/shared/backoff.js";
-import { createCounters } from "../../src/edges/pubsub/mesh/counters.js";
-import { FrameReader } from "../../src/edges/pubsub/mesh/frame-reader.js";
-import { decodeHello } from "../../src/edges/pubsub/mesh/handshake.js";
-import { decodeInterest, encodeInterest } from "../../src/edges/pubsub/mesh/interest-sync.js";
-import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
+import { createCounters } from "../../src/adapters/mesh/counters.js";
+import { FrameReader } from "../../src/adapters/mesh/frame-reader.js";
+import { decodeHello } from "../../src/adapters/mesh/handshake.js";
+import { decodeInterest, encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
+import { mesh } from "../../src/adapters/mesh/mesh.js";
 import {
   defaultLimits,
   defaultTiming,
   type MeshOptions,
   parsePeer,
-} from "../../src/edges/pubsub/mesh/options.js";
-import { Outbox, Turn } from "../../src/edges/pubsub/mesh/outbox.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
-import { SimurghError } from "../../src/runtime/errors.js";
+} from "../../src/adapters/mesh/options.js";
+import { Outbox, Turn } from "../../src/adapters/mesh/outbox.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
+import { backoffMs } from "../../src/shared/backoff.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import { testSecret } from "../support/pubsub-engines.js";
 import { rawHello } from "../support/raw-peer.js";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { createCounters } from "../../src/edges/pubsub/mesh/counters.js";
-import { encodeInterest } from "../../src/edges/pubsub/mesh/interest-sync.js";
-import { Outbox, Turn } from "../../src/edges/pubsub/mesh/outbox.js";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { createCounters } from "../../src/adapters/mesh/counters.js";
+import { encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
+import { Outbox, Turn } from "../../src/adapters/mesh/outbox.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { startNode } from "../support/mesh-node.js";
 import { dialLinked, type RawFrame, type RawPeer } from "../support/raw-peer.js";
 import { until } from "../support/wait.js";

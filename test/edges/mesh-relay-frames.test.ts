@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { encodeFrame, kinds } from "../../src/edges/pubsub/mesh/wire.js";
+import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { type MeshNode, startNode } from "../support/mesh-node.js";
 import { dialLinked, type RawPeer } from "../support/raw-peer.js";
 import { until } from "../support/wait.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { Link, Network } from "../../src/contracts/network.js";
-import type { MeshOptions } from "../../src/edges/pubsub/mesh/options.js";
+import type { MeshOptions } from "../../src/adapters/mesh/options.js";
+import type { Link, Network } from "../../src/cluster/network.js";
 import { MemoryNetwork } from "../support/memory-network.js";
 import { type MeshNode, startNode, untilMeshed } from "../support/mesh-node.js";
 import { until } from "../support/wait.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { Link, LinkHandler, Network } from "../../src/contracts/network.js";
-import { PeerLink } from "../../src/edges/pubsub/mesh/peer-link.js";
+import { PeerLink } from "../../src/adapters/mesh/peer-link.js";
+import type { Link, LinkHandler, Network } from "../../src/cluster/network.js";
 import { freePort } from "../support/http.js";
 import { MemoryNetwork } from "../support/memory-network.js";
 import { startNode, untilMeshed } from "../support/mesh-node.js";

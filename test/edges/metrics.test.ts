@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { closeCodes } from "../../src/core/protocol/close-codes.js";
+import { closeCodes } from "../../src/channels/protocol/close-codes.js";
 import { connectChannels, replyFrame } from "../support/channel-client.js";
 import { ask } from "../support/http.js";
 import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/metrics.js";

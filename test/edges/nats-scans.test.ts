@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { Client, StreamInfo } from "../../src/edges/nats/store/jetstream-api.js";
-import { restOfRecords, stepThroughRecords } from "../../src/edges/nats/store/record-walk.js";
-import { type ScanRequest, SubjectScan } from "../../src/edges/nats/store/subject-scan.js";
+import type { Client, StreamInfo } from "../../src/adapters/nats/store/jetstream-api.js";
+import { restOfRecords, stepThroughRecords } from "../../src/adapters/nats/store/record-walk.js";
+import { type ScanRequest, SubjectScan } from "../../src/adapters/nats/store/subject-scan.js";
 
 const LAST_SEQUENCE = 4;
 const ALL = { limit: 100, isWanted: () => true };

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { NodeClients } from "../../src/cli/fleet/node-clients.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
-import { forward } from "../../src/edges/transports/forward.js";
 import { channel, createEndpoint, socket } from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
+import { forward } from "../../src/transports/forward.js";
 import { openSocket } from "../support/http.js";
 
 /** Accepts connections without reading from them. */

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { NodeServer } from "../../src/edges/transports/node-server.js";
+import { openStores } from "../../src/endpoint/open-stores.js";
 import { createEndpoint } from "../../src/index.js";
-import { StoreAwayError } from "../../src/runtime/errors.js";
-import { openStores } from "../../src/runtime/open-stores.js";
+import { StoreAwayError } from "../../src/shared/errors.js";
+import { NodeServer } from "../../src/transports/node/node-server.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { ask, freePort } from "../support/http.js";
 import { MemoryLogger, turn } from "../support/node.js";

@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { defaultLimits } from "../../src/core/history/limits.js";
-import type { HistoryLog } from "../../src/edges/streams/history-log.js";
-import { LogHistory } from "../../src/edges/streams/log-history.js";
-import { NOTICE_WAIT_MS } from "../../src/edges/streams/notice-order.js";
-import { encodeEntry, type StreamEntry } from "../../src/edges/streams/stream-link.js";
+import type { HistoryLog } from "../../src/history/stored/history-log.js";
+import { LogHistory } from "../../src/history/stored/log-history.js";
+import { NOTICE_WAIT_MS } from "../../src/history/stored/notice-order.js";
+import { encodeEntry, type StreamEntry } from "../../src/history/stored/stream-link.js";
+import { defaultLimits } from "../../src/options/history-limits.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { systemParts } from "../support/pubsub-engines.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
 import {
   channel,
   createEndpoint,

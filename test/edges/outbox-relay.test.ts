@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { OutboxMessage } from "../../src/contracts/outbox-relay.js";
-import { Cursor } from "../../src/edges/postgres/outbox/cursor.js";
-import { postgres } from "../../src/edges/postgres/outbox/relay.js";
-import { sendBatch } from "../../src/edges/postgres/outbox/send-batch.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { Cursor } from "../../src/adapters/postgres/outbox/cursor.js";
+import { postgres } from "../../src/adapters/postgres/outbox/relay.js";
+import { sendBatch } from "../../src/adapters/postgres/outbox/send-batch.js";
+import type { OutboxMessage } from "../../src/endpoint/outbox-relay.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { deferred, until } from "../support/wait.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { shakeHands } from "../support/handshake.js";
 import { ask } from "../support/http.js";

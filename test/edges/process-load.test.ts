@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { systemLoad, watchEventLoopDelay } from "../../src/edges/system/process-load.js";
+import { systemLoad, watchEventLoopDelay } from "../../src/system/process-load.js";
 import { until } from "../support/wait.js";
 
 /** An event loop with given active and idle times. */

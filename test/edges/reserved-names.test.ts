@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
-import type { OutboxHost } from "../../src/contracts/outbox-relay.js";
 import { DASHBOARD_PATH } from "../../src/dashboard/dashboard.js";
+import type { OutboxHost } from "../../src/endpoint/outbox-relay.js";
 import { channel, createEndpoint, type Endpoint, presence, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
 import { connect } from "../../src/testing/index.js";

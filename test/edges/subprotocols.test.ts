@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { shakeHands } from "../support/handshake.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { systemClock } from "../../src/edges/system/clock.js";
-import { formatLine, lineLogger, silentLogger } from "../../src/edges/system/logger.js";
-import { systemRandom } from "../../src/edges/system/random.js";
+import { systemClock } from "../../src/system/clock.js";
+import { formatLine, lineLogger, silentLogger } from "../../src/system/logger.js";
+import { systemRandom } from "../../src/system/random.js";
 import { until } from "../support/wait.js";
 
 describe("the system clock", () => {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { Endpoint } from "../../src/endpoint-types.js";
+import type { Endpoint } from "../../src/endpoint/endpoint-types.js";
 import { channel, phoenixToken, phoenixTokenVerifier, socket } from "../../src/index.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { useEndpoints } from "../support/endpoints.js";

@@ -2,7 +2,7 @@
 
 import { channel, createEndpoint, mesh, socket } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import type { Listening } from "../support/endpoints.js";
 import { lastRelease, loadRelease, type Release } from "../support/releases.js";
 import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/two-users.js";

@@ -1,7 +1,7 @@
 import { constants, deflateRawSync } from "node:zlib";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { lineLogger } from "../../src/edges/system/logger.js";
 import { socket } from "../../src/index.js";
+import { lineLogger } from "../../src/system/logger.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { sendRaw } from "../support/http.js";
 import { frame, handshakeText, RawWebSocket } from "../support/raw-websocket.js";

@@ -1,9 +1,9 @@
 import { expect, it, vi } from "vitest";
-import { guardLogger } from "../../src/edges/system/logger.js";
-import { SimurghError } from "../../src/runtime/errors.js";
-import { presence } from "../../src/runtime/presence/presence.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { type SocketOptions, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { presence } from "../../src/presence/presence.js";
+import { SimurghError } from "../../src/shared/errors.js";
+import { type SocketOptions, socket } from "../../src/sockets/socket-definition.js";
+import { guardLogger } from "../../src/system/logger.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import {

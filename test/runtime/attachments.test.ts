@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { error, type Reply, stop } from "../../src/runtime/result.js";
-import type { ChannelAttachment } from "../../src/runtime/session/attachment.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { HandlerContext } from "../../src/runtime/session/handler-context.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { ChannelAttachment } from "../../src/channels/attachment.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { HandlerContext } from "../../src/channels/handler-context.js";
+import { error, type Reply, stop } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { heads, startNode, turn } from "../support/node.js";
 

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ProtocolFault } from "../../src/core/protocol/message.js";
-import { decodeBinary, encodeBinary } from "../../src/runtime/delivery/binary-message.js";
-import { SimurghError } from "../../src/runtime/errors.js";
+import { decodeBinary, encodeBinary } from "../../src/channels/delivery/binary-message.js";
+import { ProtocolFault } from "../../src/channels/protocol/message.js";
+import { SimurghError } from "../../src/shared/errors.js";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const fromHex = (text: string) => new Uint8Array(Buffer.from(text.replaceAll(" ", ""), "hex"));

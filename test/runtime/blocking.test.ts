@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
+import { channel } from "../../src/channels/channel-definition.js";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
-import { listMetrics } from "../../src/runtime/endpoint-metrics.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { startNode } from "../support/node.js";
 
 async function setUp() {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { SocketLimits } from "../../src/runtime/options/socket-limits.js";
-import { error, stop } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import type { ChannelContext, TerminateReason } from "../../src/runtime/session/channel-types.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { ChannelContext, TerminateReason } from "../../src/channels/channel-types.js";
+import type { SocketLimits } from "../../src/options/socket-limits.js";
+import { error, stop } from "../../src/shared/result.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { type FakeNode, heads, startNode, turn } from "../support/node.js";
 

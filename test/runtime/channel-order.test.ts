@@ -1,8 +1,8 @@
 import { createHook } from "node:async_hooks";
 import { describe, expect, it } from "vitest";
-import { reply } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { reply } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { heads, startNode, turn } from "../support/node.js";
 

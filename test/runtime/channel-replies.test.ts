@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { error, type HandlerResult, reply, stop } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import type { ChannelContext } from "../../src/runtime/session/channel-types.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { ChannelContext } from "../../src/channels/channel-types.js";
+import { error, type HandlerResult, reply, stop } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { type FakeClient, type FakeNode, heads, startNode, turn } from "../support/node.js";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { ChannelSet } from "../../src/runtime/delivery/channel-set.js";
+import { ChannelSet } from "../../src/channels/delivery/channel-set.js";
 
 it("a set of channels has the same content as a map by topic", () => {
   const step = fc.tuple(fc.boolean(), fc.constantFrom("a", "b", "c"));

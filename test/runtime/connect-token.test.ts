@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { TokenRefusal, TokenVerifier, Verification } from "../../src/contracts/token.js";
-import type { SocketAuth } from "../../src/runtime/auth/auth-options.js";
-import type { AuthenticatedRequest, Handshake } from "../../src/runtime/handshake/connect-request.js";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import type { SocketAuth } from "../../src/auth/auth-options.js";
+import type { TokenRefusal, TokenVerifier, Verification } from "../../src/auth/token.js";
+import type { AuthenticatedRequest, Handshake } from "../../src/sockets/connect-request.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
 import { handshake, startNode, tryConnect } from "../support/node.js";
 
 /** Accepts tokens that begin with "good". Refuses any other token with its text as the reason. */

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { ConnectRequest } from "../../src/runtime/handshake/connect-request.js";
-import type { MountOptions } from "../../src/runtime/mount-options.js";
-import { error } from "../../src/runtime/result.js";
-import { refuse, type SocketOptions, socket } from "../../src/runtime/socket-definition.js";
+import { error } from "../../src/shared/result.js";
+import type { ConnectRequest } from "../../src/sockets/connect-request.js";
+import type { MountOptions } from "../../src/sockets/mount-options.js";
+import { refuse, type SocketOptions, socket } from "../../src/sockets/socket-definition.js";
 import { handshake, startNode, tryConnect, turn } from "../support/node.js";
 
 type Connect = NonNullable<SocketOptions<object>["connect"]>;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { Discovery } from "../../src/runtime/discovery/discovery.js";
+import { Discovery } from "../../src/cluster/discovery/discovery.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeDiscovery } from "../support/fake-discovery.js";
 import { MemoryLogger } from "../support/node.js";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nextDrainRate } from "../../src/runtime/fleet/drain.js";
+import { nextDrainRate } from "../../src/cluster/drain.js";
 
 it.each([
   ["stays if the load of the other nodes is unknown", 400, undefined, 400],

@@ -1,10 +1,10 @@
 import { memoryStore, type Store } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { EndpointCore, type EndpointCoreOptions } from "../../src/runtime/endpoint.js";
-import { SimurghError } from "../../src/runtime/errors.js";
-import { presence } from "../../src/runtime/presence/presence.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { EndpointCore, type EndpointCoreOptions } from "../../src/endpoint/endpoint.js";
+import { presence } from "../../src/presence/presence.js";
+import { SimurghError } from "../../src/shared/errors.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";

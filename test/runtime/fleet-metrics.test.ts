@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { NodeStage } from "../../src/core/cluster/node-report.js";
-import { metricsText } from "../../src/core/metrics/text.js";
-import { fleetMetrics, sizingPolicy } from "../../src/runtime/fleet/fleet-metrics.js";
-import type { NodeStatus } from "../../src/runtime/fleet/status-message.js";
+import { fleetMetrics, sizingPolicy } from "../../src/cluster/fleet-metrics.js";
+import type { NodeStage } from "../../src/cluster/node-report.js";
+import type { NodeStatus } from "../../src/cluster/status-message.js";
+import { metricsText } from "../../src/metrics/text.js";
 
 const node = (name: string, connections: number, stage: NodeStage = "ready"): NodeStatus => ({
   name,

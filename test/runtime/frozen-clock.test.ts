@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ClusterClock } from "../../src/runtime/fleet/cluster-clock.js";
+import { ClusterClock } from "../../src/cluster/cluster-clock.js";
 import { FakeClock } from "../support/fake-clock.js";
 
 test.each([0, 60_000])("a node that is %i ms ahead keeps the cluster's time through a freeze", (aheadMs) => {

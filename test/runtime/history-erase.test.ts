@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { channel, socket } from "../../src/index.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { MemoryLogger } from "../support/node.js";

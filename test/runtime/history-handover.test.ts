@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { channel, memoryStore, type Store, socket } from "../../src/index.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeCluster } from "../support/fake-cluster.js";
 import { MemoryLogger, turn } from "../support/node.js";

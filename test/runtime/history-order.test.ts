@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { local } from "../../src/edges/pubsub/local.js";
-import { Broadcast } from "../../src/runtime/delivery/broadcast.js";
-import { stop } from "../../src/runtime/result.js";
-import { type AnyChannel, channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { local } from "../../src/adapters/memory/local-engine.js";
+import { type AnyChannel, channel } from "../../src/channels/channel-definition.js";
+import { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import { stop } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { type FakeClient, startNodeOn, turn } from "../support/node.js";
 
 type Numbered = { n: number };

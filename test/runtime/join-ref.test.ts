@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Json } from "../../src/core/shared/json.js";
-import { stop } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { Json } from "../../src/shared/json.js";
+import { stop } from "../../src/shared/result.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { heads, startNode } from "../support/node.js";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { startNode, turn } from "../support/node.js";
 
 it("a large broadcast is written in turns of about 20 ms, also to few clients", async () => {

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { openSession } from "../../src/runtime/handshake/connect.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { openSession } from "../../src/sockets/connect.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeSink } from "../support/fake-sink.js";

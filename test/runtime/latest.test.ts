@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { Frame, FrameBatch } from "../../src/contracts/frame.js";
+import { type AnyChannel, channel } from "../../src/channels/channel-definition.js";
+import type { Frame, FrameBatch } from "../../src/channels/frame.js";
+import type { Session } from "../../src/channels/session.js";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
-import { listMetrics } from "../../src/runtime/endpoint-metrics.js";
-import { connect, openSession } from "../../src/runtime/handshake/connect.js";
-import { type AnyChannel, channel } from "../../src/runtime/session/channel-definition.js";
-import type { Session } from "../../src/runtime/session/session.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
+import { connect, openSession } from "../../src/sockets/connect.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { FakeSink } from "../support/fake-sink.js";
 import { type FakeNode, handshake, startNode, turn } from "../support/node.js";
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import type { ChannelContext } from "../../src/runtime/session/channel-types.js";
-import { type ChannelEvent, type ChannelState, nextState } from "../../src/runtime/session/life-cycle.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { ChannelContext } from "../../src/channels/channel-types.js";
+import { type ChannelEvent, type ChannelState, nextState } from "../../src/channels/life-cycle.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { heads, startNode, turn } from "../support/node.js";
 

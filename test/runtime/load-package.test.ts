@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { loadPackage } from "../../src/runtime/load-package.js";
+import { loadPackage } from "../../src/shared/load-package.js";
 
 const fail = (message: string) =>
   loadPackage("redis", () => Promise.reject(Object.assign(new Error(message), { code: "MODULE_NOT_FOUND" })));

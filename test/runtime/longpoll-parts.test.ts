@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { splitBody } from "../../src/runtime/longpoll/post-body.js";
+import { splitBody } from "../../src/transports/long-poll/post-body.js";
 
 const ndjson = "application/x-ndjson";
 

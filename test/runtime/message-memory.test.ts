@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { decodeV2 } from "../../src/core/protocol/json.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { decodeV2 } from "../../src/channels/protocol/json.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { collectGarbage } from "../support/collect-garbage.js";
 import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
 import { startNode } from "../support/node.js";

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { local } from "../../src/edges/pubsub/local.js";
-import type { SocketLimits } from "../../src/runtime/options/socket-limits.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { local } from "../../src/adapters/memory/local-engine.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { SocketLimits } from "../../src/options/socket-limits.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
 import { type FakeClient, type FakeNode, startNodeOn } from "../support/node.js";

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { SignalValues } from "../../src/core/cluster/node-report.js";
-import { metricsText } from "../../src/core/metrics/text.js";
+import type { SignalValues } from "../../src/cluster/node-report.js";
+import { readStatus } from "../../src/cluster/status-message.js";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
+import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import { socket } from "../../src/index.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
-import { listMetrics } from "../../src/runtime/endpoint-metrics.js";
-import { readStatus } from "../../src/runtime/fleet/status-message.js";
+import { metricsText } from "../../src/metrics/text.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeLan } from "../support/fake-lan.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { CheckOrigin } from "../../src/runtime/handshake/check-origin.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { CheckOrigin } from "../../src/sockets/check-origin.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import { handshake, startNode, tryConnect } from "../support/node.js";
 
 const routes = socket();

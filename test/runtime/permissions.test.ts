@@ -1,10 +1,10 @@
 import { memoryStore } from "simurgh";
 import { describe, expect, it } from "vitest";
-import type { PermissionSource } from "../../src/runtime/auth/auth-options.js";
-import { SessionAuth } from "../../src/runtime/auth/session-auth.js";
-import { presence } from "../../src/runtime/presence/presence.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { PermissionSource } from "../../src/auth/auth-options.js";
+import { SessionAuth } from "../../src/auth/session-auth.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { presence } from "../../src/presence/presence.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";

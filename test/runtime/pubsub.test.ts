@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { Broadcast } from "../../src/runtime/delivery/broadcast.js";
-import { PubSub, type Subscriber } from "../../src/runtime/delivery/pubsub.js";
-import { SimurghError } from "../../src/runtime/errors.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import { PubSub, type Subscriber } from "../../src/channels/delivery/pubsub.js";
+import { SimurghError } from "../../src/shared/errors.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { FakeAdapter } from "../support/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { Dashboard } from "../../src/dashboard/dashboard.js";
+import { EndpointCore, type EndpointCoreOptions } from "../../src/endpoint/endpoint.js";
 import { channel, socket } from "../../src/index.js";
-import { EndpointCore, type EndpointCoreOptions } from "../../src/runtime/endpoint.js";
-import type { FleetOptions } from "../../src/runtime/options/option-groups.js";
+import type { FleetOptions } from "../../src/options/option-groups.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeLan } from "../support/fake-lan.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { RestingClock } from "../../src/runtime/fleet/resting-clock.js";
+import { RestingClock } from "../../src/cluster/resting-clock.js";
 import { FakeClock } from "../support/fake-clock.js";
 
 describe.each(["before", "during"])("periodic work that begins %s a rest", (when) => {

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import type { Revocation } from "../../src/runtime/auth/auth-options.js";
-import { decodeRevocations } from "../../src/runtime/auth/revocation-codec.js";
-import { Broadcast } from "../../src/runtime/delivery/broadcast.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { Revocation } from "../../src/auth/auth-options.js";
+import { decodeRevocations } from "../../src/auth/revocation-codec.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeCluster } from "../support/fake-cluster.js";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { Counters } from "../../src/runtime/counters.js";
-import { Flusher } from "../../src/runtime/delivery/flusher.js";
-import { EncodedFrame } from "../../src/runtime/delivery/frame.js";
-import { SessionWriter } from "../../src/runtime/delivery/session-writer.js";
-import { BufferBudget } from "../../src/runtime/limits/buffer-budget.js";
+import { EncodedFrame } from "../../src/channels/delivery/encoded-frame.js";
+import { Flusher } from "../../src/channels/delivery/flusher.js";
+import { SessionWriter } from "../../src/channels/delivery/session-writer.js";
+import { BufferBudget } from "../../src/limits/buffer-budget.js";
+import { Counters } from "../../src/metrics/counters.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeSink } from "../support/fake-sink.js";
 import { turn } from "../support/node.js";

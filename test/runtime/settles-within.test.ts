@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { settlesWithin } from "../../src/runtime/settles-within.js";
+import { settlesWithin } from "../../src/shared/settles-within.js";
 import { FakeClock } from "../support/fake-clock.js";
 
 it("within returns whether the promise resolved in time, and rejects if the promise rejects", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { channel } from "../../src/runtime/session/channel-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
 import { pass, useRoomCluster } from "../support/room-cluster.js";
 
 const cluster = useRoomCluster();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ThrottledLogger } from "../../src/runtime/throttled-logger.js";
+import { ThrottledLogger } from "../../src/shared/throttled-logger.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { MemoryLogger } from "../support/node.js";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { stackOf } from "../../src/runtime/errors.js";
-import { ThrottledLogger } from "../../src/runtime/throttled-logger.js";
+import { stackOf } from "../../src/shared/errors.js";
+import { ThrottledLogger } from "../../src/shared/throttled-logger.js";
 import { MemoryLogger } from "../support/node.js";
 
 /** The lines without those of the stack. */

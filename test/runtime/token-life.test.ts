@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { TokenVerifier, Verification } from "../../src/contracts/token.js";
-import type { TokenLifeOptions } from "../../src/runtime/auth/auth-options.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { TokenLifeOptions } from "../../src/auth/auth-options.js";
+import type { TokenVerifier, Verification } from "../../src/auth/token.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
 import { type FakeClient, handshake, heads, startNode, tryConnect, turn } from "../support/node.js";

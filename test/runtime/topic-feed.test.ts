@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { type FakeClient, startNode, turn } from "../support/node.js";
 

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { tracingChannel } from "node:diagnostics_channel";
 import { afterEach, describe, expect, it } from "vitest";
-import { traced, traces } from "../../src/runtime/tracing.js";
+import { traced, traces } from "../../src/metrics/tracing.js";
 
 describe("a traced call", () => {
   const channel = tracingChannel<unknown, object>("simurgh:handler");

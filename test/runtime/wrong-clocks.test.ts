@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { Revocation } from "../../src/runtime/auth/auth-options.js";
-import { Broadcast } from "../../src/runtime/delivery/broadcast.js";
-import { ClusterClock } from "../../src/runtime/fleet/cluster-clock.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import type { Revocation } from "../../src/auth/auth-options.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import { ClusterClock } from "../../src/cluster/cluster-clock.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { FakeCluster } from "../support/fake-cluster.js";

@@ -3,7 +3,7 @@ import type { Channel, Socket } from "phoenix";
 import { channel, createEndpoint, type Endpoint, socket } from "simurgh";
 import { afterEach, describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import type { AnyEvents, AssignsOf } from "../support/any-events.js";
 import { type Claims, jsonToken, jsonVerifier } from "../support/json-tokens.js";
 import { disconnect, joinTopic, outcome, phoenixVariants } from "../support/phoenix-clients.js";

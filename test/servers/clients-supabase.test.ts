@@ -3,7 +3,7 @@ import { channel, createEndpoint, type Endpoint, socket } from "simurgh";
 import { afterEach, describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { createConformanceServer } from "../../examples/conformance/src/server.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { until } from "../support/wait.js";
 
 describe("the client of Supabase", () => {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, it } from "vitest";
-import { nats } from "../../src/edges/nats/nats-engine.js";
-import { redis } from "../../src/edges/redis/redis-engine.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../src/testing/index.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { storesOf } from "../support/history-stores.js";

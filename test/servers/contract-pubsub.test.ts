@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import { nats } from "../../src/edges/nats/nats-engine.js";
-import { redis } from "../../src/edges/redis/redis-engine.js";
-import type { BrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
+import type { BrokerOptions } from "../../src/adapters/shared/broker-options.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { pubSubContract } from "../support/contract/pubsub-contract.js";
 import { startPgBouncer } from "../support/pgbouncer.js";

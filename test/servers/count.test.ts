@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { nats } from "../../src/edges/nats/nats-engine.js";
-import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
-import { redis } from "../../src/edges/redis/redis-engine.js";
+import { mesh } from "../../src/adapters/mesh/mesh.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import { startNats, startRedis } from "../support/brokers.js";
 import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { systemParts, testSecret } from "../support/pubsub-engines.js";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
-import { drainDefaults } from "../../src/runtime/options/option-groups.js";
+import { drainDefaults } from "../../src/options/option-groups.js";
 import { type Container, startContainer, statusOf } from "../support/deployment/container.js";
 import { buildImage, type Image } from "../support/deployment/image.js";
 import { ask, freePort, openSocket } from "../support/http.js";

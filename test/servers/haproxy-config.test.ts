@@ -10,7 +10,7 @@ import {
   type HaproxyBalancerOptions,
 } from "../../src/cli/balancer/haproxy/haproxy-balancer.js";
 import { ask as askHaproxy } from "../../src/cli/balancer/haproxy/runtime-socket.js";
-import { lineLogger } from "../../src/edges/system/logger.js";
+import { lineLogger } from "../../src/system/logger.js";
 import { startBackend } from "../support/backend.js";
 import { withHaproxyStatus } from "../support/balancer/haproxy-status.js";
 import { ask, freePort, openSocket } from "../support/http.js";

@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
 import * as main from "../../src/index.js";
 import { nats } from "../../src/nats.js";
 import { redis } from "../../src/redis.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { startNats, startRedis } from "../support/brokers.js";
 import { freePort } from "../support/http.js";
 import { lastRelease, loadRelease, type Release } from "../support/releases.js";

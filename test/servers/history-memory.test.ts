@@ -14,7 +14,7 @@ interface Measured {
 
 async function measure(topics: number, messages: number, nodeBytes: number): Promise<Measured> {
   const program = startProgram(process.execPath, ["--expose-gc", fixture("history-memory.mjs")], {
-    STORE: pathToFileURL(`${root}/dist/edges/pubsub/memory-history.js`).href,
+    STORE: pathToFileURL(`${root}/dist/history/replicated/memory-history.js`).href,
     TOPICS: String(topics),
     MESSAGES: String(messages),
     NODE_BYTES: String(nodeBytes),

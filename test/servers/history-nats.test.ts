@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nats } from "../../src/edges/nats/nats-engine.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
 import { startNats } from "../support/brokers.js";
 import { startFleet } from "../support/fleet.js";
 import { useHistoryNodes } from "../support/history-nodes.js";

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { createClient } from "redis";
 import { describe, expect, test } from "vitest";
-import { redis } from "../../src/edges/redis/redis-engine.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
 import { channel, socket } from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { type Broker, startRedis } from "../support/brokers.js";
 import { type Listening, useEndpoints } from "../support/endpoints.js";
 import { useHistoryNodes } from "../support/history-nodes.js";

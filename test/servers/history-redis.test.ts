@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { redis } from "../../src/edges/redis/redis-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
 import { channel, socket } from "../../src/index.js";
 import { type Broker, startRedis } from "../support/brokers.js";
 import { useEndpoints } from "../support/endpoints.js";

@@ -1,7 +1,7 @@
 import net from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Certificates, type MeshTls } from "../../src/edges/pubsub/mesh/certificates.js";
-import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
+import { Certificates, type MeshTls } from "../../src/adapters/mesh/certificates.js";
+import { mesh } from "../../src/adapters/mesh/mesh.js";
 import { Authority } from "../support/certificates.js";
 import { keepingLogger, type LogLine, startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
 import { testSecret } from "../support/pubsub-engines.js";

@@ -1,5 +1,5 @@
 import { describe } from "vitest";
-import { nats } from "../../src/edges/nats/nats-engine.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
 import { brokerCases } from "../support/broker-cases.js";
 import { startNats } from "../support/brokers.js";
 import { requireServer } from "../support/servers.js";

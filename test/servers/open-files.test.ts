@@ -70,7 +70,7 @@ describe.skipIf(namespaces.missing)("with a DNS server that does not answer", ()
       import { createSocket } from "node:dgram";
       import { once } from "node:events";
       import { connect, createServer } from "node:net";
-      import { openFilesForClients } from ${JSON.stringify(join(main, "../../edges/system/open-files.js"))};
+      import { openFilesForClients } from ${JSON.stringify(join(main, "../../system/open-files.js"))};
       let queries = 0;
       const dns = createSocket("udp4", () => queries++).bind(53, "127.0.0.1");
       const server = createServer().listen(0, "127.0.0.1");

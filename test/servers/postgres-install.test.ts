@@ -1,6 +1,6 @@
 import { broadcast, installSql } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { useOutboxNodes } from "../support/outbox-nodes.js";
 import { psql, startPostgres } from "../support/postgres.js";
 import { moduleOf, readStored, releasesWithStores } from "../support/releases.js";

@@ -1,7 +1,7 @@
 import { postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Pool } from "../../src/edges/postgres/connection/pool.js";
-import { systemClock } from "../../src/edges/system/clock.js";
+import { Pool } from "../../src/adapters/postgres/connection/pool.js";
+import { systemClock } from "../../src/system/clock.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { createDatabase, startPostgres, urlOf } from "../support/postgres.js";
 import { openRooms, writeAfter } from "../support/room-stores.js";

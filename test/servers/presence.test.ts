@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { nats } from "../../src/edges/nats/nats-engine.js";
-import { redis } from "../../src/edges/redis/redis-engine.js";
+import { nats } from "../../src/adapters/nats/nats-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import { engineAt, startPostgresBroker } from "../support/postgres-broker.js";
 import { usePresenceWorlds } from "../support/presence-cases.js";

@@ -1,5 +1,5 @@
 import { describe } from "vitest";
-import { redis } from "../../src/edges/redis/redis-engine.js";
+import { redis } from "../../src/adapters/redis/redis-engine.js";
 import { brokerCases } from "../support/broker-cases.js";
 import { startRedis } from "../support/brokers.js";
 import { requireServer } from "../support/servers.js";

@@ -1,7 +1,7 @@
 import { pathToFileURL } from "node:url";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { fixture } from "../support/program.js";
 import { loadRelease, type Release, releases, startRelease } from "../support/releases.js";
 import { until } from "../support/wait.js";

@@ -2,7 +2,7 @@ import { pathToFileURL } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
 import * as thisClient from "../../src/client.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { freePort } from "../support/http.js";
 import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";

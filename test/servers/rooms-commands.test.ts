@@ -2,7 +2,7 @@ import { chownSync, readdirSync, readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { type LastingStore, lastingStores } from "../support/lasting-stores.js";
 import { psql } from "../support/postgres.js";
 import { runSimurgh } from "../support/program.js";

@@ -2,8 +2,8 @@
 
 import type { Store } from "simurgh";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import type { Clock } from "../../src/contracts/clock.js";
-import { defaultLimits } from "../../src/core/history/limits.js";
+import { defaultLimits } from "../../src/options/history-limits.js";
+import type { Clock } from "../../src/shared/clock.js";
 import { askJetStream, startJetStream } from "../support/jetstream.js";
 import { lasting } from "../support/lasting.js";
 import { systemParts } from "../support/pubsub-engines.js";

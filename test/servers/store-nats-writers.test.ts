@@ -3,7 +3,7 @@
 import type { HistoryStore } from "simurgh";
 import { natsStore } from "simurgh/nats";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { defaultLimits, type HistoryLimits } from "../../src/core/history/limits.js";
+import { defaultLimits, type HistoryLimits } from "../../src/options/history-limits.js";
 import type { Broker } from "../support/brokers.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { askJetStream, startJetStream } from "../support/jetstream.js";

@@ -1,7 +1,7 @@
 import { installSql, postgresStore } from "simurgh/postgres";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { defaultLimits } from "../../src/core/history/limits.js";
+import { defaultLimits } from "../../src/options/history-limits.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { copyServer, createDatabase, startPostgres, type TestDatabase, urlOf } from "../support/postgres.js";
 import { systemParts } from "../support/pubsub-engines.js";

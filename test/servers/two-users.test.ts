@@ -4,7 +4,7 @@ import { channel, createEndpoint, type PubSubAdapter, socket } from "simurgh";
 import { nats } from "simurgh/nats";
 import { redis } from "simurgh/redis";
 import { afterAll, describe } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { type Broker, startNats, startRedis } from "../support/brokers.js";
 import type { Listening } from "../support/endpoints.js";
 import { requireServer } from "../support/servers.js";

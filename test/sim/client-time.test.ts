@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { connect } from "../../src/client/connect.js";
-import { ClientRateLimiter } from "../../src/runtime/limits/client-rate-limiter.js";
-import { socketLimitDefaults } from "../../src/runtime/options/socket-limits.js";
+import { ClientRateLimiter } from "../../src/limits/client-rate-limiter.js";
+import { socketLimitDefaults } from "../../src/options/socket-limits.js";
 import { createTransport, type ServerEnd, type ServerSide } from "../simulator/client/network.js";
 import { SimulatedServer } from "../simulator/client/server.js";
 import { SimulatedWorld } from "../simulator/client/world.js";

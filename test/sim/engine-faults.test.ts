@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import type { Scenario } from "../simulator/scenario.js";
 import { simulate } from "../simulator/simulate.js";
 import type { AdapterFault } from "../support/faulty-adapter.js";

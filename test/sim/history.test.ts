@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { NodeFrame, View } from "../../src/core/history/frames.js";
+import type { NodeFrame, View } from "../../src/history/replicated/frames.js";
 import { HistoryWorld } from "../simulator/history/history-world.js";
 import { nothing, type Spoil } from "../simulator/history/spoil.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { NodePresence } from "../../src/runtime/presence/node-presence.js";
-import type { PresenceSettings } from "../../src/runtime/presence/settings.js";
-import type { TrackerContext } from "../../src/runtime/presence/tracker.js";
+import { NodePresence } from "../../src/presence/node-presence.js";
+import type { PresenceSettings } from "../../src/presence/settings.js";
+import type { TrackerContext } from "../../src/presence/tracker.js";
 import type { PresencePlan } from "../simulator/presence/plan.js";
 import type { CreatePresence } from "../simulator/presence/presence-simulation.js";
 import type { Scenario } from "../simulator/scenario.js";

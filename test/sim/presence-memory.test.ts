@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { Delivery } from "../../src/runtime/presence/delivery.js";
-import type { TrackerOptions } from "../../src/runtime/presence/tracker.js";
+import { Delivery } from "../../src/presence/delivery.js";
+import type { TrackerOptions } from "../../src/presence/tracker.js";
 import { Cluster, type Node } from "../runtime/presence/cluster.js";
 import { collectGarbage } from "../support/collect-garbage.js";
 

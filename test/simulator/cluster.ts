@@ -1,5 +1,5 @@
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import { mesh } from "../../src/edges/pubsub/mesh/mesh.js";
+import { mesh } from "../../src/adapters/mesh/mesh.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import type { DeliveryChecker } from "./delivery-checker.js";
 import type { FaultHistory } from "./fault-history.js";
 import { Incarnation } from "./incarnation.js";

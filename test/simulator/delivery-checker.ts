@@ -1,4 +1,4 @@
-import type { Broadcast } from "../../src/runtime/delivery/broadcast.js";
+import type { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import type { FaultHistory } from "./fault-history.js";
 import type { Incarnation } from "./incarnation.js";
 import { meshTimeouts } from "./mesh-timeouts.js";

@@ -1,6 +1,6 @@
-import type { Logger } from "../../src/contracts/logger.js";
-import type { PubSubAdapter, PubSubEvent } from "../../src/contracts/pubsub-adapter.js";
-import { PubSub } from "../../src/runtime/delivery/pubsub.js";
+import { PubSub } from "../../src/channels/delivery/pubsub.js";
+import type { PubSubAdapter, PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
+import type { Logger } from "../../src/shared/logger.js";
 import type { PresenceInstance } from "./presence/presence-instance.js";
 import type { Process } from "./process.js";
 import type { Scheduler } from "./scheduler.js";

@@ -1,4 +1,4 @@
-import type { Link, LinkHandler } from "../../src/contracts/network.js";
+import type { Link, LinkHandler } from "../../src/cluster/network.js";
 import type { Prng } from "../support/prng.js";
 import type { Path } from "./network-conditions.js";
 import { retransmitUsMax } from "./network-conditions.js";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { systemClock } from "../../src/edges/system/clock.js";
+import { systemClock } from "../../src/system/clock.js";
 import { runHistorySeeds } from "./history/run-seeds.js";
 import { type SimulationResult, simulate } from "./simulate.js";
 import { Summary } from "./summary.js";

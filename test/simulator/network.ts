@@ -1,5 +1,5 @@
-import type { HealthPort } from "../../src/contracts/health.js";
-import type { Address, Link, LinkHandler, Listener, Network } from "../../src/contracts/network.js";
+import type { HealthPort } from "../../src/cluster/health.js";
+import type { Address, Link, LinkHandler, Listener, Network } from "../../src/cluster/network.js";
 import type { Prng } from "../support/prng.js";
 import type { Wire } from "./link-end.js";
 import { LinkEnd } from "./link-end.js";

@@ -1,5 +1,5 @@
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
-import { Broadcast } from "../../src/runtime/delivery/broadcast.js";
+import { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
 import type { DeliveryChecker, Message } from "./delivery-checker.js";
 import type { Incarnation } from "./incarnation.js";
 import { isTrackerTopic } from "./presence/received-messages.js";

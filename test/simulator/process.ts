@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from "../../src/contracts/clock.js";
-import type { Random } from "../../src/contracts/random.js";
+import type { Cancel, Clock } from "../../src/shared/clock.js";
+import type { Random } from "../../src/shared/random.js";
 import { Prng } from "../support/prng.js";
 import type { Scheduler } from "./scheduler.js";
 

@@ -1,4 +1,4 @@
-import type { Cancel } from "../../src/contracts/clock.js";
+import type { Cancel } from "../../src/shared/clock.js";
 import { EventQueue } from "./event-queue.js";
 import type { TraceField } from "./trace.js";
 import { Trace } from "./trace.js";

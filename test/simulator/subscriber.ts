@@ -1,5 +1,5 @@
-import type { Broadcast } from "../../src/runtime/delivery/broadcast.js";
-import type { Subscriber } from "../../src/runtime/delivery/pubsub.js";
+import type { Broadcast } from "../../src/channels/delivery/broadcast.js";
+import type { Subscriber } from "../../src/channels/delivery/pubsub.js";
 import type { Message } from "./delivery-checker.js";
 import type { Incarnation } from "./incarnation.js";
 

@@ -1,5 +1,5 @@
-import type { EventPayload } from "../../src/runtime/session/channel-types.js";
-import type { Socket } from "../../src/runtime/socket-definition.js";
+import type { EventPayload } from "../../src/channels/channel-types.js";
+import type { Socket } from "../../src/sockets/socket-definition.js";
 
 /** Events with any name and payload. */
 export type AnyEvents = { readonly [event: string]: EventPayload };

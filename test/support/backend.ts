@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from "node:net";
 import { WebSocketServer } from "ws";
 import type { BalancerServer, ServerProcess } from "../../src/cli/balancer/balancer.js";
-import { SERVING_HEADER } from "../../src/contracts/health.js";
+import { SERVING_HEADER } from "../../src/cluster/health.js";
 
 /** A server behind a load balancer. Its HTTP responses contain its name, and its WebSockets return each message. */
 export interface Backend {

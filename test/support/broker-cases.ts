@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import type { BrokerOptions } from "../../src/edges/servers/broker-options.js";
-import { SimurghError } from "../../src/runtime/errors.js";
+import type { BrokerOptions } from "../../src/adapters/shared/broker-options.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import type { Broker } from "./brokers.js";
 import { type EngineNode, startEngineNode } from "./engine-node.js";
 import { freePort } from "./http.js";

@@ -1,6 +1,6 @@
-import type { PubSubEvent } from "../../src/contracts/pubsub-adapter.js";
-import { BrokerEngine } from "../../src/edges/pubsub/broker/engine.js";
-import { type BrokerOptions, resolveBrokerOptions } from "../../src/edges/servers/broker-options.js";
+import { BrokerEngine } from "../../src/adapters/broker/engine.js";
+import { type BrokerOptions, resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
+import type { PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
 import { FakeDriver } from "./fake-broker.js";
 import { FakeClock } from "./fake-clock.js";
 import { keepingLogger, type LogLine } from "./mesh-node.js";

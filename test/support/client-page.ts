@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { createEndpoint, type Endpoint, type EndpointOptions } from "simurgh";
 import { onTestFinished } from "vitest";
-import { silentLogger } from "../../src/edges/system/logger.js";
+import { silentLogger } from "../../src/system/logger.js";
 
 /** `CLIENT_MODULE` names another build of the client, such as the `dist/client.js` of a release, relative to the repository. */
 export const clientModule = fileURLToPath(

@@ -1,9 +1,9 @@
 import type { Socket, SocketConnectOption } from "phoenix";
 import { afterEach } from "vitest";
-import type { EndpointOptions } from "../../src/endpoint-types.js";
-import { error, stop } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
+import { error, stop } from "../../src/shared/result.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "./any-events.js";
 import { type Listening, useEndpoints } from "./endpoints.js";
 import { disconnect, type PhoenixVariant } from "./phoenix-clients.js";

@@ -1,6 +1,6 @@
-import type { DiscoveryStrategy } from "../../src/contracts/discovery.js";
-import { dns } from "../../src/edges/discovery/dns.js";
-import { gossip } from "../../src/edges/discovery/gossip.js";
+import { dns } from "../../src/cluster/discovery/dns.js";
+import { gossip } from "../../src/cluster/discovery/gossip.js";
+import type { DiscoveryStrategy } from "../../src/cluster/discovery/strategy.js";
 import type { DiscoveryUnderTest } from "./contract/discovery-env.js";
 import { DnsServer } from "./dns-server.js";
 import { discoveredNode } from "./fake-discovery.js";

@@ -1,7 +1,7 @@
 import { afterEach } from "vitest";
-import { createEndpoint } from "../../src/create-endpoint.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
-import type { Endpoint, EndpointOptions } from "../../src/endpoint-types.js";
+import { createEndpoint } from "../../src/endpoint/create-endpoint.js";
+import type { Endpoint, EndpointOptions } from "../../src/endpoint/endpoint-types.js";
+import { silentLogger } from "../../src/system/logger.js";
 
 export interface Listening {
   readonly endpoint: Endpoint;

@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import type { PubSubAdapter, PubSubEvent } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter, PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
 import { keepingLogger, type LogLine } from "./mesh-node.js";
 import { systemParts } from "./pubsub-engines.js";
 

@@ -1,4 +1,4 @@
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
 
 /** An engine that the test controls. It records all calls. */
 export class FakeAdapter implements PubSubAdapter {

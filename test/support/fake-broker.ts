@@ -3,7 +3,7 @@ import type {
   BrokerDriver,
   BrokerLink,
   BrokerMessage,
-} from "../../src/edges/servers/driver.js";
+} from "../../src/adapters/shared/driver.js";
 
 /** A link to a broker that the test controls. */
 export class FakeLink implements BrokerLink {

@@ -1,4 +1,4 @@
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
 import type { FakeClock } from "./fake-clock.js";
 
 /** Milliseconds until a message arrives. */

@@ -1,5 +1,9 @@
-import type { DiscoveredNode, DiscoveryHost, DiscoveryStrategy } from "../../src/contracts/discovery.js";
-import { parseNodeAddress } from "../../src/core/cluster/node-address.js";
+import type {
+  DiscoveredNode,
+  DiscoveryHost,
+  DiscoveryStrategy,
+} from "../../src/cluster/discovery/strategy.js";
+import { parseNodeAddress } from "../../src/cluster/node-address.js";
 import type { DiscoveryUnderTest } from "./contract/discovery-env.js";
 import { systemParts } from "./pubsub-engines.js";
 

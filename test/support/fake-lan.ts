@@ -1,4 +1,4 @@
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
 
 interface Machine {
   readonly host: PubSubHost;

@@ -1,5 +1,5 @@
-import type { Frame, FrameBatch } from "../../src/contracts/frame.js";
-import type { BufferTally, Sink, SinkHandler } from "../../src/contracts/transport.js";
+import type { Frame, FrameBatch } from "../../src/channels/frame.js";
+import type { BufferTally, Sink, SinkHandler } from "../../src/channels/transport.js";
 
 /** A sink that records its frames. The test can fill its buffer. */
 export class FakeSink implements Sink {

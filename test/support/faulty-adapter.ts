@@ -1,4 +1,4 @@
-import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
 
 type Deliver = PubSubHost["deliver"];
 type Changed = PubSubHost["changed"];

@@ -1,5 +1,5 @@
 import { afterEach, expect } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import { channel, socket } from "../../src/index.js";
 import { type Listening, useEndpoints } from "./endpoints.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "./resuming-client.js";

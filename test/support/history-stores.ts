@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from "vitest";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import type { CreateHistoryStores } from "../../src/testing/index.js";
 import { systemParts } from "./pubsub-engines.js";
 

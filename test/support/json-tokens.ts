@@ -1,5 +1,5 @@
-import type { TokenVerifier } from "../../src/contracts/token.js";
-import type { Handshake } from "../../src/runtime/handshake/connect-request.js";
+import type { TokenVerifier } from "../../src/auth/token.js";
+import type { Handshake } from "../../src/sockets/connect-request.js";
 
 /** Claims of a token, by their names in JWT. */
 export interface Claims {

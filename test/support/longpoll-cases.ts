@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import type { LongPollOptions } from "../../src/runtime/options/option-groups.js";
+import type { LongPollOptions } from "../../src/options/option-groups.js";
 import { replyFrame as answer } from "./channel-client.js";
 import type { PubSubEngineUnderTest } from "./contract/pubsub-env.js";
 import { type Listening, useEndpoints } from "./endpoints.js";

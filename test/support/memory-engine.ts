@@ -1,5 +1,5 @@
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
-import { SimurghError } from "../../src/runtime/errors.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
+import { SimurghError } from "../../src/shared/errors.js";
 import type { PubSubEngineUnderTest } from "./contract/pubsub-env.js";
 import { systemParts } from "./pubsub-engines.js";
 

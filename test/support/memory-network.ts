@@ -1,4 +1,4 @@
-import type { Address, Link, LinkHandler, Network } from "../../src/contracts/network.js";
+import type { Address, Link, LinkHandler, Network } from "../../src/cluster/network.js";
 
 /** One direction of a link. */
 interface End {

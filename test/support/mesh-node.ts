@@ -1,11 +1,11 @@
 import { onTestFinished } from "vitest";
-import type { Clock } from "../../src/contracts/clock.js";
-import type { HealthPort } from "../../src/contracts/health.js";
-import type { LogFields, Logger } from "../../src/contracts/logger.js";
-import type { PubSubEvent } from "../../src/contracts/pubsub-adapter.js";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { type MeshAdapter, mesh } from "../../src/edges/pubsub/mesh/mesh.js";
-import type { MeshOptions } from "../../src/edges/pubsub/mesh/options.js";
+import { type MeshAdapter, mesh } from "../../src/adapters/mesh/mesh.js";
+import type { MeshOptions } from "../../src/adapters/mesh/options.js";
+import type { HealthPort } from "../../src/cluster/health.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
+import type { PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
+import type { Clock } from "../../src/shared/clock.js";
+import type { LogFields, Logger } from "../../src/shared/logger.js";
 import { systemParts, testSecret } from "./pubsub-engines.js";
 import { until } from "./wait.js";
 

@@ -1,8 +1,8 @@
-import type { Metric } from "../../src/core/metrics/text.js";
-import { processMetrics } from "../../src/edges/system/process-metrics.js";
-import { listMetrics } from "../../src/runtime/endpoint-metrics.js";
-import { fleetMetrics, sizingPolicy } from "../../src/runtime/fleet/fleet-metrics.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { fleetMetrics, sizingPolicy } from "../../src/cluster/fleet-metrics.js";
+import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
+import type { Metric } from "../../src/metrics/text.js";
+import { socket } from "../../src/sockets/socket-definition.js";
+import { processMetrics } from "../../src/system/process-metrics.js";
 import { startNode } from "./node.js";
 
 /** Every metric that a node can report. */

@@ -1,10 +1,10 @@
-import { createEndpoint } from "../../src/create-endpoint.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
-import type { Endpoint, EndpointOptions, ListenOptions } from "../../src/endpoint-types.js";
-import { presence } from "../../src/runtime/presence/presence.js";
-import { error } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { refuse, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { createEndpoint } from "../../src/endpoint/create-endpoint.js";
+import type { Endpoint, EndpointOptions, ListenOptions } from "../../src/endpoint/endpoint-types.js";
+import { presence } from "../../src/presence/presence.js";
+import { error } from "../../src/shared/result.js";
+import { refuse, socket } from "../../src/sockets/socket-definition.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { ask } from "./http.js";
 
 const people = presence();

@@ -1,5 +1,5 @@
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents, AssignsOf } from "./any-events.js";
 
 /** Completes the joins of `room:wait`. */

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import { type PostgresEngineOptions, postgresEngine } from "../../src/postgres.js";
 import type { Broker } from "./brokers.js";
 import { freePort } from "./http.js";

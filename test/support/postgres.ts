@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import pg from "pg";
-import { installSql } from "../../src/edges/postgres/install-sql.js";
+import { installSql } from "../../src/adapters/postgres/install-sql.js";
 import { postgresUser } from "./postgres-user.js";
 import { until } from "./wait.js";
 

@@ -1,10 +1,10 @@
 import { type Channel, Presence as OfficialPresence } from "phoenix";
 import { afterEach, expect, it } from "vitest";
-import { definitionOf, presence } from "../../src/runtime/presence/presence.js";
-import type { Presence, PresenceSetup } from "../../src/runtime/presence/presence-types.js";
-import type { TrackerOptions } from "../../src/runtime/presence/tracker.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import { socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import { definitionOf, presence } from "../../src/presence/presence.js";
+import type { Presence, PresenceSetup } from "../../src/presence/presence-types.js";
+import type { TrackerOptions } from "../../src/presence/tracker.js";
+import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "./any-events.js";
 import { answerOf, useOfficialClients } from "./chat-client.js";
 import type { PubSubEngineUnderTest } from "./contract/pubsub-env.js";

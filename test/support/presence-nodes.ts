@@ -1,11 +1,11 @@
 import { onTestFinished } from "vitest";
-import type { Json } from "../../src/core/shared/json.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
-import type { AnyPresence, Presence, PresenceResult } from "../../src/runtime/presence/presence-types.js";
-import { stop } from "../../src/runtime/result.js";
-import { channel } from "../../src/runtime/session/channel-definition.js";
-import type { ChannelContext } from "../../src/runtime/session/channel-types.js";
-import { type AnySocket, socket } from "../../src/runtime/socket-definition.js";
+import { channel } from "../../src/channels/channel-definition.js";
+import type { ChannelContext } from "../../src/channels/channel-types.js";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
+import type { AnyPresence, Presence, PresenceResult } from "../../src/presence/presence-types.js";
+import type { Json } from "../../src/shared/json.js";
+import { stop } from "../../src/shared/result.js";
+import { type AnySocket, socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "./any-events.js";
 import { FakeClock } from "./fake-clock.js";
 import { FakeLan } from "./fake-lan.js";

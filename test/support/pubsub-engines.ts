@@ -1,10 +1,10 @@
-import type { PubSubAdapter } from "../../src/contracts/pubsub-adapter.js";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
-import { local } from "../../src/edges/pubsub/local.js";
-import { type MeshAdapter, mesh } from "../../src/edges/pubsub/mesh/mesh.js";
-import { systemClock } from "../../src/edges/system/clock.js";
-import { silentLogger } from "../../src/edges/system/logger.js";
-import { systemRandom } from "../../src/edges/system/random.js";
+import { local } from "../../src/adapters/memory/local-engine.js";
+import { type MeshAdapter, mesh } from "../../src/adapters/mesh/mesh.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
+import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
+import { systemClock } from "../../src/system/clock.js";
+import { silentLogger } from "../../src/system/logger.js";
+import { systemRandom } from "../../src/system/random.js";
 import type { PubSubEngineUnderTest } from "./contract/pubsub-env.js";
 
 export const systemParts = { clock: systemClock, random: systemRandom, logger: silentLogger };

@@ -1,8 +1,8 @@
 import net from "node:net";
 import { onTestFinished } from "vitest";
-import { FrameReader } from "../../src/edges/pubsub/mesh/frame-reader.js";
-import { Handshake, type Hello } from "../../src/edges/pubsub/mesh/handshake.js";
-import { encodeFrame, kinds, wireVersion } from "../../src/edges/pubsub/mesh/wire.js";
+import { FrameReader } from "../../src/adapters/mesh/frame-reader.js";
+import { Handshake, type Hello } from "../../src/adapters/mesh/handshake.js";
+import { encodeFrame, kinds, wireVersion } from "../../src/adapters/mesh/wire.js";
 import { systemParts, testSecret } from "./pubsub-engines.js";
 import { until } from "./wait.js";
 

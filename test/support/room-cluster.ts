@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, vi } from "vitest";
-import type { Frame, FrameBatch } from "../../src/contracts/frame.js";
-import type { PubSubAdapter, PubSubHost } from "../../src/contracts/pubsub-adapter.js";
-import type { RoomStore, RoomWrite, Store } from "../../src/contracts/store.js";
-import type { Sink } from "../../src/contracts/transport.js";
-import { MemoryHistory } from "../../src/edges/pubsub/memory-history.js";
-import { systemClock } from "../../src/edges/system/clock.js";
+import type { Frame, FrameBatch } from "../../src/channels/frame.js";
+import type { Session } from "../../src/channels/session.js";
+import type { Sink } from "../../src/channels/transport.js";
+import type { PubSubAdapter, PubSubHost } from "../../src/cluster/pubsub-adapter.js";
+import { EndpointCore } from "../../src/endpoint/endpoint.js";
+import { MemoryHistory } from "../../src/history/replicated/memory-history.js";
 import {
   type AnyChannel,
   createEndpoint,
@@ -13,9 +13,9 @@ import {
   memoryStore,
   socket,
 } from "../../src/index.js";
-import { EndpointCore } from "../../src/runtime/endpoint.js";
-import { connect, openSession } from "../../src/runtime/handshake/connect.js";
-import type { Session } from "../../src/runtime/session/session.js";
+import type { RoomStore, RoomWrite, Store } from "../../src/rooms/store.js";
+import { connect, openSession } from "../../src/sockets/connect.js";
+import { systemClock } from "../../src/system/clock.js";
 import { turn } from "../../src/testing/connection.js";
 
 const never = new Promise<never>(() => {});

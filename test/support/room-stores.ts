@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { RoomNames, RoomStore, RoomWrite, Store } from "simurgh";
 import type { OpenRoomStores } from "simurgh/testing";
 import { onTestFinished } from "vitest";
-import type { Clock } from "../../src/contracts/clock.js";
+import type { Clock } from "../../src/shared/clock.js";
 import { systemParts } from "./pubsub-engines.js";
 
 let lastId = 0;

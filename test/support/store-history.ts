@@ -3,7 +3,7 @@ import { nats } from "simurgh/nats";
 import { redis } from "simurgh/redis";
 import { type CreateHistoryStores, historyStoreCases } from "simurgh/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { defaultLimits, type HistoryLimits } from "../../src/core/history/limits.js";
+import { defaultLimits, type HistoryLimits } from "../../src/options/history-limits.js";
 import { freePort } from "./http.js";
 import { MemoryLogger } from "./node.js";
 import { systemParts } from "./pubsub-engines.js";

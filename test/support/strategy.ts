@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
-import type { DiscoveryHost, DiscoveryStrategy } from "../../src/contracts/discovery.js";
-import { formatHostPort } from "../../src/core/cluster/node-address.js";
+import type { DiscoveryHost, DiscoveryStrategy } from "../../src/cluster/discovery/strategy.js";
+import { formatHostPort } from "../../src/cluster/node-address.js";
 import { MemoryLogger } from "./node.js";
 import { systemParts } from "./pubsub-engines.js";
 import { until } from "./wait.js";

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { HistoryStore } from "../../src/contracts/history-store.js";
+import type { HistoryStore } from "../../src/history/store.js";
 
 /** A history for tests of a node's start, in which no client joins. */
 export const unusedHistory = {

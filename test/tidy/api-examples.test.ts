@@ -6,14 +6,14 @@ import { sourceFile } from "./source-file.js";
 
 /** The interfaces whose methods applications call, by file. */
 const interfaces = {
-  "src/endpoint-types.ts": ["Endpoint"],
+  "src/endpoint/endpoint-types.ts": ["Endpoint"],
   "src/auth/phoenix-token/phoenix-token.ts": ["PhoenixToken"],
   "src/publisher/publisher.ts": ["Publisher"],
-  "src/runtime/presence/presence-types.ts": ["Presence", "PresenceReader"],
-  "src/runtime/session/channel-definition.ts": ["Channel"],
-  "src/runtime/session/channel-types.ts": ["ChannelContext", "SocketRef"],
-  "src/runtime/session/room-types.ts": ["Room", "Task", "ActionCaller", "RoomHandle"],
-  "src/runtime/socket-definition.ts": ["Socket"],
+  "src/presence/presence-types.ts": ["Presence", "PresenceReader"],
+  "src/channels/channel-definition.ts": ["Channel"],
+  "src/channels/channel-types.ts": ["ChannelContext", "SocketRef"],
+  "src/rooms/room-types.ts": ["Room", "Task", "ActionCaller", "RoomHandle"],
+  "src/sockets/socket-definition.ts": ["Socket"],
 };
 
 /** The methods of an interface by name, each with the comments of its overloads. */

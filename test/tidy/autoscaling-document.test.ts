@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { policyDefaults } from "../../src/core/autoscale/policy.js";
+import { policyDefaults } from "../../src/cluster/autoscale/policy.js";
 import { readText } from "./repository.js";
 
 /** All numbers of an object, by path. */

@@ -4,7 +4,7 @@ import type { IDeployment } from "kubernetes-models/apps/v1/Deployment";
 import type { IHorizontalPodAutoscaler } from "kubernetes-models/autoscaling/v2/HorizontalPodAutoscaler";
 import type { IService } from "kubernetes-models/v1/Service";
 import { describe, expect, it } from "vitest";
-import { fleetMetrics, sizingPolicy } from "../../src/runtime/fleet/fleet-metrics.js";
+import { fleetMetrics, sizingPolicy } from "../../src/cluster/fleet-metrics.js";
 import { manifest } from "../support/deployment/files.js";
 
 const keda = manifest<IScaledObject>("ScaledObject", "chat", "keda/scaled-object.yaml").spec;

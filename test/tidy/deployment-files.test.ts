@@ -10,7 +10,7 @@ import { addNode } from "../../src/cli/commands/node.js";
 import { brokerNeeds } from "../../src/cli/engine.js";
 import { variables } from "../../src/cli/fleet/messages.js";
 import { stopMsMax } from "../../src/cli/node/lifecycle.js";
-import { drainDefaults } from "../../src/runtime/options/option-groups.js";
+import { drainDefaults } from "../../src/options/option-groups.js";
 import { imageStages, lastOf } from "../support/deployment/dockerfile.js";
 import { compose, deployText, manifest } from "../support/deployment/files.js";
 import { readText } from "./repository.js";
@@ -150,7 +150,7 @@ describe("the ports in deployment files", () => {
 
 describe("the paths of the health probes", () => {
   it("are served by a node", () => {
-    const answered = [...readText("src/edges/transports/http-routes.ts").matchAll(/path === "(\/\w+)"/g)];
+    const answered = [...readText("src/transports/http-routes.ts").matchAll(/path === "(\/\w+)"/g)];
     const paths = answered.map(([, path]) => path);
     expect(container?.readinessProbe?.httpGet?.path).toBe("/ready");
     for (const probe of [container?.startupProbe, container?.readinessProbe, container?.livenessProbe]) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { errorCodes } from "../../src/runtime/errors.js";
+import { errorCodes } from "../../src/shared/errors.js";
 import { readText } from "./repository.js";
 import { publicEntryFiles } from "./rules/all.js";
 

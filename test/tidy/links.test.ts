@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -36,8 +36,7 @@ function faultOf(page: string, link: string): string | undefined {
 /** Paths of files and folders in backquotes, such as `src/index.ts`. */
 const pathsOf = (page: string) => {
   const prose = readText(page).replaceAll(/^ *```.*?^ *```$/gms, "");
-  const folders =
-    "auth|bench|cli|client|contracts|core|edges|load|runtime|scripts|src|test|dashboard|react|testing";
+  const folders = ["bench", "load", "scripts", "src", "test", ...readdirSync(`${root}src`)].join("|");
   const path = new RegExp(`\`((?:${folders})/[\\w./-]+|[\\w-]+\\.m?ts)\``, "g");
   return [...prose.matchAll(path)].map(([, found = ""]) => found);
 };

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import type { Metric } from "../../src/core/metrics/text.js";
+import type { Metric } from "../../src/metrics/text.js";
 import { deployText } from "../support/deployment/files.js";
 import { allMetrics } from "../support/metric-list.js";
 import { readText } from "./repository.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { optionTables } from "../../src/runtime/options/option-tables.js";
+import { optionTables } from "../../src/options/option-tables.js";
 import { readText } from "./repository.js";
 
 /** The tables of options, each with its defaults by name. */

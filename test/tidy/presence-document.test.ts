@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { resolveSettings } from "../../src/runtime/presence/settings.js";
+import { resolveSettings } from "../../src/presence/settings.js";
 import { readText } from "./repository.js";
 
 it("docs/presence.md lists the numeric options of a presence with their defaults", () => {

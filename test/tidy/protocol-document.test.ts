@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { closeCodes } from "../../src/core/protocol/close-codes.js";
+import { closeCodes } from "../../src/channels/protocol/close-codes.js";
 import { readText } from "./repository.js";
 
 const page = readText("docs/protocol.md");

@@ -1,10 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { allRules, breaks } from "./rules/all.js";
+import { findUsesOfNode } from "./rules/browser.js";
 import { type CycleLimit, findCycles, typeCycles, valueCycles } from "./rules/cycles.js";
 import { exportDocs } from "./rules/export-docs.js";
-import { layerImports, publicEntries, reExports } from "./rules/imports.js";
+import { folderImports } from "./rules/folders.js";
+import { publicEntries, reExports } from "./rules/imports.js";
 import { localReferences } from "./rules/local-references.js";
-import { runtimeImports } from "./rules/runtime-folders.js";
 import { syntax } from "./rules/syntax.js";
 import { noPrograms, noSkips, noSleep, testLayers } from "./rules/test-habits.js";
 import { timeAndRandom } from "./rules/time-and-random.js";
@@ -19,61 +20,45 @@ const knownLayers = testLayers(["core", "edges"]);
 type Violation = readonly [rule: Rule, path: string, text: string, line: number];
 
 const violations: readonly Violation[] = [
-  [syntax, "src/core/a.ts", "f();\nconst = 1;", 2],
-  [layerImports, "src/core/a.ts", 'import { b } from "../contracts/b.js";', 1],
-  [layerImports, "src/core/a.ts", '\nimport type { b } from "../runtime/b.js";', 2],
-  [layerImports, "src/core/a.ts", 'import { readFileSync } from "node:fs";', 1],
-  [layerImports, "src/core/a.ts", 'const x = await import("../edges/system/clock.js");', 1],
-  [layerImports, "src/core/a.ts", 'type X = import("../runtime/x.js").X;', 1],
-  [layerImports, "src/contracts/a.ts", 'import { x } from "../runtime/x.js";', 1],
-  [layerImports, "src/contracts/a.ts", 'import { WebSocket } from "ws";', 1],
-  [layerImports, "src/runtime/a.ts", 'import { x } from "../edges/system/clock.js";', 1],
-  [layerImports, "src/runtime/a.ts", 'import { x } from "../auth/token.js";', 1],
-  [layerImports, "src/auth/a.ts", 'import { x } from "../runtime/endpoint.js";', 1],
-  [layerImports, "src/auth/a.ts", 'import { x } from "../edges/system/random.js";', 1],
-  [layerImports, "src/edges/pubsub/a.ts", 'import { x } from "../transports/ws.js";', 1],
-  [layerImports, "src/edges/pubsub/mesh/a.ts", 'import { x } from "../nats/b.js";', 1],
-  [layerImports, "src/edges/redis/store/a.ts", 'import { x } from "../../pubsub/broker/b.js";', 1],
-  [layerImports, "src/edges/redis/a.ts", 'import { x } from "../nats/b.js";', 1],
-  [layerImports, "src/edges/servers/a.ts", 'import { x } from "../postgres/b.js";', 1],
-  [layerImports, "src/edges/pubsub/a.ts", 'import { x } from "../../cli/main.js";', 1],
-  [layerImports, "src/edges/pubsub/a.ts", 'export * from "../../testing/index.js";', 1],
-  [layerImports, "src/runtime/a.ts", 'import x from "../../package.json";', 1],
-  [layerImports, "src/index.ts", 'export { x } from "./cli/main.js";', 1],
-  [layerImports, "src/helpers/a.ts", 'import { x } from "../core/x.js";', 1],
-  [runtimeImports, "src/runtime/session/a.ts", 'import type { X } from "../history/x.js";', 1],
-  [runtimeImports, "src/runtime/auth/a.ts", 'import { x } from "../presence/x.js";', 1],
-  [runtimeImports, "src/runtime/limits/a.ts", '\nimport type { Mount } from "../mount.js";', 2],
-  [runtimeImports, "src/runtime/rooms/store/a.ts", 'import type { X } from "../open-room.js";', 1],
-  [runtimeImports, "src/runtime/unknown/a.ts", "f();", 1],
+  [syntax, "src/shared/a.ts", "f();\nconst = 1;", 2],
+  [folderImports, "src/channels/a.ts", '\nimport { x } from "../history/x.js";', 2],
+  [folderImports, "src/channels/protocol/a.ts", 'import { x } from "../session.js";', 1],
+  [folderImports, "src/auth/a.ts", 'import { x } from "../presence/x.js";', 1],
+  [folderImports, "src/rooms/a.ts", 'import { x } from "../system/clock.js";', 1],
+  [folderImports, "src/rooms/a.ts", 'const x = await import("../adapters/redis/x.js");', 1],
+  [folderImports, "src/adapters/redis/a.ts", 'export * from "../nats/b.js";', 1],
+  [folderImports, "src/shared/a.ts", 'import { x } from "../index.js";', 1],
+  [folderImports, "src/shared/a.ts", 'import x from "../../package.json";', 1],
+  [folderImports, "src/helpers/a.ts", "f();", 1],
   [entries, "examples/chat/a.ts", 'import { x } from "../../src/index.js";', 1],
-  [entries, "examples/chat/a.ts", 'import { x } from "simurgh/dist/core/x.js";', 1],
+  [entries, "examples/chat/a.ts", 'import { x } from "simurgh/dist/shared/x.js";', 1],
   [entries, "bench/a.ts", 'import { x } from "../dist/index.js";', 1],
-  [entryFiles, "src/core/index.ts", 'export * from "./a.js";', 1],
-  [entryFiles, "src/core/a.ts", 'f();\nexport type { B } from "./b.js";', 2],
-  [timeAndRandom, "src/core/a.ts", "f(Date.now());", 1],
-  [timeAndRandom, "src/core/a.ts", "const now = Date.now;", 1],
-  [timeAndRandom, "src/core/a.ts", "f(new Date());", 1],
-  [timeAndRandom, "src/runtime/a.ts", "\nf(Math.random());", 2],
-  [timeAndRandom, "src/runtime/a.ts", "setTimeout(f, 1);", 1],
-  [timeAndRandom, "src/runtime/a.ts", "globalThis.setTimeout(f, 1);", 1],
-  [timeAndRandom, "src/runtime/a.ts", "const after = { setInterval };", 1],
+  [entryFiles, "src/shared/index.ts", 'export * from "./a.js";', 1],
+  [entryFiles, "src/shared/a.ts", 'f();\nexport type { B } from "./b.js";', 2],
+  [timeAndRandom, "src/shared/a.ts", "f(Date.now());", 1],
+  [timeAndRandom, "src/shared/a.ts", "const now = Date.now;", 1],
+  [timeAndRandom, "src/shared/a.ts", "f(new Date());", 1],
+  [timeAndRandom, "src/rooms/a.ts", "\nf(Math.random());", 2],
+  [timeAndRandom, "src/rooms/a.ts", "setTimeout(f, 1);", 1],
+  [timeAndRandom, "src/rooms/a.ts", "globalThis.setTimeout(f, 1);", 1],
+  [timeAndRandom, "src/rooms/a.ts", "const after = { setInterval };", 1],
   [timeAndRandom, "src/testing/a.ts", "f(performance.now());", 1],
   [timeAndRandom, "test/simulator/a.ts", "f(performance.now());", 1],
   [timeAndRandom, "src/auth/a.ts", 'import { randomBytes } from "node:crypto";', 1],
-  [timeAndRandom, "src/runtime/a.ts", 'import { setTimeout as s } from "node:timers/promises";', 1],
-  [typeHoles, "src/core/a.ts", "const a: any = 1;", 1],
-  [typeHoles, "src/core/a.ts", "f(a!.b);", 1],
-  [typeHoles, "src/core/a.ts", "f();\n// @ts-ignore\nf();", 2],
-  [typeHoles, "src/core/a.ts", "/* @ts-expect-error because */ f();", 1],
-  [typeHoles, "src/core/a.ts", "f(<string>a);", 1],
-  [exportDocs, "src/contracts/a.ts", "export const a = 1;", 1],
-  [exportDocs, "src/contracts/a.ts", "// not a doc comment\nexport function f() {}", 2],
-  [exportDocs, "src/contracts/a.ts", "/** @internal */\nexport class C {}", 2],
-  [exportDocs, "src/contracts/a.ts", "/** The file. */\nf();\nexport interface I {}", 3],
-  [exportDocs, "src/contracts/a.ts", "const a = 1;\nexport { a };", 1],
-  [exportDocs, "src/contracts/a.ts", "export default function () {}", 1],
-  [exportDocs, "src/contracts/a.ts", "export type T = 1;", 1],
+  [timeAndRandom, "src/rooms/a.ts", 'import { setTimeout as s } from "node:timers/promises";', 1],
+  [typeHoles, "src/shared/a.ts", "const a: any = 1;", 1],
+  [typeHoles, "src/shared/a.ts", "f(a!.b);", 1],
+  [typeHoles, "src/shared/a.ts", "f();\n// @ts-ignore\nf();", 2],
+  [typeHoles, "src/shared/a.ts", "/* @ts-expect-error because */ f();", 1],
+  [typeHoles, "src/shared/a.ts", "f(<string>a);", 1],
+  [exportDocs, "src/testing/a.ts", "export const a = 1;", 1],
+  [exportDocs, "src/testing/a.ts", "// not a doc comment\nexport function f() {}", 2],
+  [exportDocs, "src/testing/a.ts", "/** @internal */\nexport class C {}", 2],
+  [exportDocs, "src/testing/a.ts", "/** The file. */\nf();\nexport interface I {}", 3],
+  [exportDocs, "src/testing/a.ts", "const a = 1;\nexport { a };", 1],
+  [exportDocs, "src/testing/a.ts", "export default function () {}", 1],
+  [exportDocs, "src/testing/a.ts", "export type T = 1;", 1],
+  [exportDocs, "src/channels/channel-definition.ts", "export function channel() {}", 1],
   [noSleep, "test/core/a.test.ts", "await new Promise((r) => setTimeout(r, 10));", 1],
   [noSleep, "test/core/a.test.ts", "await new Promise((r) => {\n  setTimeout(() => r(1), 10);\n});", 2],
   [
@@ -95,7 +80,7 @@ const violations: readonly Violation[] = [
   [noSkips, "test/core/a.test.ts", 'describe.skipIf(windows)("x", f);', 1],
   [knownLayers, "test/misc/a.test.ts", "f();", 1],
   [knownLayers, "test/a.test.ts", "f();", 1],
-  [knownLayers, "src/core/a.test.ts", "f();", 1],
+  [knownLayers, "src/shared/a.test.ts", "f();", 1],
   [knownLayers, "test/core/a.test.js", "f();", 1],
   [localReferences, "docs/a.md", `see ${"/work"}/main/x`, 1],
   [localReferences, "scripts/a.mjs", `read("${"/home"}/ada/x")`, 1],
@@ -105,23 +90,10 @@ const violations: readonly Violation[] = [
 
 /** Code that is similar to a violation, but valid. */
 const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] = [
-  [layerImports, "src/core/a/b.ts", 'import { x } from "../c/d.js";'],
-  [runtimeImports, "src/runtime/history/a.ts", 'import { x } from "../session/x.js";'],
-  [runtimeImports, "src/runtime/handshake/a.ts", 'import type { Mount } from "../mount.js";'],
-  [layerImports, "src/contracts/a.ts", 'import type { S } from "@standard-schema/spec";'],
-  [
-    layerImports,
-    "src/auth/a.ts",
-    'import { createHmac } from "node:crypto";\nimport { x } from "../runtime/errors.js";',
-  ],
-  [layerImports, "src/edges/transports/a.ts", 'import { x } from "../../auth/token.js";'],
-  [
-    layerImports,
-    "src/edges/pubsub/mesh/a.ts",
-    'import { x } from "./wire/b.js";\nimport { y } from "../shared.js";',
-  ],
-  [layerImports, "src/index.ts", 'export type { App } from "./app-host.js";'],
-  [layerImports, "src/index.ts", 'export { x } from "./edges/system/clock.js";'],
+  [folderImports, "src/rooms/state/a.ts", 'import { x } from "../commit/x.js";'],
+  [folderImports, "src/history/a.ts", 'import { x } from "../channels/x.js";\nimport "node:crypto";'],
+  [folderImports, "src/channels/a.ts", 'import type { Store } from "../rooms/store.js";'],
+  [folderImports, "src/index.ts", 'export { x } from "./system/clock.js";'],
   [
     entries,
     "examples/chat/a.ts",
@@ -129,24 +101,24 @@ const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] 
   ],
   [entries, "bench/a.ts", 'import { x } from "simurgh/testing";'],
   [entryFiles, "src/index.ts", 'export * from "./core/a.js";'],
-  [entryFiles, "src/core/a.ts", "const a = 1;\nexport { a };"],
-  [timeAndRandom, "src/edges/system/a.ts", "setTimeout(f, Date.now() + Math.random());"],
+  [entryFiles, "src/shared/a.ts", "const a = 1;\nexport { a };"],
+  [timeAndRandom, "src/system/a.ts", "setTimeout(f, Date.now() + Math.random());"],
   [timeAndRandom, "src/cli/a.ts", "setInterval(f, 1);"],
-  [timeAndRandom, "src/runtime/a.ts", "queueMicrotask(f);\nsetImmediate(f);\nf(new Date(clock.now()));"],
-  [timeAndRandom, "src/runtime/a.ts", "socket.setTimeout(0);\nconst a = { setTimeout: 1 };\nclock.now();"],
-  [timeAndRandom, "src/runtime/a.ts", 'f("Math.random()"); // Date.now()'],
-  [typeHoles, "src/core/a.ts", 'const any = !a !== b;\nf("any"); // @ts-check'],
+  [timeAndRandom, "src/rooms/a.ts", "queueMicrotask(f);\nsetImmediate(f);\nf(new Date(clock.now()));"],
+  [timeAndRandom, "src/rooms/a.ts", "socket.setTimeout(0);\nconst a = { setTimeout: 1 };\nclock.now();"],
+  [timeAndRandom, "src/rooms/a.ts", 'f("Math.random()"); // Date.now()'],
+  [typeHoles, "src/shared/a.ts", 'const any = !a !== b;\nf("any"); // @ts-check'],
   [typeHoles, "test/core/a.test.ts", "f(a!);"],
-  [exportDocs, "src/contracts/a.ts", "/** What a is. */\nexport const a = 1;\nconst b = 2;"],
-  [exportDocs, "src/contracts/a.ts", "/** What a is. */\n// biome-ignore x: y\nexport const a = 1;"],
+  [exportDocs, "src/testing/a.ts", "/** What a is. */\nexport const a = 1;\nconst b = 2;"],
+  [exportDocs, "src/testing/a.ts", "/** What a is. */\n// biome-ignore x: y\nexport const a = 1;"],
   [
     exportDocs,
-    "src/runtime/a.ts",
+    "src/testing/a.ts",
     "/**\n * What f does.\n */\nexport function f(): void;\nexport function f() {}",
   ],
   [
     exportDocs,
-    "src/runtime/a.ts",
+    "src/testing/a.ts",
     "/** What it is. */\nexport default class {}\n/** T. */\ntype T = 1;\nexport { type T };",
   ],
   [
@@ -224,6 +196,26 @@ describe("import cycles", () => {
   it("do not include two imports of the same file", () => {
     const files = { "src/a.ts": 'import "./b.js"; import "./c.js";', "src/b.ts": 'import "./c.js";' };
     expect(cycles(valueCycles, files)).toEqual([]);
+  });
+});
+
+describe("code for browsers", () => {
+  const usesIn = (text: string) =>
+    findUsesOfNode(
+      [sourceFile("src/page.ts", 'export * from "./shared/a.js";'), sourceFile("src/shared/a.ts", text)],
+      ["src/page.ts"],
+    );
+
+  it.each([
+    ['import { x } from "node:fs";', "node:fs"],
+    ['const x = await import("ws");', "ws"],
+    ['Buffer.from("a");', "Buffer"],
+  ])("must not have %j in a file that it imports", (text, what) => {
+    expect(usesIn(text)).toEqual([`src/shared/a.ts:1: ${what}`]);
+  });
+
+  it("may have types of the server, and its framework", () => {
+    expect(usesIn('import type { X } from "../rooms/x.js";\nimport { ref } from "vue";')).toEqual([]);
   });
 });
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { readRepository } from "./repository.js";
 import { allRules, breaks } from "./rules/all.js";
+import { browserEntries, findUsesOfNode } from "./rules/browser.js";
 import { findCycles, typeCycles, valueCycles } from "./rules/cycles.js";
 
 const files = readRepository();
@@ -9,7 +10,7 @@ describe("the source files", () => {
   it("include programs and scripts, but no installed packages", () => {
     const paths = files.map(({ path }) => path);
     expect(paths).toEqual(
-      expect.arrayContaining(["package.json", "src/runtime/errors.ts", "scripts/test.mjs"]),
+      expect.arrayContaining(["package.json", "src/shared/errors.ts", "scripts/test.mjs"]),
     );
     expect(paths.filter((path) => path.includes("node_modules"))).toEqual([]);
   });
@@ -17,6 +18,10 @@ describe("the source files", () => {
   it.each(allRules())("follow the rule: $name", (rule) => {
     const found = files.flatMap((file) => breaks(rule, file));
     if (found.length > 0) expect.fail(`${found.length} violations:\n${found.join("\n")}`);
+  });
+
+  it("for browsers use nothing of Node", () => {
+    expect(findUsesOfNode(files, browserEntries)).toEqual([]);
   });
 
   it.each([valueCycles, typeCycles])(

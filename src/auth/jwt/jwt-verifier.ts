@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { decodeProtectedHeader, errors, UnsecuredJWT } from "jose";
-import type { TokenRefusal, TokenVerifier, Verification } from "../../contracts/token.js";
-import { readId } from "../../core/shared/json.js";
+import { readId } from "../../shared/json.js";
+import type { TokenRefusal, TokenVerifier, Verification } from "../token.js";
 import { isJwtAlgorithm, isSecretAlgorithm, isSignedBy } from "./algorithms.js";
 import type { JwtSurroundings } from "./options.js";
 import { publishedKeys } from "./published-keys.js";

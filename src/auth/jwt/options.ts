@@ -1,8 +1,8 @@
 import type { RemoteJWKSetOptions } from "jose";
-import type { Clock } from "../../contracts/clock.js";
-import type { Logger } from "../../contracts/logger.js";
-import { SimurghError } from "../../runtime/errors.js";
-import { option } from "../../runtime/options/option-checks.js";
+import { option } from "../../options/option-checks.js";
+import type { Clock } from "../../shared/clock.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Logger } from "../../shared/logger.js";
 import type { JwtAlgorithm } from "./algorithms.js";
 
 /** A public key: PEM text (SPKI, or an X.509 certificate), or a JSON Web Key. */

@@ -1,4 +1,4 @@
-import { LateWarnings, readOptions } from "../../runtime/options/read-options.js";
+import { LateWarnings, readOptions } from "../../options/read-options.js";
 import { isJwtAlgorithm, isSecretAlgorithm, type JwtAlgorithm, jwtAlgorithms } from "./algorithms.js";
 import { publicKeys, secretKeys } from "./given-keys.js";
 import { invalidOption, type JwtOptions, jwtDefaults } from "./options.js";

@@ -1,7 +1,7 @@
 import { createHmac, pbkdf2Sync, timingSafeEqual } from "node:crypto";
-import type { Clock } from "../../contracts/clock.js";
-import type { Json } from "../../core/shared/json.js";
-import { SimurghError } from "../../runtime/errors.js";
+import type { Clock } from "../../shared/clock.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Json } from "../../shared/json.js";
 import { decodeTerm, encodeTuple } from "./term.js";
 
 /** Options of {@link createPhoenixToken}. */

@@ -1,4 +1,4 @@
-import type { Json } from "../../core/shared/json.js";
+import type { Json } from "../../shared/json.js";
 
 /** The version byte and the tags of Erlang's external term format. */
 const tag = {

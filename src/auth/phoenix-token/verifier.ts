@@ -1,7 +1,7 @@
-import type { TokenVerifier, Verification, VerifiedToken } from "../../contracts/token.js";
-import { isRecord, type Json, readId } from "../../core/shared/json.js";
-import { SimurghError } from "../../runtime/errors.js";
-import { checkNames } from "../../runtime/options/read-options.js";
+import { checkNames } from "../../options/read-options.js";
+import { SimurghError } from "../../shared/errors.js";
+import { isRecord, type Json, readId } from "../../shared/json.js";
+import type { TokenVerifier, Verification, VerifiedToken } from "../token.js";
 import type { PhoenixToken, PhoenixTokenResult, VerifyOptions } from "./phoenix-token.js";
 
 /** Options of {@link phoenixTokenVerifier}. */

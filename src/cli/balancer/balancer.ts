@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Address } from "../../contracts/network.js";
+import type { Address } from "../../cluster/network.js";
 
 /** The process of a server. Only the embedded load balancer uses it. */
 export interface ServerProcess {

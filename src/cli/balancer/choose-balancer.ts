@@ -1,6 +1,6 @@
-import type { Logger } from "../../contracts/logger.js";
-import type { Address } from "../../contracts/network.js";
-import { SimurghError } from "../../runtime/errors.js";
+import type { Address } from "../../cluster/network.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Logger } from "../../shared/logger.js";
 import type { Balancer } from "./balancer.js";
 import { embeddedBalancer } from "./embedded/embedded-balancer.js";
 import { findHaproxy } from "./haproxy/binary.js";

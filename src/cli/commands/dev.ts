@@ -5,7 +5,7 @@ import { lstatSync, readdirSync, watch } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
-import { lineWriter } from "../../edges/system/output.js";
+import { lineWriter } from "../../system/output.js";
 import { variables } from "../fleet/messages.js";
 import { appPath, launchContext } from "../fleet/release.js";
 import { portOption } from "../options.js";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { lineWriter, writeOut } from "../../edges/system/output.js";
+import { lineWriter, writeOut } from "../../system/output.js";
 import { requestFleet } from "../control/client.js";
 import { type ControlRequest, type NodeRow, nodesMax } from "../control/messages.js";
 import { launchContext } from "../fleet/release.js";

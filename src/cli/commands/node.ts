@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { type Command, Option } from "commander";
-import type { DiscoveryStrategy } from "../../contracts/discovery.js";
-import { parsePeer } from "../../edges/pubsub/mesh/options.js";
+import { parsePeer } from "../../adapters/mesh/options.js";
+import type { DiscoveryStrategy } from "../../cluster/discovery/strategy.js";
 import { parsed, readDiscover } from "../discover-option.js";
 import { variables } from "../fleet/messages.js";
 import { isLinked, type NodeOptions } from "../node/node-options.js";

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { defaultSchema, installSql } from "../../edges/postgres/install-sql.js";
-import { writeOut } from "../../edges/system/output.js";
+import { defaultSchema, installSql } from "../../adapters/postgres/install-sql.js";
+import { writeOut } from "../../system/output.js";
 
 export function addPostgres(program: Command): void {
   program

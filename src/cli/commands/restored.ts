@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
-import { defaultSchema } from "../../edges/postgres/install-sql.js";
-import { writeOut } from "../../edges/system/output.js";
+import { defaultSchema } from "../../adapters/postgres/install-sql.js";
+import { writeOut } from "../../system/output.js";
 import { variables } from "../fleet/messages.js";
 import { prefixOption, withVariable } from "../options.js";
 import { createStore, type StoreChoice, storeChoices } from "../store.js";

@@ -1,12 +1,9 @@
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
-import { readDuration } from "../../core/shared/input.js";
-import { asOneLine, writeErr, writeOut } from "../../edges/system/output.js";
-import { SimurghError } from "../../runtime/errors.js";
-import type { AdminHost } from "../../runtime/rooms/admin/admin-host.js";
-import { IDLE_FOR_MS_MIN } from "../../runtime/rooms/admin/idle-rooms.js";
-import { PAGE_MAX } from "../../runtime/rooms/admin/room-names.js";
-import { roomNotFound } from "../../runtime/rooms/admin/set-state.js";
-import { storedRooms } from "../../runtime/rooms/admin/stored-rooms.js";
+import type { AdminHost } from "../../rooms/admin/admin-host.js";
+import { IDLE_FOR_MS_MIN } from "../../rooms/admin/idle-rooms.js";
+import { PAGE_MAX } from "../../rooms/admin/room-names.js";
+import { roomNotFound } from "../../rooms/admin/set-state.js";
+import { storedRooms } from "../../rooms/admin/stored-rooms.js";
 import type {
   ImportOptions,
   RetryJobsOptions,
@@ -14,9 +11,12 @@ import type {
   RoomSummary,
   SetStateOptions,
   StoredRooms,
-} from "../../runtime/rooms/admin/stored-rooms-types.js";
-import { readFormat } from "../../runtime/rooms/store/store-format.js";
-import { switchFormat } from "../../runtime/rooms/store/switch-format.js";
+} from "../../rooms/admin/stored-rooms-types.js";
+import { readFormat } from "../../rooms/storage/store-format.js";
+import { switchFormat } from "../../rooms/storage/switch-format.js";
+import { SimurghError } from "../../shared/errors.js";
+import { readDuration } from "../../shared/input.js";
+import { asOneLine, writeErr, writeOut } from "../../system/output.js";
 import { wholeNumber } from "../options.js";
 import { withAnyStore, withUsedStore } from "../rooms/open-rooms.js";
 import { detailTables, listTable, stateText } from "../rooms/room-tables.js";

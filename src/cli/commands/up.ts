@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
-import { FLEET_FOLDER_VARIABLE } from "../../edges/system/cluster-mark.js";
-import { lineLogger } from "../../edges/system/logger.js";
-import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../edges/system/memory.js";
+import { FLEET_FOLDER_VARIABLE } from "../../system/cluster-mark.js";
+import { lineLogger } from "../../system/logger.js";
+import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../system/memory.js";
 import { type BalancerChoice, chooseBalancer } from "../balancer/choose-balancer.js";
 import { controlPath, fleetFolder, removeFleetFolder } from "../control/folder.js";
 import { nodesMax } from "../control/messages.js";

@@ -1,6 +1,6 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError } from "../../shared/errors.js";
 import { controlPath } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 

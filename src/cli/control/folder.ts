@@ -2,7 +2,7 @@ import type { Stats } from "node:fs";
 import { chmod, lstat, mkdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError } from "../../shared/errors.js";
 
 /** The limit of HAProxy, whose socket is in the same folder. That of the system is slightly higher. */
 const pathBytesMax = 97;

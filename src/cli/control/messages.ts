@@ -1,5 +1,5 @@
-import type { NodeStage } from "../../core/cluster/node-report.js";
-import type { ErrorCode } from "../../runtime/errors.js";
+import type { NodeStage } from "../../cluster/node-report.js";
+import type { ErrorCode } from "../../shared/errors.js";
 import type { LaunchContext } from "../fleet/release.js";
 
 /** Sends lines of text to the command that has requested a change. */

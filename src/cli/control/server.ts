@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { connect } from "node:net";
 import { dirname } from "node:path";
 import { json } from "node:stream/consumers";
-import { plainMessageOf, SimurghError } from "../../runtime/errors.js";
+import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { makeFleetFolder } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 

@@ -1,7 +1,7 @@
-import type { Cancel } from "../../contracts/clock.js";
-import { type AutoscaleHistory, decide } from "../../core/autoscale/decide.js";
-import type { AutoscalePolicy } from "../../core/autoscale/policy.js";
-import { systemClock } from "../../edges/system/clock.js";
+import { type AutoscaleHistory, decide } from "../../cluster/autoscale/decide.js";
+import type { AutoscalePolicy } from "../../cluster/autoscale/policy.js";
+import type { Cancel } from "../../shared/clock.js";
+import { systemClock } from "../../system/clock.js";
 import type { NodeOutput } from "./node-process.js";
 import { type ScalableFleet, scaleFleet } from "./scale.js";
 

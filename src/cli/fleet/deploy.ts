@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError } from "../../shared/errors.js";
 import type { DeployOptions, Reporting } from "../control/messages.js";
 import type { Fleet } from "./fleet.js";
 import type { FleetNode } from "./fleet-node.js";

@@ -1,8 +1,8 @@
 import type { ChildProcess } from "node:child_process";
-import type { NodeReport, NodeStage, SignalValues } from "../../core/cluster/node-report.js";
-import { systemClock } from "../../edges/system/clock.js";
-import { SimurghError } from "../../runtime/errors.js";
-import { settlesWithin } from "../../runtime/settles-within.js";
+import type { NodeReport, NodeStage, SignalValues } from "../../cluster/node-report.js";
+import { SimurghError } from "../../shared/errors.js";
+import { settlesWithin } from "../../shared/settles-within.js";
+import { systemClock } from "../../system/clock.js";
 import type { BalancerServer } from "../balancer/balancer.js";
 import type { NodeRow } from "../control/messages.js";
 import { createBackoff } from "../support/backoff.js";

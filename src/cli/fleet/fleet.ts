@@ -1,6 +1,6 @@
-import { systemClock } from "../../edges/system/clock.js";
-import { SimurghError } from "../../runtime/errors.js";
-import { settlesWithin } from "../../runtime/settles-within.js";
+import { SimurghError } from "../../shared/errors.js";
+import { settlesWithin } from "../../shared/settles-within.js";
+import { systemClock } from "../../system/clock.js";
 import type { Balancer, BalancerServer, ServerProcess } from "../balancer/balancer.js";
 import type { DrainOptions } from "../control/messages.js";
 import { loopback } from "../support/ports.js";

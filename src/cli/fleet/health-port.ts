@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
-import { mergeMetrics } from "../../core/metrics/text.js";
-import { SimurghError } from "../../runtime/errors.js";
+import { mergeMetrics } from "../../metrics/text.js";
+import { SimurghError } from "../../shared/errors.js";
 import { loopback } from "../support/ports.js";
 import type { FleetNode } from "./fleet-node.js";
 import { askNode } from "./node-process.js";

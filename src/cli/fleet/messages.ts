@@ -1,9 +1,9 @@
-import type { Logger } from "../../contracts/logger.js";
-import type { NodeStage, SignalValues } from "../../core/cluster/node-report.js";
-import { isRecord } from "../../core/shared/json.js";
-import type { ApiKey } from "../../edges/api/keys.js";
-import { SECRET_VARIABLE } from "../../edges/system/cluster-mark.js";
-import { invalid } from "../../runtime/options/option-checks.js";
+import type { NodeStage, SignalValues } from "../../cluster/node-report.js";
+import type { ApiKey } from "../../http-api/keys.js";
+import { invalid } from "../../options/option-checks.js";
+import { isRecord } from "../../shared/json.js";
+import type { Logger } from "../../shared/logger.js";
+import { SECRET_VARIABLE } from "../../system/cluster-mark.js";
 
 /** Environment variables of the nodes. `simurgh up` sets them for its nodes, except for the keys. */
 export const variables = {

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { isAbsolute, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError } from "../../shared/errors.js";
 
 /** The folder, environment and program of a command. Nodes inherit them. */
 export interface LaunchContext {

@@ -1,6 +1,6 @@
-import { findName } from "../../core/shared/input.js";
-import { SimurghError } from "../../runtime/errors.js";
-import { howToMoveRooms } from "../../runtime/rooms/store/moving-rooms.js";
+import { howToMoveRooms } from "../../rooms/storage/moving-rooms.js";
+import { SimurghError } from "../../shared/errors.js";
+import { findName } from "../../shared/input.js";
 import type { ControlHandler } from "../control/server.js";
 import { storeChoices } from "../store.js";
 import { deploy } from "./deploy.js";

@@ -1,9 +1,9 @@
 import type { Socket } from "node:net";
-import type { AppEndpoint } from "../../app-host.js";
-import type { Logger } from "../../contracts/logger.js";
-import { systemClock } from "../../edges/system/clock.js";
-import { optionTables } from "../../runtime/options/option-tables.js";
-import { settlesWithin } from "../../runtime/settles-within.js";
+import type { AppEndpoint } from "../../endpoint/app-host.js";
+import { optionTables } from "../../options/option-tables.js";
+import type { Logger } from "../../shared/logger.js";
+import { settlesWithin } from "../../shared/settles-within.js";
+import { systemClock } from "../../system/clock.js";
 import type { LifecycleCommand, NodeMessage } from "../fleet/messages.js";
 
 export interface StartedNode {

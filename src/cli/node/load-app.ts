@@ -1,10 +1,10 @@
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
-import type { AppEndpoint, NodeContext } from "../../app-host.js";
-import { type AppHost, type LoadedApp, setAppHost } from "../../app-host.js";
-import { systemClock } from "../../edges/system/clock.js";
-import { appFrames, SimurghError, stackOf } from "../../runtime/errors.js";
-import { settlesWithin } from "../../runtime/settles-within.js";
+import type { AppEndpoint, NodeContext } from "../../endpoint/app-host.js";
+import { type AppHost, type LoadedApp, setAppHost } from "../../endpoint/app-host.js";
+import { appFrames, SimurghError, stackOf } from "../../shared/errors.js";
+import { settlesWithin } from "../../shared/settles-within.js";
+import { systemClock } from "../../system/clock.js";
 
 /** A program that throws this soon after `listen` has not started. Later, it may be in an endless loop, and the node keeps its clients. */
 const START_MS = 10_000;

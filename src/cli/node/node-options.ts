@@ -1,4 +1,4 @@
-import type { DiscoveryStrategy } from "../../contracts/discovery.js";
+import type { DiscoveryStrategy } from "../../cluster/discovery/strategy.js";
 import type { ServerOptions } from "../options.js";
 
 export interface NodeOptions extends Omit<ServerOptions, "port" | "healthPort"> {

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { currentPlatform } from "../../edges/system/platform.js";
+import { currentPlatform } from "../../system/platform.js";
 import { loopback } from "../support/ports.js";
 
 /** The address for `--host auto`: all addresses on a hosting platform, and loopback on other machines. */

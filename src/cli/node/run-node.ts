@@ -1,5 +1,5 @@
-import { lineLogger } from "../../edges/system/logger.js";
-import { SimurghError } from "../../runtime/errors.js";
+import { SimurghError } from "../../shared/errors.js";
+import { lineLogger } from "../../system/logger.js";
 import type { PeerCommand } from "../fleet/messages.js";
 import { endWithNpm } from "../support/npm-parent.js";
 import { onStopSignals } from "../support/stop-signals.js";

@@ -1,6 +1,6 @@
-import type { Logger } from "../../contracts/logger.js";
-import { secretBytesMin } from "../../edges/pubsub/mesh/options.js";
-import { currentPlatform } from "../../edges/system/platform.js";
+import { secretBytesMin } from "../../adapters/mesh/options.js";
+import type { Logger } from "../../shared/logger.js";
+import { currentPlatform } from "../../system/platform.js";
 import { variables } from "../fleet/messages.js";
 import { isLoopback } from "../support/ports.js";
 import { isLinked, type NodeOptions } from "./node-options.js";

@@ -1,10 +1,10 @@
-import { asOneLine } from "../../edges/system/output.js";
 import type {
   JobDetails,
   MemberDetails,
   RoomDetails,
   RoomSummary,
-} from "../../runtime/rooms/admin/stored-rooms-types.js";
+} from "../../rooms/admin/stored-rooms-types.js";
+import { asOneLine } from "../../system/output.js";
 import { table } from "../commands/fleet.js";
 
 export function listTable(rooms: readonly RoomSummary[]): string {

@@ -2,18 +2,18 @@
 
 import { open } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { systemClock } from "../../edges/system/clock.js";
-import { asText, writeErr } from "../../edges/system/output.js";
-import { plainMessageOf } from "../../runtime/errors.js";
-import { requireExactJson } from "../../runtime/rooms/admin/exact-json.js";
-import { invalidInput } from "../../runtime/rooms/admin/input-checks.js";
-import { linesOf, textOf } from "../../runtime/rooms/admin/saved-text.js";
+import { requireExactJson } from "../../rooms/admin/exact-json.js";
+import { invalidInput } from "../../rooms/admin/input-checks.js";
+import { linesOf, textOf } from "../../rooms/admin/saved-text.js";
 import type {
   ImportInput,
   ImportOptions,
   ImportResult,
   StoredRooms,
-} from "../../runtime/rooms/admin/stored-rooms-types.js";
+} from "../../rooms/admin/stored-rooms-types.js";
+import { plainMessageOf } from "../../shared/errors.js";
+import { systemClock } from "../../system/clock.js";
+import { asText, writeErr } from "../../system/output.js";
 
 const PROGRESS_MS = 2_000;
 const SKIPPED_NAMES_MAX = 10;

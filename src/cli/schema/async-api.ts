@@ -1,7 +1,7 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
-import { roomEvents } from "../../core/protocol/room.js";
-import type { Mount } from "../../runtime/mount.js";
-import type { RoomDefinition } from "../../runtime/session/room-definition.js";
+import { roomEvents } from "../../channels/protocol/room.js";
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Mount } from "../../sockets/mount.js";
 
 export interface AsyncApiSource {
   readonly title: string;

@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
-import type { Address } from "../../contracts/network.js";
-import { formatHostPort } from "../../core/cluster/node-address.js";
-import { SimurghError } from "../../runtime/errors.js";
+import type { Address } from "../../cluster/network.js";
+import { formatHostPort } from "../../cluster/node-address.js";
+import { SimurghError } from "../../shared/errors.js";
 
 /** Why a port cannot be used, by the code of the error. With others, the machine does not have the address. */
 const reasons: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
-import { type LogFormat, lineLogger } from "../../edges/system/logger.js";
-import { lineWriter } from "../../edges/system/output.js";
+import { type LogFormat, lineLogger } from "../../system/logger.js";
+import { lineWriter } from "../../system/output.js";
 
 export interface Output {
   out(line: string): void;

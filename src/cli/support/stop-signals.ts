@@ -1,4 +1,4 @@
-import { DUPLICATE_SIGNAL_MS } from "../../edges/system/standalone.js";
+import { DUPLICATE_SIGNAL_MS } from "../../system/standalone.js";
 
 /** Calls `listener` for each signal that asks the process to stop, without duplicates. */
 export function onStopSignals(listener: (signal: NodeJS.Signals) => void): void {

@@ -1,7 +1,7 @@
-import type { Logger } from "../../contracts/logger.js";
-import { systemClock } from "../../edges/system/clock.js";
-import { stackOf } from "../../runtime/errors.js";
-import { ThrottledLogger } from "../../runtime/throttled-logger.js";
+import { stackOf } from "../../shared/errors.js";
+import type { Logger } from "../../shared/logger.js";
+import { ThrottledLogger } from "../../shared/throttled-logger.js";
+import { systemClock } from "../../system/clock.js";
 
 const messages = {
   unhandledRejection: "unhandled rejection",

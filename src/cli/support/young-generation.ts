@@ -2,7 +2,7 @@
  * V8 doubles its young generation while new objects survive, as those of new connections do. Node 24 lets it grow to 128 MB, which is
  * more than 10,000 clients need themselves. Only a flag at the start of a process can limit it.
  */
-import { MIB, machineMemoryBytes } from "../../edges/system/memory.js";
+import { MIB, machineMemoryBytes } from "../../system/memory.js";
 
 /** The size of each of its two halves, as in Node 22. With 8 MB, replies take 7 % longer. */
 const limitFlag = "--max-semi-space-size=16";

@@ -1,4 +1,4 @@
-import type { NodeReport } from "../../core/cluster/node-report.js";
+import type { NodeReport } from "../../cluster/node-report.js";
 import { type BusyTopic, byActivity, type FleetFigures, type NodeDetails } from "../protocol.js";
 
 const samplePeriodMs = 5_000;

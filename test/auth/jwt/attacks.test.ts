@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it } from "vitest";
 import type { JwtOptions } from "../../../src/auth/jwt/options.js";
-import { jwt } from "../../../src/edges/system/jwt.js";
+import { jwt } from "../../../src/system/jwt.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import {
   byKey,

@@ -2,8 +2,8 @@ import { EncryptJWT } from "jose";
 import { describe, expect, it } from "vitest";
 import type { JwtAlgorithm } from "../../../src/auth/jwt/algorithms.js";
 import type { JwtOptions } from "../../../src/auth/jwt/options.js";
-import type { TokenVerifier } from "../../../src/contracts/token.js";
-import { jwt } from "../../../src/edges/system/jwt.js";
+import type { TokenVerifier } from "../../../src/auth/token.js";
+import { jwt } from "../../../src/system/jwt.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import {
   byKey,

@@ -1,6 +1,6 @@
 import { customFetch, type RemoteJWKSetOptions } from "jose";
 import { describe, expect, it } from "vitest";
-import { jwt } from "../../../src/edges/system/jwt.js";
+import { jwt } from "../../../src/system/jwt.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { byKey, bySecret, ecPair, forge, goodClaims, type Pair, rsaPair } from "../../support/jwts.js";
 import { MemoryLogger } from "../../support/node.js";

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Json } from "../../../src/core/shared/json.js";
+import type { Json } from "../../../src/shared/json.js";
 import { secret, signedAt, tokenAt, vectors } from "./vectors.js";
 
 const missing = { ok: false, reason: "missing" };

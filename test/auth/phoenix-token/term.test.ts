@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeTerm, encodeTuple } from "../../../src/auth/phoenix-token/term.js";
-import type { Json } from "../../../src/core/shared/json.js";
+import type { Json } from "../../../src/shared/json.js";
 import { expectedTerms, vectors } from "./vectors.js";
 
 const fromHex = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));

@@ -3,7 +3,7 @@ import {
   createPhoenixToken,
   type PhoenixTokenOptions,
 } from "../../../src/auth/phoenix-token/phoenix-token.js";
-import type { Json } from "../../../src/core/shared/json.js";
+import type { Json } from "../../../src/shared/json.js";
 
 /** Terms and tokens that `vectors.exs` created with Elixir. Terms are in hex. */
 export const vectors: Readonly<

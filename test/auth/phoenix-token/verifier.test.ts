@@ -3,8 +3,8 @@ import {
   type PhoenixTokenVerifierOptions,
   phoenixTokenVerifier,
 } from "../../../src/auth/phoenix-token/verifier.js";
-import type { Json } from "../../../src/core/shared/json.js";
-import { phoenixToken } from "../../../src/edges/system/phoenix-token.js";
+import type { Json } from "../../../src/shared/json.js";
+import { phoenixToken } from "../../../src/system/phoenix-token.js";
 
 const nowMs = 1_700_000_000_500;
 const clock = { now: () => nowMs };

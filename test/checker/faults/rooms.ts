@@ -1,6 +1,6 @@
 /** Faults after which two nodes take themselves for the owner of a room. */
 
-import { rankNodes } from "../../../src/core/rooms/ranking.js";
+import { rankNodes } from "../../../src/rooms/cluster/ranking.js";
 import { lasting } from "../../support/lasting.js";
 import type { Ends } from "../network.js";
 import type { NodeProcess } from "../node-process.js";

@@ -5,7 +5,7 @@ import {
   type Permissions,
   permissionLimits,
   permissionsFor,
-} from "../../../src/core/auth/permissions.js";
+} from "../../../src/auth/permissions.js";
 
 function permitted(permissions: object, topic: string) {
   expect(fault(permissions)).toBeUndefined();

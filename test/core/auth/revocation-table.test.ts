@@ -5,7 +5,7 @@ import {
   type RevocationEntry,
   RevocationTable,
   revocationEntry,
-} from "../../../src/core/auth/revocation-table.js";
+} from "../../../src/auth/revocation-table.js";
 
 const NOW_S = 1_000;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { type AutoscaleHistory, decide } from "../../../src/core/autoscale/decide.js";
-import { type AutoscalePolicy, policyDefaults } from "../../../src/core/autoscale/policy.js";
-import type { NodeReport } from "../../../src/core/cluster/node-report.js";
+import { type AutoscaleHistory, decide } from "../../../src/cluster/autoscale/decide.js";
+import { type AutoscalePolicy, policyDefaults } from "../../../src/cluster/autoscale/policy.js";
+import type { NodeReport } from "../../../src/cluster/node-report.js";
 import { fleet, node, outcome, policyOf } from "./support.js";
 
 function once(policy: AutoscalePolicy, nodes: readonly NodeReport[]) {

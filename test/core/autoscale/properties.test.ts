@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type AutoscaleHistory, decide } from "../../../src/core/autoscale/decide.js";
+import { type AutoscaleHistory, decide } from "../../../src/cluster/autoscale/decide.js";
 import { fleet, node, policyOf } from "./support.js";
 
 const loads = fc.array(fc.integer({ min: 0, max: 900 }), { minLength: 1, maxLength: 12 });

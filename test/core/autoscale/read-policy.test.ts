@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { policyDefaults } from "../../../src/core/autoscale/policy.js";
-import { readPolicy } from "../../../src/core/autoscale/read-policy.js";
+import { policyDefaults } from "../../../src/cluster/autoscale/policy.js";
+import { readPolicy } from "../../../src/cluster/autoscale/read-policy.js";
 
 describe("readPolicy", () => {
   it("returns the defaults for an empty policy", () => {

@@ -1,6 +1,6 @@
-import type { AutoscaleDecision } from "../../../src/core/autoscale/decide.js";
-import { type AutoscalePolicy, policyDefaults } from "../../../src/core/autoscale/policy.js";
-import type { NodeReport, NodeStage, SignalValues } from "../../../src/core/cluster/node-report.js";
+import type { AutoscaleDecision } from "../../../src/cluster/autoscale/decide.js";
+import { type AutoscalePolicy, policyDefaults } from "../../../src/cluster/autoscale/policy.js";
+import type { NodeReport, NodeStage, SignalValues } from "../../../src/cluster/node-report.js";
 
 /** A policy for connections: a capacity of 100, a target of 50, and no delay. */
 export function policyOf(given: Partial<AutoscalePolicy> = {}): AutoscalePolicy {

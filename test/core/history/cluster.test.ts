@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { Cluster, tickMs } from "../../../src/core/history/cluster.js";
-import type { View } from "../../../src/core/history/frames.js";
+import { Cluster, tickMs } from "../../../src/history/replicated/cluster.js";
+import type { View } from "../../../src/history/replicated/frames.js";
 
 /** Announces an available node. Its incarnation is its name, unless the view has another one. */
 function announce(cluster: Cluster, name: string, view: Partial<View> = {}, isAvailable = true): void {

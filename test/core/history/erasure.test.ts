@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { tickMs } from "../../../src/core/history/cluster.js";
-import { erasureIdPrefix } from "../../../src/core/history/gaps.js";
-import type { HistoryHost } from "../../../src/core/history/host.js";
-import { defaultLimits } from "../../../src/core/history/limits.js";
-import { TopicCopies } from "../../../src/core/history/topic-copies.js";
+import { tickMs } from "../../../src/history/replicated/cluster.js";
+import { erasureIdPrefix } from "../../../src/history/replicated/gaps.js";
+import type { HistoryHost } from "../../../src/history/replicated/host.js";
+import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
+import { defaultLimits } from "../../../src/options/history-limits.js";
 
 const names = ["a", "b", "c"];
 const topic = "room:1";

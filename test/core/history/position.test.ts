@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatPosition, parsePosition } from "../../../src/core/history/position.js";
+import { formatPosition, parsePosition } from "../../../src/history/position.js";
 
 describe("a formatted history position", () => {
   it("is parsed to the same position", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { defaultLimits, type HistoryLimits, idsPerMessage } from "../../../src/core/history/limits.js";
-import { entryBytes, payloadOverheadBytes } from "../../../src/core/history/memory-cost.js";
-import { Retention } from "../../../src/core/history/retention.js";
+import { entryBytes, payloadOverheadBytes } from "../../../src/history/replicated/memory-cost.js";
+import { Retention } from "../../../src/history/replicated/retention.js";
+import { defaultLimits, type HistoryLimits, idsPerMessage } from "../../../src/options/history-limits.js";
 
 const base = { epoch: "e", offset: 0 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { tickMs } from "../../../src/core/history/cluster.js";
-import { defaultLimits } from "../../../src/core/history/limits.js";
-import { TopicCopies } from "../../../src/core/history/topic-copies.js";
+import { tickMs } from "../../../src/history/replicated/cluster.js";
+import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
+import { defaultLimits } from "../../../src/options/history-limits.js";
 
 /** Enough topics for each node to lead some. */
 const topics = Array.from({ length: 20 }, (_, at) => `chat:${at}`);

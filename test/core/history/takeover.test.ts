@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { Cluster } from "../../../src/core/history/cluster.js";
-import type { Follow, NodeFrame, View } from "../../../src/core/history/frames.js";
-import { defaultLimits } from "../../../src/core/history/limits.js";
-import { TopicCopies } from "../../../src/core/history/topic-copies.js";
-import { textHash } from "../../../src/core/shared/text-hash.js";
+import { Cluster } from "../../../src/history/replicated/cluster.js";
+import type { Follow, NodeFrame, View } from "../../../src/history/replicated/frames.js";
+import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
+import { defaultLimits } from "../../../src/options/history-limits.js";
+import { textHash } from "../../../src/shared/text-hash.js";
 
 const viewOf = (incarnation: string): View => ({
   incarnation,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { NodeFrame } from "../../../src/core/history/frames.js";
-import { defaultLimits } from "../../../src/core/history/limits.js";
-import { TopicCopies } from "../../../src/core/history/topic-copies.js";
+import type { NodeFrame } from "../../../src/history/replicated/frames.js";
+import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
+import { defaultLimits } from "../../../src/options/history-limits.js";
 
 describe("a topic with clients on a node that does not know of its history", () => {
   it("sends the first message when that node can have become a member", () => {

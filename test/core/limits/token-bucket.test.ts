@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { TokenBucket } from "../../../src/core/limits/token-bucket.js";
+import { TokenBucket } from "../../../src/limits/token-bucket.js";
 
 describe("a token bucket", () => {
   it("allows a burst, then returns the time until the next token", () => {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Message, parseMessage } from "../../../src/core/presence/message.js";
+import { type Message, parseMessage } from "../../../src/presence/state/message.js";
 import { check, rid } from "./support.js";
 
 const from = rid("n1@host");

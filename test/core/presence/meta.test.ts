@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { copyMeta, metaDepthMax, utf8Bytes } from "../../../src/core/presence/meta.js";
+import { copyMeta, metaDepthMax, utf8Bytes } from "../../../src/presence/state/meta.js";
 import { check } from "./support.js";
 
 const cyclic: { self?: unknown } = {};

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isReplicaId, nameOf, replicaId } from "../../../src/core/presence/replica-id.js";
+import { isReplicaId, nameOf, replicaId } from "../../../src/presence/state/replica-id.js";
 import { rid } from "./support.js";
 
 describe("a replica id", () => {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Changes, noProgress, type Progress } from "../../../src/core/presence/message.js";
+import { type Changes, noProgress, type Progress } from "../../../src/presence/state/message.js";
 import { check, refsOf, TestState } from "./support.js";
 
 const at = (clock: number, upTo = clock): Progress => ({ clock, upTo });

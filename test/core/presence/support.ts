@@ -1,10 +1,10 @@
 import fc from "fast-check";
-import type { Entry } from "../../../src/core/presence/entry.js";
-import type { Changes } from "../../../src/core/presence/message.js";
-import { OwnPresences } from "../../../src/core/presence/own-presences.js";
-import { Replica } from "../../../src/core/presence/replica.js";
-import { type ReplicaId, replicaId } from "../../../src/core/presence/replica-id.js";
-import { type PresenceDiff, TopicIndex } from "../../../src/core/presence/topic-index.js";
+import type { Entry } from "../../../src/presence/state/entry.js";
+import type { Changes } from "../../../src/presence/state/message.js";
+import { OwnPresences } from "../../../src/presence/state/own-presences.js";
+import { Replica } from "../../../src/presence/state/replica.js";
+import { type ReplicaId, replicaId } from "../../../src/presence/state/replica-id.js";
+import { type PresenceDiff, TopicIndex } from "../../../src/presence/state/topic-index.js";
 
 /** A replica id with a default start time. */
 export function rid(name: string, startedAtMs = 1_000): ReplicaId {

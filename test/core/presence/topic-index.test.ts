@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Entry } from "../../../src/core/presence/entry.js";
-import { TopicIndex } from "../../../src/core/presence/topic-index.js";
+import type { Entry } from "../../../src/presence/state/entry.js";
+import { TopicIndex } from "../../../src/presence/state/topic-index.js";
 import { check } from "./support.js";
 
 let clock = 0;

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeV1, decodeV2, encodeV1, encodeV2 } from "../../../src/core/protocol/json.js";
-import { nestingMax } from "../../../src/core/protocol/json-depth.js";
-import { type Message, ProtocolFault, type Ref } from "../../../src/core/protocol/message.js";
+import { decodeV1, decodeV2, encodeV1, encodeV2 } from "../../../src/channels/protocol/json.js";
+import { nestingMax } from "../../../src/channels/protocol/json-depth.js";
+import { type Message, ProtocolFault, type Ref } from "../../../src/channels/protocol/message.js";
 
 const isRef = (ref: unknown) => ref === null || typeof ref === "string" || typeof ref === "number";
 

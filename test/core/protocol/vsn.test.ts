@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { negotiateVsn } from "../../../src/core/protocol/vsn.js";
+import { negotiateVsn } from "../../../src/channels/protocol/vsn.js";
 
 describe("the protocol version", () => {
   it.each([

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { applyChanges, type Change } from "../../../src/core/rooms/changes.js";
-import { diff } from "../../../src/core/rooms/diff.js";
-import { keepEqualParts } from "../../../src/core/rooms/equal-parts.js";
-import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
-import type { Json } from "../../../src/core/shared/json.js";
+import { applyChanges, type Change } from "../../../src/rooms/state/changes.js";
+import { diff } from "../../../src/rooms/state/diff.js";
+import { keepEqualParts } from "../../../src/rooms/state/equal-parts.js";
+import { deepFreeze } from "../../../src/rooms/state/plain-json.js";
+import type { Json } from "../../../src/shared/json.js";
 
 const longText = "a long text that grows";
 const keys = fc.constantFrom("a", "b", "€", "0", "7", "07", "4294967295", "__proto__", "toString");

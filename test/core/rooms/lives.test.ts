@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { inStoreEpoch, isSameLife } from "../../../src/core/rooms/lives.js";
-import type { RoomRecord } from "../../../src/core/rooms/record.js";
-import { textHash } from "../../../src/core/shared/text-hash.js";
+import { inStoreEpoch, isSameLife } from "../../../src/rooms/lives.js";
+import type { RoomRecord } from "../../../src/rooms/record.js";
+import { textHash } from "../../../src/shared/text-hash.js";
 
 it("knows a room again whose epoch a node of 0.3.0 has changed after a restart of the store", () => {
   // Only these fields are read.

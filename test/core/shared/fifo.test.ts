@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Fifo } from "../../../src/core/shared/fifo.js";
+import { Fifo } from "../../../src/shared/fifo.js";
 
 it("Fifo returns elements in order, like an array", () => {
   const steps = fc.array(fc.oneof(fc.integer(), fc.constant("shift" as const)), { maxLength: 600 });

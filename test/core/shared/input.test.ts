@@ -1,5 +1,5 @@
 import { describe, expect, it, test } from "vitest";
-import { encodingOf, findName, plainJson, readDuration, readNumber } from "../../../src/core/shared/input.js";
+import { encodingOf, findName, plainJson, readDuration, readNumber } from "../../../src/shared/input.js";
 
 const twoMeanings = expect.stringContaining("can mean");
 

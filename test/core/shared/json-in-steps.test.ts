@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { parseInSteps } from "../../../src/core/shared/json-in-steps.js";
+import { parseInSteps } from "../../../src/shared/json-in-steps.js";
 
 function parse(text: string, pieceLength?: number): unknown {
   const steps = parseInSteps(text, pieceLength);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type OriginRule, originAllowed, parseOrigin } from "../../../src/core/socket/origin.js";
+import { type OriginRule, originAllowed, parseOrigin } from "../../../src/sockets/origin.js";
 
 const request = parseOrigin("http://app.example.com:4000");
 const allows = (rule: OriginRule, origin: string | undefined) => originAllowed(origin, rule, request);

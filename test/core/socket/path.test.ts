@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { originForm, pathOf } from "../../../src/core/socket/path.js";
+import { originForm, pathOf } from "../../../src/shared/request-path.js";
 
 describe("the path of the request target", () => {
   it.each([

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { compileRoutes, patternFault } from "../../../src/core/socket/routes.js";
+import { compileRoutes, patternFault } from "../../../src/channels/routes.js";
 
 /** The reference implementation: the first declared pattern that matches. */
 function matchReference(patterns: readonly string[], topic: string): number | undefined {

@@ -1,6 +1,6 @@
 import { BlockList } from "node:net";
 import { describe, expect, it } from "vitest";
-import { addRange, addressKey, clientAddress } from "../../../src/runtime/limits/client-address.js";
+import { addRange, addressKey, clientAddress } from "../../../src/limits/client-address.js";
 
 const noProxies = new BlockList();
 const key = (text: string): string | undefined => {

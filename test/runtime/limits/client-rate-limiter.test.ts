@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { ClientRateLimiter } from "../../../src/runtime/limits/client-rate-limiter.js";
-import { socketLimitDefaults } from "../../../src/runtime/options/socket-limits.js";
+import { ClientRateLimiter } from "../../../src/limits/client-rate-limiter.js";
+import { socketLimitDefaults } from "../../../src/options/socket-limits.js";
 
 const limits = {
   ...socketLimitDefaults,

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { openSession } from "../../../src/runtime/handshake/connect.js";
-import type { Handshake } from "../../../src/runtime/handshake/connect-request.js";
-import type { GuardOptions } from "../../../src/runtime/limits/node-guards.js";
-import { channel } from "../../../src/runtime/session/channel-definition.js";
-import { type AnySocket, socket } from "../../../src/runtime/socket-definition.js";
+import { channel } from "../../../src/channels/channel-definition.js";
+import type { GuardOptions } from "../../../src/limits/node-guards.js";
+import { openSession } from "../../../src/sockets/connect.js";
+import type { Handshake } from "../../../src/sockets/connect-request.js";
+import { type AnySocket, socket } from "../../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../../support/any-events.js";
 import { FakeSink } from "../../support/fake-sink.js";
 import { type FakeNode, handshake, heads, startNode, tryConnect, turn } from "../../support/node.js";

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { ConnectDecision } from "../../../src/runtime/handshake/connect-decision.js";
-import type { NodeLimits } from "../../../src/runtime/options/node-limits.js";
-import { socket } from "../../../src/runtime/socket-definition.js";
+import type { NodeLimits } from "../../../src/options/node-limits.js";
+import type { ConnectDecision } from "../../../src/sockets/connect-decision.js";
+import { socket } from "../../../src/sockets/socket-definition.js";
 import { type FakeNode, handshake, startNode, tryConnect, turn } from "../../support/node.js";
 
 let node: FakeNode;

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { SocketLimits } from "../../../src/runtime/options/socket-limits.js";
-import { presence } from "../../../src/runtime/presence/presence.js";
-import { channel } from "../../../src/runtime/session/channel-definition.js";
-import { socket } from "../../../src/runtime/socket-definition.js";
+import { channel } from "../../../src/channels/channel-definition.js";
+import type { SocketLimits } from "../../../src/options/socket-limits.js";
+import { presence } from "../../../src/presence/presence.js";
+import { socket } from "../../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../../support/any-events.js";
 import { type FakeClient, type FakeNode, startNode } from "../../support/node.js";
 import { type AnyChannel, PresenceCluster } from "../../support/presence-nodes.js";

@@ -1,11 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { presence } from "../../../src/runtime/presence/presence.js";
-import type {
-  AnyPresence,
-  Presence,
-  PresenceNode,
-  Presences,
-} from "../../../src/runtime/presence/presence-types.js";
+import { presence } from "../../../src/presence/presence.js";
+import type { AnyPresence, Presence, PresenceNode, Presences } from "../../../src/presence/presence-types.js";
 import type { FakeClient } from "../../support/node.js";
 import { PresenceCluster } from "../../support/presence-nodes.js";
 

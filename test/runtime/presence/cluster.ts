@@ -1,10 +1,10 @@
-import type { Clock } from "../../../src/contracts/clock.js";
-import type { Entry } from "../../../src/core/presence/entry.js";
-import type { Message } from "../../../src/core/presence/message.js";
-import type { PresenceDiff } from "../../../src/core/presence/topic-index.js";
-import { Broadcast } from "../../../src/runtime/delivery/broadcast.js";
-import { PubSub } from "../../../src/runtime/delivery/pubsub.js";
-import { Tracker, type TrackerOptions, trackerDefaults } from "../../../src/runtime/presence/tracker.js";
+import { Broadcast } from "../../../src/channels/delivery/broadcast.js";
+import { PubSub } from "../../../src/channels/delivery/pubsub.js";
+import type { Entry } from "../../../src/presence/state/entry.js";
+import type { Message } from "../../../src/presence/state/message.js";
+import type { PresenceDiff } from "../../../src/presence/state/topic-index.js";
+import { Tracker, type TrackerOptions, trackerDefaults } from "../../../src/presence/tracker.js";
+import type { Clock } from "../../../src/shared/clock.js";
 import { FakeAdapter } from "../../support/fake-adapter.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { MemoryLogger } from "../../support/node.js";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Entry } from "../../../src/core/presence/entry.js";
-import type { TrackerOptions } from "../../../src/runtime/presence/tracker.js";
+import type { Entry } from "../../../src/presence/state/entry.js";
+import type { TrackerOptions } from "../../../src/presence/tracker.js";
 import { checkAsync } from "../../core/presence/support.js";
 import { Cluster, type Fate } from "./cluster.js";
 

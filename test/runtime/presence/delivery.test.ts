@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Count } from "../../../src/core/presence/topic-index.js";
 import {
   type ClientUpdate,
   type Delivery,
   metasShownMax,
   type TopicPolicy,
-} from "../../../src/runtime/presence/delivery.js";
+} from "../../../src/presence/delivery.js";
+import type { Count } from "../../../src/presence/state/topic-index.js";
 import { check } from "../../core/presence/support.js";
 import { Room } from "./room.js";
 

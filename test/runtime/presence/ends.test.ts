@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { presence } from "../../../src/runtime/presence/presence.js";
-import { error, type Reply } from "../../../src/runtime/result.js";
-import { channel } from "../../../src/runtime/session/channel-definition.js";
-import { socket } from "../../../src/runtime/socket-definition.js";
+import { channel } from "../../../src/channels/channel-definition.js";
+import { presence } from "../../../src/presence/presence.js";
+import { error, type Reply } from "../../../src/shared/result.js";
+import { socket } from "../../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../../support/any-events.js";
 import type { FakeClient } from "../../support/node.js";
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { Json } from "../../../src/core/shared/json.js";
-import { presence } from "../../../src/runtime/presence/presence.js";
+import { presence } from "../../../src/presence/presence.js";
+import type { Json } from "../../../src/shared/json.js";
 import { PresenceCluster, refNamer } from "../../support/presence-nodes.js";
 
 const diff = (joins: object, leaves: object = {}) => [null, null, "p:1", "presence_diff", { joins, leaves }];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { presence } from "../../../src/runtime/presence/presence.js";
-import type { PresenceTopicOptions } from "../../../src/runtime/presence/presence-types.js";
+import { presence } from "../../../src/presence/presence.js";
+import type { PresenceTopicOptions } from "../../../src/presence/presence-types.js";
 import type { FakeClient } from "../../support/node.js";
 import { type AnyChannel, PresenceCluster } from "../../support/presence-nodes.js";
 

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { Presence } from "phoenix";
 import { describe, expect, test } from "vitest";
-import { presenceDiff, presenceMeta, presenceState } from "../../../src/core/protocol/presence.js";
-import { defaultPolicy, type TopicPolicy } from "../../../src/runtime/presence/delivery.js";
+import { presenceDiff, presenceMeta, presenceState } from "../../../src/channels/protocol/presence.js";
+import { defaultPolicy, type TopicPolicy } from "../../../src/presence/delivery.js";
 import { check, TestState } from "../../core/presence/support.js";
 import { Room } from "./room.js";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { definitionOf, presence } from "../../../src/runtime/presence/presence.js";
-import type { Presence } from "../../../src/runtime/presence/presence-types.js";
-import { channel } from "../../../src/runtime/session/channel-definition.js";
-import { socket } from "../../../src/runtime/socket-definition.js";
+import { channel } from "../../../src/channels/channel-definition.js";
+import { definitionOf, presence } from "../../../src/presence/presence.js";
+import type { Presence } from "../../../src/presence/presence-types.js";
+import { socket } from "../../../src/sockets/socket-definition.js";
 import { FakeAdapter } from "../../support/fake-adapter.js";
 import { startNodeOn } from "../../support/node.js";
 import { type AnyChannel, PresenceCluster } from "../../support/presence-nodes.js";

@@ -3,7 +3,7 @@ import {
   Delivery,
   defaultPolicy,
   type TopicPolicy,
-} from "../../../src/runtime/presence/delivery.js";
+} from "../../../src/presence/delivery.js";
 import { TestState } from "../../core/presence/support.js";
 import { FakeClock } from "../../support/fake-clock.js";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { presence } from "../../../src/runtime/presence/presence.js";
+import { presence } from "../../../src/presence/presence.js";
 import type { FakeClient } from "../../support/node.js";
 import { PresenceCluster } from "../../support/presence-nodes.js";
 

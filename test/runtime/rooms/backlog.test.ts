@@ -1,6 +1,6 @@
 import { describe, expect, expectTypeOf, it } from "vitest";
+import { listMetrics } from "../../../src/endpoint/endpoint-metrics.js";
 import { channel, type RoomStats, socket } from "../../../src/index.js";
-import { listMetrics } from "../../../src/runtime/endpoint-metrics.js";
 import { call } from "../../support/room-calls.js";
 import {
   delay,

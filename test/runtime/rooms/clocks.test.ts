@@ -1,6 +1,6 @@
 import { channel, memoryStore, type Store, socket } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { systemRandom } from "../../../src/edges/system/random.js";
+import { systemRandom } from "../../../src/system/random.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { FakeCluster } from "../../support/fake-cluster.js";
 import { startNodeOn, turn } from "../../support/node.js";

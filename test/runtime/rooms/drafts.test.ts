@@ -5,12 +5,12 @@ import fc from "fast-check";
 import { channel } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { applyChanges } from "../../../src/core/rooms/changes.js";
-import { diff } from "../../../src/core/rooms/diff.js";
-import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
-import { CopyChoice } from "../../../src/runtime/rooms/commit/copy-choice.js";
-import { edit } from "../../../src/runtime/rooms/commit/state.js";
-import { sizeAfter, sizeOf } from "../../../src/runtime/rooms/commit/state-size.js";
+import { applyChanges } from "../../../src/rooms/state/changes.js";
+import { CopyChoice } from "../../../src/rooms/state/copy-choice.js";
+import { diff } from "../../../src/rooms/state/diff.js";
+import { deepFreeze } from "../../../src/rooms/state/plain-json.js";
+import { edit } from "../../../src/rooms/state/state.js";
+import { sizeAfter, sizeOf } from "../../../src/rooms/state/state-size.js";
 import { settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();

@@ -1,15 +1,15 @@
 import { channel, type EndpointOptions, type RoomStore, type Store } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { LOG_MS } from "../../../src/core/rooms/record.js";
-import { SLOTS, slotKey } from "../../../src/core/rooms/snapshots.js";
-import { systemClock } from "../../../src/edges/system/clock.js";
-import { systemRandom } from "../../../src/edges/system/random.js";
-import { Pacer } from "../../../src/runtime/pacer.js";
-import { Ids } from "../../../src/runtime/rooms/room-context.js";
-import type { RoomFormat } from "../../../src/runtime/rooms/store/store-format.js";
-import { StoredRoom } from "../../../src/runtime/rooms/store/stored-room.js";
-import { switchFormat } from "../../../src/runtime/rooms/store/switch-format.js";
+import { LOG_MS } from "../../../src/rooms/record.js";
+import { Ids } from "../../../src/rooms/room-context.js";
+import { SLOTS, slotKey } from "../../../src/rooms/storage/snapshots.js";
+import type { RoomFormat } from "../../../src/rooms/storage/store-format.js";
+import { StoredRoom } from "../../../src/rooms/storage/stored-room.js";
+import { switchFormat } from "../../../src/rooms/storage/switch-format.js";
+import { Pacer } from "../../../src/shared/pacer.js";
+import { systemClock } from "../../../src/system/clock.js";
+import { systemRandom } from "../../../src/system/random.js";
 import { Prng } from "../../support/prng.js";
 import {
   delay,

@@ -1,8 +1,8 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { applyChanges } from "../../../src/core/rooms/changes.js";
-import { diff } from "../../../src/core/rooms/diff.js";
+import { applyChanges } from "../../../src/rooms/state/changes.js";
+import { diff } from "../../../src/rooms/state/diff.js";
 import { counter } from "../../support/room-apps.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";
 

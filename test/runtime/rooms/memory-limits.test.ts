@@ -1,7 +1,7 @@
 import { channel, error } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
+import { RoomMemory } from "../../../src/rooms/limits/memory.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { MemoryLogger } from "../../support/node.js";
 import {

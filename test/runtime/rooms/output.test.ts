@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { historyIdOf } from "../../../src/core/rooms/history-id.js";
-import { Output } from "../../../src/runtime/rooms/clients/output.js";
+import { Output } from "../../../src/rooms/clients/output.js";
+import { historyIdOf } from "../../../src/rooms/commit/history-id.js";
 import { FakeClock } from "../../support/fake-clock.js";
 
 function setUp() {

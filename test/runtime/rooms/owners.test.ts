@@ -1,7 +1,7 @@
 import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { rankNodes } from "../../../src/core/rooms/ranking.js";
-import { RoomMemory } from "../../../src/runtime/rooms/limits/memory.js";
+import { rankNodes } from "../../../src/rooms/cluster/ranking.js";
+import { RoomMemory } from "../../../src/rooms/limits/memory.js";
 import { turn } from "../../support/node.js";
 import { counter } from "../../support/room-apps.js";
 import { delay, pass, RoomNode, settled, useRoomCluster } from "../../support/room-cluster.js";

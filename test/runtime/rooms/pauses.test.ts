@@ -1,11 +1,11 @@
 import { channel, socket } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import type { Vsn } from "../../../src/core/protocol/vsn.js";
-import { systemClock } from "../../../src/edges/system/clock.js";
-import { decode, decodeInSteps, needsSteps } from "../../../src/runtime/delivery/serializer.js";
-import { Pacer, SLICE_MS } from "../../../src/runtime/pacer.js";
-import { Peers } from "../../../src/runtime/rooms/cluster/peers.js";
+import { decode, decodeInSteps, needsSteps } from "../../../src/channels/delivery/serializer.js";
+import type { Vsn } from "../../../src/channels/protocol/vsn.js";
+import { Peers } from "../../../src/rooms/cluster/peers.js";
+import { Pacer, SLICE_MS } from "../../../src/shared/pacer.js";
+import { systemClock } from "../../../src/system/clock.js";
 
 import { type RoomClient, settled, useRoomCluster } from "../../support/room-cluster.js";
 

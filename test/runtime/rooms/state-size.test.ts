@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sizeAfter, sizeOf } from "../../../src/runtime/rooms/commit/state-size.js";
+import { sizeAfter, sizeOf } from "../../../src/rooms/state/state-size.js";
 
 const long = "x".repeat(30);
 const texts = fc.constantFrom(

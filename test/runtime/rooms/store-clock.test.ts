@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
-import { systemClock } from "../../../src/edges/system/clock.js";
-import { StoreClock } from "../../../src/runtime/rooms/store-clock.js";
+import { StoreClock } from "../../../src/rooms/storage/store-clock.js";
+import { systemClock } from "../../../src/system/clock.js";
 
 async function start() {
   const time = { storeMs: 1_000_000, wallMs: 1_000_000, monotonicMs: 0, answerMs: 0 };

@@ -8,10 +8,10 @@ import {
   type StoredRooms,
 } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { systemRandom } from "../../../src/edges/system/random.js";
-import { parseLine } from "../../../src/runtime/rooms/admin/export-format.js";
-import { leaveNote } from "../../../src/runtime/rooms/admin/notes.js";
-import { Ids } from "../../../src/runtime/rooms/room-context.js";
+import { parseLine } from "../../../src/rooms/admin/export-format.js";
+import { leaveNote } from "../../../src/rooms/admin/notes.js";
+import { Ids } from "../../../src/rooms/room-context.js";
+import { systemRandom } from "../../../src/system/random.js";
 import { stateAt } from "../../support/room-calls.js";
 import {
   forEver,

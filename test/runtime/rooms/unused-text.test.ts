@@ -6,9 +6,9 @@ import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";
 import { z } from "zod";
-import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
-import { CopyChoice } from "../../../src/runtime/rooms/commit/copy-choice.js";
-import { edit } from "../../../src/runtime/rooms/commit/state.js";
+import { CopyChoice } from "../../../src/rooms/state/copy-choice.js";
+import { deepFreeze } from "../../../src/rooms/state/plain-json.js";
+import { edit } from "../../../src/rooms/state/state.js";
 import { useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();

@@ -1,8 +1,8 @@
 import { channel, error } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { deepFreeze } from "../../../src/core/rooms/plain-json.js";
-import { toJson } from "../../../src/runtime/delivery/payload.js";
-import { viewToJson } from "../../../src/runtime/rooms/clients/view-json.js";
+import { toJson } from "../../../src/channels/delivery/payload.js";
+import { viewToJson } from "../../../src/rooms/clients/view-json.js";
+import { deepFreeze } from "../../../src/rooms/state/plain-json.js";
 import { pass, settled, useRoomCluster } from "../../support/room-cluster.js";
 
 const cluster = useRoomCluster();

@@ -1,7 +1,7 @@
-import type { HistoryStore } from "../../../src/contracts/history-store.js";
-import { BrokerEngine } from "../../../src/edges/pubsub/broker/engine.js";
-import { resolveBrokerOptions } from "../../../src/edges/servers/broker-options.js";
-import { silentLogger } from "../../../src/edges/system/logger.js";
+import { BrokerEngine } from "../../../src/adapters/broker/engine.js";
+import { resolveBrokerOptions } from "../../../src/adapters/shared/broker-options.js";
+import type { HistoryStore } from "../../../src/history/store.js";
+import { silentLogger } from "../../../src/system/logger.js";
 import { FakeClock } from "../../support/fake-clock.js";
 import { Prng } from "../../support/prng.js";
 import { LossyBroker } from "./lossy-broker.js";

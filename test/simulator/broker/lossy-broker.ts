@@ -3,7 +3,7 @@ import type {
   BrokerDriver,
   BrokerLink,
   BrokerMessage,
-} from "../../../src/edges/servers/driver.js";
+} from "../../../src/adapters/shared/driver.js";
 import type { Prng } from "../../support/prng.js";
 
 /** A link of one node to the simulated broker. */

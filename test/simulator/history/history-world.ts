@@ -1,4 +1,4 @@
-import { MemoryHistory, stopMs } from "../../../src/edges/pubsub/memory-history.js";
+import { MemoryHistory, stopMs } from "../../../src/history/replicated/memory-history.js";
 import { Prng } from "../../support/prng.js";
 import { Faults } from "./faults.js";
 import { NodeLink, Pipe } from "./links.js";

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from "../../../src/contracts/clock.js";
+import type { Cancel, Clock } from "../../../src/shared/clock.js";
 
 interface Timer {
   dueMs: number;

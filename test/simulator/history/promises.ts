@@ -1,4 +1,4 @@
-import { parsePosition } from "../../../src/core/history/position.js";
+import { parsePosition } from "../../../src/history/position.js";
 import type { HistoryWorld } from "./history-world.js";
 import type { SimClient, SimPush } from "./sim-client.js";
 

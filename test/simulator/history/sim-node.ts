@@ -1,6 +1,6 @@
-import type { KeptMessage } from "../../../src/core/history/host.js";
-import { decodeNodeFrame, encodeNodeFrame } from "../../../src/edges/pubsub/history-codec.js";
-import type { MemoryHistory } from "../../../src/edges/pubsub/memory-history.js";
+import { decodeNodeFrame, encodeNodeFrame } from "../../../src/history/replicated/history-codec.js";
+import type { KeptMessage } from "../../../src/history/replicated/host.js";
+import type { MemoryHistory } from "../../../src/history/replicated/memory-history.js";
 import type { HistoryWorld } from "./history-world.js";
 import type { LinkEvent, NodeLink } from "./links.js";
 import { NodeClock } from "./node-clock.js";

@@ -1,4 +1,4 @@
-import type { NodeFrame } from "../../../src/core/history/frames.js";
+import type { NodeFrame } from "../../../src/history/replicated/frames.js";
 
 /** A fault of the history. The simulator must detect it. */
 export interface Spoil {

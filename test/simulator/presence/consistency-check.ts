@@ -1,5 +1,5 @@
-import type { Entry } from "../../../src/core/presence/entry.js";
-import { metasShownMax } from "../../../src/runtime/presence/delivery.js";
+import { metasShownMax } from "../../../src/presence/delivery.js";
+import type { Entry } from "../../../src/presence/state/entry.js";
 import type { FaultHistory } from "../fault-history.js";
 import { meshTimeouts } from "../mesh-timeouts.js";
 import type { Scheduler } from "../scheduler.js";

@@ -1,6 +1,6 @@
-import type { PresenceTopicOptions } from "../../../src/runtime/presence/presence-types.js";
-import { type PresenceSettings, resolveSettings } from "../../../src/runtime/presence/settings.js";
-import { trackerDefaults } from "../../../src/runtime/presence/tracker.js";
+import type { PresenceTopicOptions } from "../../../src/presence/presence-types.js";
+import { type PresenceSettings, resolveSettings } from "../../../src/presence/settings.js";
+import { trackerDefaults } from "../../../src/presence/tracker.js";
 import type { Prng } from "../../support/prng.js";
 import { meshTimeouts } from "../mesh-timeouts.js";
 

@@ -1,5 +1,5 @@
-import type { PubSubEvent } from "../../../src/contracts/pubsub-adapter.js";
-import type { NodePresence } from "../../../src/runtime/presence/node-presence.js";
+import type { PubSubEvent } from "../../../src/cluster/pubsub-adapter.js";
+import type { NodePresence } from "../../../src/presence/node-presence.js";
 import type { Incarnation } from "../incarnation.js";
 import type { Scheduler } from "../scheduler.js";
 import type { PresenceModel, Tracked } from "./model.js";

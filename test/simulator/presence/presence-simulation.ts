@@ -1,6 +1,6 @@
-import { NodePresence } from "../../../src/runtime/presence/node-presence.js";
-import type { PresenceSettings } from "../../../src/runtime/presence/settings.js";
-import type { TrackerContext } from "../../../src/runtime/presence/tracker.js";
+import { NodePresence } from "../../../src/presence/node-presence.js";
+import type { PresenceSettings } from "../../../src/presence/settings.js";
+import type { TrackerContext } from "../../../src/presence/tracker.js";
 import { Prng } from "../../support/prng.js";
 import type { FaultHistory } from "../fault-history.js";
 import type { Incarnation } from "../incarnation.js";

@@ -1,7 +1,7 @@
-import { parseMessage } from "../../../src/core/presence/message.js";
-import { nameOf, type ReplicaId } from "../../../src/core/presence/replica-id.js";
-import { Broadcast } from "../../../src/runtime/delivery/broadcast.js";
-import { PRESENCE_PREFIX } from "../../../src/runtime/presence/tracker.js";
+import { Broadcast } from "../../../src/channels/delivery/broadcast.js";
+import { parseMessage } from "../../../src/presence/state/message.js";
+import { nameOf, type ReplicaId } from "../../../src/presence/state/replica-id.js";
+import { PRESENCE_PREFIX } from "../../../src/presence/tracker.js";
 
 /** What a node has received from another tracker. */
 export interface RemoteTracker {

@@ -1,6 +1,6 @@
-import type { Broadcast } from "../../../src/runtime/delivery/broadcast.js";
-import type { Subscriber } from "../../../src/runtime/delivery/pubsub.js";
-import type { TrackedChannel } from "../../../src/runtime/presence/node-presence.js";
+import type { Broadcast } from "../../../src/channels/delivery/broadcast.js";
+import type { Subscriber } from "../../../src/channels/delivery/pubsub.js";
+import type { TrackedChannel } from "../../../src/presence/node-presence.js";
 import type { Tracked } from "./model.js";
 import type { PresenceView } from "./view.js";
 

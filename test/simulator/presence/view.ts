@@ -1,4 +1,4 @@
-import { presenceEvents } from "../../../src/core/protocol/presence.js";
+import { presenceEvents } from "../../../src/channels/protocol/presence.js";
 import type { PresenceModel, Tracked } from "./model.js";
 
 /** The field that `fetch` adds. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach } from "vitest";
 import type { ServerState } from "../../../src/cli/balancer/balancer.js";
-import type { Address } from "../../../src/contracts/network.js";
+import type { Address } from "../../../src/cluster/network.js";
 import { type Backend, startBackend } from "../backend.js";
 import { freePort, openSocket } from "../http.js";
 import { until } from "../wait.js";

@@ -1,4 +1,4 @@
-import type { Clock } from "../../../src/contracts/clock.js";
+import type { Clock } from "../../../src/shared/clock.js";
 
 /** One requirement of a contract. */
 export interface ContractCase<Env, Capability extends string> {

@@ -1,8 +1,8 @@
-import type { Clock } from "../../../src/contracts/clock.js";
-import type { DiscoveredNode, DiscoveryStrategy } from "../../../src/contracts/discovery.js";
-import type { Logger } from "../../../src/contracts/logger.js";
-import type { Random } from "../../../src/contracts/random.js";
-import { formatHostPort } from "../../../src/core/cluster/node-address.js";
+import type { DiscoveredNode, DiscoveryStrategy } from "../../../src/cluster/discovery/strategy.js";
+import { formatHostPort } from "../../../src/cluster/node-address.js";
+import type { Clock } from "../../../src/shared/clock.js";
+import type { Logger } from "../../../src/shared/logger.js";
+import type { Random } from "../../../src/shared/random.js";
 import { check, pause, waitUntil } from "./contract-case.js";
 
 /** changes: the nodes can change. failures: a lookup can fail. malformed: the data of a lookup can be malformed. */

@@ -1,7 +1,7 @@
-import type { Clock } from "../../../src/contracts/clock.js";
-import type { Logger } from "../../../src/contracts/logger.js";
-import type { PubSubAdapter, PubSubEvent } from "../../../src/contracts/pubsub-adapter.js";
-import type { Random } from "../../../src/contracts/random.js";
+import type { PubSubAdapter, PubSubEvent } from "../../../src/cluster/pubsub-adapter.js";
+import type { Clock } from "../../../src/shared/clock.js";
+import type { Logger } from "../../../src/shared/logger.js";
+import type { Random } from "../../../src/shared/random.js";
 import { type ContractCase, pause, waitUntil } from "./contract-case.js";
 
 /**

@@ -2,9 +2,9 @@ import { basicLayers, layers } from "../../../scripts/lib/layers.mjs";
 import { readText } from "../repository.js";
 import type { Rule, SourceFile } from "../source-file.js";
 import { exportDocs } from "./export-docs.js";
-import { layerImports, publicEntries, reExports } from "./imports.js";
+import { folderImports } from "./folders.js";
+import { publicEntries, reExports } from "./imports.js";
 import { localReferences } from "./local-references.js";
-import { runtimeImports } from "./runtime-folders.js";
 import { syntax } from "./syntax.js";
 import { noPrograms, noSkips, noSleep, testLayers } from "./test-habits.js";
 import { timeAndRandom } from "./time-and-random.js";
@@ -28,8 +28,7 @@ export function allRules(): Rule[] {
   const entries = publicEntryFiles();
   return [
     syntax,
-    layerImports,
-    runtimeImports,
+    folderImports,
     publicEntries([...entries.keys()]),
     reExports([...entries.values(), "src/client-node.ts"]),
     timeAndRandom,

@@ -1,6 +1,5 @@
-import { posix } from "node:path";
 import type { SourceFile } from "../source-file.js";
-import { importsOf } from "./imports.js";
+import { importsOf, targetOf } from "./imports.js";
 
 /** Which imports count, and the maximum number of files in a cycle. */
 export interface CycleLimit {
@@ -25,7 +24,7 @@ export function findCycles(files: readonly SourceFile[], { types, filesMax }: Cy
 function importedFiles(file: SourceFile, types: boolean): string[] {
   return importsOf(file)
     .filter(({ specifier, typeOnly }) => specifier.startsWith(".") && (types || !typeOnly))
-    .map(({ specifier }) => posix.join(posix.dirname(file.path), specifier).replace(/\.js$/, ".ts"));
+    .map(({ specifier }) => targetOf(file.path, specifier));
 }
 
 /** The strongly connected components of a graph (Tarjan's algorithm). */

@@ -48,24 +48,26 @@ function listedNames(file: SourceFile): string[] {
   });
 }
 
-/** The entries, and the folders with what they export. */
-const publicFiles = /^src\/((contracts|runtime|testing)\/)?[^/]+\.ts$/;
+/** All exports of these files are public. */
+const publicFiles = /^src\/(testing\/)?[^/]+\.ts$/;
 
-/** The names that the entries export. Other names need no comment. */
+/** What the entries export, as "file name". Other names need no comment. */
 const publicNames = new Set(
   readdirSync(new URL("../../../src/", import.meta.url), { withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(".ts"))
-    .flatMap(({ name }) => [...readText(`src/${name}`).matchAll(/export (?:type )?\{([^}]*)\}/g)])
-    .flatMap(([, names = ""]) => names.match(/\w+/g) ?? []),
+    .flatMap(({ name }) => [
+      ...readText(`src/${name}`).matchAll(/export (?:type )?\{([^}]*)\} from "\.(.*)\.js"/g),
+    ])
+    .flatMap(([, names = "", path]) => (names.match(/\w+/g) ?? []).map((name) => `src${path}.ts ${name}`)),
 );
 
 /** Each export of the public API has a summary comment. One signature of an overloaded function is enough. */
 export const exportDocs: Rule = {
   name: "export docs",
-  applies: (path) => publicFiles.test(path),
+  applies: (path) => path.startsWith("src/"),
   check: (file) => {
     const listed = new Set(listedNames(file));
-    const isPublic = (name: string) => !file.path.startsWith("src/runtime/") || publicNames.has(name);
+    const isPublic = (name: string) => publicFiles.test(file.path) || publicNames.has(`${file.path} ${name}`);
     const declared = declarationsOf(file).filter(
       ({ name, exported }) => (exported || listed.has(name)) && isPublic(name),
     );

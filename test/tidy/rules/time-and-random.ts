@@ -1,7 +1,8 @@
 import { type Finding, isReference, memberName, type Node, nameOf, type Rule, walk } from "../source-file.js";
 
-/** Files that can use the time and random numbers of the system. */
-const outside = /^src\/(edges|cli|dashboard|client|publisher|bindings|ai|ai-client)\//;
+/** The folders that talk to the outside world, and may use the time and random numbers of the system. */
+const outside =
+  /^src\/(adapters|ai|cli|client|dashboard|http-api|publisher|system|transports(?!\/long-poll))\//;
 const inside = /^(src|test\/simulator)\//;
 
 const members = new Set([
@@ -43,7 +44,7 @@ export const timeAndRandom: Rule = {
   check: (file) => {
     const findings: Finding[] = [];
     const report = (offset: number, what: string) =>
-      findings.push({ line: file.lineOf(offset), what: `${what}: take Clock or Random from contracts` });
+      findings.push({ line: file.lineOf(offset), what: `${what}: take a Clock or Random as an argument` });
     walk(file.program, (node, [parent]) => {
       const fault = faultOf(node, parent);
       if (fault !== undefined) report(node.start, fault);

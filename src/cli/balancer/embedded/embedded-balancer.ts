@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import type { Logger } from "../../../contracts/logger.js";
-import type { Address } from "../../../contracts/network.js";
-import { openFilesForClients } from "../../../edges/system/open-files.js";
-import { SimurghError } from "../../../runtime/errors.js";
-import { ThrottledLogger } from "../../../runtime/throttled-logger.js";
+import type { Address } from "../../../cluster/network.js";
+import { SimurghError } from "../../../shared/errors.js";
+import type { Logger } from "../../../shared/logger.js";
+import { ThrottledLogger } from "../../../shared/throttled-logger.js";
+import { openFilesForClients } from "../../../system/open-files.js";
 import { type Balancer, type BalancerServer, failedChecksMax } from "../balancer.js";
 import { type Member, Pool } from "./pool.js";
 

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { SERVING_HEADER } from "../../../contracts/health.js";
-import { type ProbeAnswer, type ProbeFailure, probe } from "../../../edges/system/probe.js";
+import { SERVING_HEADER } from "../../../cluster/health.js";
+import { type ProbeAnswer, type ProbeFailure, probe } from "../../../system/probe.js";
 import { type BalancerServer, failedChecksMax, type ServerState } from "../balancer.js";
 
 export interface Member {

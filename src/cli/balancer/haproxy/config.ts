@@ -1,6 +1,6 @@
-import { SERVING_HEADER } from "../../../contracts/health.js";
-import type { Address } from "../../../contracts/network.js";
-import { formatHostPort } from "../../../core/cluster/node-address.js";
+import { SERVING_HEADER } from "../../../cluster/health.js";
+import type { Address } from "../../../cluster/network.js";
+import { formatHostPort } from "../../../cluster/node-address.js";
 import { nodesMax } from "../../control/messages.js";
 import { type BalancerServer, failedChecksMax } from "../balancer.js";
 

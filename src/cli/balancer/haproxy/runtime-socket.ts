@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { SimurghError } from "../../../runtime/errors.js";
+import { SimurghError } from "../../../shared/errors.js";
 
 const answerMsMax = 2_000;
 

@@ -1,4 +1,4 @@
-import { SimurghError } from "../../../../src/runtime/errors.js";
+import { SimurghError } from "../../../../src/shared/errors.js";
 import { check, checkSame } from "../contract-case.js";
 import type { PubSubCase } from "../pubsub-env.js";
 

@@ -1,0 +1,177 @@
+import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
+import { readRecord } from "../../shared/json.js";
+import type { BrokerTiming } from "../shared/broker-options.js";
+import type { NodeLinks } from "./node-links.js";
+
+/**
+ * The format of what nodes send each other through a broker. Nodes announce the highest version that they read, so a later release can
+ * write the lowest version of all nodes until a deploy ends.
+ */
+export const wireVersion = 1;
+
+/** Nodes listed. Further ones are not listed, but exchange messages as usual. */
+const nodesMax = 4_096;
+const announcementBytesMax = 2_048;
+/** A node without an announcement for this number of periods is removed. */
+const silentPeriods = 3;
+
+interface Member {
+  /** Identifies one start of the node. */
+  readonly incarnation: string;
+  /** Whether it keeps messages with history. */
+  readonly hasHistory: boolean;
+  /** The longest time between two of its announcements. 0: it announces itself in every period, and expects that of the others. */
+  readonly idlePeriodMs: number;
+  silentPeriods: number;
+}
+
+/** The nodes of the cluster, as they announce themselves. Brokers do not list their clients. */
+export class Membership {
+  readonly #host: PubSubHost;
+  readonly #timing: BrokerTiming;
+  readonly #incarnation: string;
+  readonly #publish: (data: Uint8Array) => void;
+  /** By name. Includes another node with the name of this one. */
+  readonly #members = new Map<string, Member>();
+  /** For how long this node has received announcements without a break. */
+  #listenedPeriods = 0;
+  #sinceAnnouncedMs = 0;
+  /** Another node does not know this one, and should not wait for a whole idle period. */
+  #owesAnnouncement = false;
+  /** Undefined: this node does not keep history with the others. */
+  links: NodeLinks | undefined;
+
+  /** `publish` sends an announcement to all nodes. */
+  constructor(host: PubSubHost, timing: BrokerTiming, publish: (data: Uint8Array) => void) {
+    this.#host = host;
+    this.#timing = timing;
+    this.#incarnation = Buffer.from(host.random.bytes(8)).toString("hex");
+    this.#publish = publish;
+  }
+
+  names(): string[] {
+    return [...this.#members.keys()].filter((node) => node !== this.#host.nodeName);
+  }
+
+  /** Whether another node with the same name was announced recently. */
+  get hasDuplicateName(): boolean {
+    return this.#members.has(this.#host.nodeName);
+  }
+
+  /** Whether a node may keep no history. Such nodes exist while a deploy adds it to an application. */
+  get lacksHistory(): boolean {
+    const hasHeardAll = this.#listenedPeriods > silentPeriods;
+    if (!hasHeardAll) return true;
+
+    return [...this.#members.values()].some(({ hasHistory }) => !hasHistory);
+  }
+
+  /** The shortest idle period of all nodes. So a node with a long one stays in the list of a node without one. */
+  get idlePeriodMs(): number {
+    let shortestMs = this.#ownIdlePeriodMs;
+    for (const { idlePeriodMs } of this.#members.values()) shortestMs = Math.min(shortestMs, idlePeriodMs);
+    return shortestMs;
+  }
+
+  /** Nodes that keep the history themselves must notice soon that its leader has died. */
+  get #ownIdlePeriodMs(): number {
+    return this.links === undefined ? this.#timing.idlePeriodMs : 0;
+  }
+
+  announce(kind: "alive" | "leave"): void {
+    this.#sinceAnnouncedMs = 0;
+    this.#owesAnnouncement = false;
+
+    const idlePeriodMs = this.#ownIdlePeriodMs;
+    const announcement = {
+      kind,
+      node: this.#host.nodeName,
+      incarnation: this.#incarnation,
+      version: wireVersion,
+      history: this.links !== undefined,
+      ...(idlePeriodMs > 0 && { idlePeriodMs, isNew: this.#listenedPeriods === 0 }),
+    };
+    this.#publish(Buffer.from(JSON.stringify(announcement)));
+  }
+
+  /** Announces this node at the next tick, also within an idle period. */
+  announceSoon(): void {
+    this.#owesAnnouncement = true;
+  }
+
+  /** Announces this node and removes silent ones. Call it once per period. Silence counts only while the broker answers. */
+  tick(isBrokerAnswering: boolean): void {
+    const { announcePeriodMs } = this.#timing;
+    this.#sinceAnnouncedMs += announcePeriodMs;
+    if (this.#owesAnnouncement || this.#sinceAnnouncedMs >= this.idlePeriodMs) this.announce("alive");
+
+    if (isBrokerAnswering) this.#listenedPeriods += 1;
+
+    for (const [node, member] of this.#members) {
+      member.silentPeriods = isBrokerAnswering ? member.silentPeriods + 1 : 0;
+
+      const periodsBetween = Math.max(1, member.idlePeriodMs / announcePeriodMs);
+      if (member.silentPeriods > silentPeriods * periodsBetween) this.#remove(node, "silent");
+    }
+  }
+
+  /** Handles an announcement, which any client of the broker may have sent. */
+  receive(data: Uint8Array): void {
+    const text = data.length > announcementBytesMax ? "" : Buffer.from(data).toString();
+    const { kind, node, incarnation, history, idlePeriodMs, isNew } = readRecord(text);
+    if (typeof node !== "string" || typeof incarnation !== "string") {
+      this.#host.logger.warn("invalid announcement of a node ignored", { bytes: data.length });
+      return;
+    }
+    if (incarnation === this.#incarnation) return;
+
+    if (kind === "leave") {
+      this.#onLeave(node, incarnation);
+      return;
+    }
+
+    if (isNew === true) this.#owesAnnouncement = true;
+    this.#onAlive(node, {
+      incarnation,
+      hasHistory: history === true,
+      idlePeriodMs: typeof idlePeriodMs === "number" ? Math.max(0, idlePeriodMs) : 0,
+      silentPeriods: 0,
+    });
+  }
+
+  #onLeave(node: string, incarnation: string): void {
+    this.links?.lose(node);
+    if (this.#members.get(node)?.incarnation === incarnation) this.#remove(node, "left");
+  }
+
+  #onAlive(node: string, member: Member): void {
+    if (member.hasHistory) this.links?.meet(node);
+
+    if (this.#members.get(node)?.incarnation === member.incarnation) {
+      this.#members.set(node, member);
+      return;
+    }
+
+    this.#remove(node, "restarted");
+    this.#add(node, member);
+  }
+
+  clear(reason: string): void {
+    this.#listenedPeriods = 0;
+    for (const node of this.#members.keys()) this.#remove(node, reason);
+  }
+
+  #add(node: string, member: Member): void {
+    if (this.#members.size >= nodesMax) return;
+    this.#members.set(node, member);
+    this.#owesAnnouncement = true;
+
+    if (node !== this.#host.nodeName) this.#host.changed({ type: "node_up", node });
+    else this.#host.logger.error("duplicate node name", { node, fix: "give each node its own name" });
+  }
+
+  #remove(node: string, reason: string): void {
+    if (!this.#members.delete(node) || node === this.#host.nodeName) return;
+    this.#host.changed({ type: "node_down", node, reason });
+  }
+}

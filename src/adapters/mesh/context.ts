@@ -1,0 +1,39 @@
+import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
+import type { MemoryHistory } from "../../history/replicated/memory-history.js";
+import type { Random } from "../../shared/random.js";
+import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
+import type { Counters } from "./counters.js";
+import { InterestSync, RemoteInterest } from "./interest-sync.js";
+import type { MeshSettings } from "./options.js";
+import { Turn } from "./outbox.js";
+
+/** State that the parts of a running mesh node share. */
+export type MeshContext = ReturnType<typeof createContext>;
+
+/** Text that no other node has. */
+export function randomText(random: Random): string {
+  return Buffer.from(random.bytes(16)).toString("hex");
+}
+
+export function createContext(
+  settings: MeshSettings,
+  host: PubSubHost,
+  counters: Counters,
+  topics: Set<string>,
+) {
+  const { clock, random, logger } = host;
+  const turn = new Turn(settings.defer);
+  return {
+    ...host,
+    settings,
+    /** Identifies this start of the node. */
+    incarnation: randomText(random),
+    log: new ThrottledLogger(logger, clock, machineRate),
+    counters,
+    turn,
+    interest: new InterestSync(topics, turn, clock, settings.timing.interestTimeoutMs, counters),
+    remote: new RemoteInterest(),
+    // It is created later, unless no channel of this node keeps events.
+    history: undefined as MemoryHistory | undefined,
+  };
+}

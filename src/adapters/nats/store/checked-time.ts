@@ -1,0 +1,66 @@
+import type { Clock } from "../../../shared/clock.js";
+import { Batcher } from "../../shared/batcher.js";
+import { meaningOf } from "../connection/nats-errors.js";
+
+/** A clock that is this close to that of the server counts as right. */
+const TOLERANCE_MS = 5_000;
+
+/** A clock that has not jumped is compared again after this time. */
+const COMPARE_MS = 600_000;
+
+interface Comparison {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+  /** What must be added to the wall clock. */
+  readonly correctionMs: number;
+}
+
+/**
+ * The wall clock of this node, corrected if it is far from that of the server. JetStream runs no scripts, so nodes decide what has
+ * expired. One wrong clock would otherwise drop messages, or hide timers, for all nodes.
+ */
+export class CheckedTime {
+  readonly #clock: Clock;
+  readonly #server: { now(): Promise<number> };
+  readonly #comparisons = new Batcher(async (callers: readonly null[]) => {
+    if (this.#needsComparison()) await this.#compare();
+    return callers;
+  });
+  #last: Comparison | undefined = undefined;
+
+  constructor(clock: Clock, server: { now(): Promise<number> }) {
+    this.#clock = clock;
+    this.#server = server;
+  }
+
+  /** Rarely needs a request. */
+  async now(): Promise<number> {
+    if (this.#needsComparison()) await this.#comparisons.add(null);
+    return this.#clock.now() + (this.#last?.correctionMs ?? 0);
+  }
+
+  #needsComparison(): boolean {
+    if (this.#last === undefined) return true;
+
+    const elapsedMs = this.#clock.monotonic() - this.#last.monotonicMs;
+    const jumpMs = this.#clock.now() - this.#last.wallMs - elapsedMs;
+    return elapsedMs > COMPARE_MS || Math.abs(jumpMs) > TOLERANCE_MS;
+  }
+
+  async #compare(): Promise<void> {
+    const askedAtMs = this.#clock.monotonic();
+    const serverMs = await this.#server.now().catch((cause: unknown) => {
+      // A full stream of version 2.9 cannot tell its time, but must stay readable. The next call asks again.
+      if (meaningOf(cause) !== "refused") throw cause;
+      return undefined;
+    });
+
+    const monotonicMs = this.#clock.monotonic();
+    const wasSuspended = monotonicMs - askedAtMs > TOLERANCE_MS;
+    if (serverMs === undefined || wasSuspended) return;
+
+    const wallMs = this.#clock.now();
+    const isRight = Math.abs(serverMs - wallMs) <= TOLERANCE_MS;
+    this.#last = { wallMs, monotonicMs, correctionMs: isRight ? 0 : serverMs - wallMs };
+  }
+}

@@ -1,0 +1,103 @@
+import { randomBytes } from "node:crypto";
+import type { Client } from "pg";
+import { connectError } from "../../../shared/connect-error.js";
+import { SimurghError } from "../../../shared/errors.js";
+import { resultWithin } from "../../../shared/settles-within.js";
+import type { BrokerSettings } from "../../shared/broker-options.js";
+import type { BrokerConnect, BrokerDriver } from "../../shared/driver.js";
+import { clusterPrefix } from "../../shared/topic-names.js";
+import type { PostgresAccess } from "../connection/access.js";
+import { clientClass } from "../connection/client.js";
+import { reportFinding } from "../connection/findings.js";
+import { explain, hasCode, isWrongSetUp, sqlStates } from "../connection/postgres-errors.js";
+import { sessionOf } from "../connection/session.js";
+import { installEngineSql } from "../install-sql.js";
+import { type Exchanged, exchange, type Sender } from "./exchange.js";
+import { listenIfPossible } from "./listen.js";
+import { POLL_MS, PostgresLink } from "./postgres-link.js";
+
+interface EngineDatabase extends PostgresAccess {
+  readonly schema: string;
+  readonly createTables: boolean;
+}
+
+export class PostgresDriver implements BrokerDriver {
+  readonly engine = "postgres";
+  readonly separator = ":";
+
+  readonly #access: PostgresAccess;
+  readonly #sender: Sender;
+  readonly #interestTimeoutMs: number;
+  readonly #createTables: boolean;
+  #hasConnected = false;
+
+  constructor({ url, client, schema, createTables }: EngineDatabase, settings: BrokerSettings) {
+    // The heartbeat limits the statements. Unlike a timer, it allows for the time in which this process is blocked.
+    this.#access = { url, client: { ...client, query_timeout: 0 } };
+    this.#sender = {
+      schema,
+      cluster: clusterPrefix(settings, this.separator),
+      id: randomBytes(8).toString("hex"),
+    };
+    this.#interestTimeoutMs = settings.timing.interestTimeoutMs;
+    this.#createTables = createTables;
+  }
+
+  async connect(request: BrokerConnect): Promise<PostgresLink> {
+    const closed = new AbortController();
+
+    try {
+      return await this.#open(request, closed);
+    } catch (cause) {
+      closed.abort();
+      if (cause instanceof SimurghError) throw cause;
+
+      const isRefused = isWrongSetUp(cause) || hasCode(sqlStates.missing, cause);
+      throw connectError(cause, isRefused, explain(cause, this.#sender.schema));
+    }
+  }
+
+  async #open(request: BrokerConnect, closed: AbortController): Promise<PostgresLink> {
+    const { clock, timeoutMs } = request;
+    const OwnClient = await clientClass(this.#access, "engine", closed.signal);
+    const client = new OwnClient();
+
+    const first = await resultWithin(clock, timeoutMs, this.#logIn(client));
+    const obstacle = await resultWithin(clock, timeoutMs, listenIfPossible(client, OwnClient, clock));
+
+    if (this.#hasConnected) reportFinding(this.#access, "back");
+    this.#hasConnected = true;
+
+    const isListening = obstacle === undefined;
+    if (!isListening) {
+      request.logger?.warn("postgres engine polls for messages", {
+        reason: obstacle,
+        everyMs: POLL_MS.quiet,
+        fix: "for less delay, connect directly, or through a pooler in session mode",
+      });
+    }
+
+    const interestTimeoutMs = this.#interestTimeoutMs;
+    return new PostgresLink(
+      { client, sender: this.#sender, isListening, first, closed, interestTimeoutMs },
+      request,
+    );
+  }
+
+  async #logIn(client: Client): Promise<Exchanged> {
+    await client.connect();
+
+    // The empty batch shows that this server takes writes.
+    const greet = () => exchange(sessionOf(client), this.#sender, Buffer.alloc(0), undefined);
+    return greet().catch(async (cause: unknown) => {
+      // Later, missing tables mean that a restore is running.
+      const mayInstall = this.#createTables && !this.#hasConnected;
+      if (!mayInstall || !hasCode(sqlStates.missing, cause)) throw cause;
+
+      await client.query(
+        `set transaction isolation level read committed; ${installEngineSql(this.#sender.schema)}`,
+      );
+      return greet();
+    });
+  }
+}

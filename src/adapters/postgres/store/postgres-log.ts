@@ -1,0 +1,184 @@
+import { createHash } from "node:crypto";
+import type { Position } from "../../../history/position.js";
+import { isErasure } from "../../../history/replicated/gaps.js";
+import type { HandoverMark } from "../../../history/store.js";
+import type { Appended, HistoryLog } from "../../../history/stored/history-log.js";
+import { positionMs, type StreamEntry, type StreamPage } from "../../../history/stored/stream-link.js";
+import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
+import type { StoreHistoryHost } from "../../../rooms/store.js";
+import { Batcher } from "../../shared/batcher.js";
+import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
+import { postgresMark } from "./postgres-mark.js";
+
+/** Puts a row beyond any `topicBytes`, so that no release reads it. */
+const ERASED_BYTES_UNTIL = -(2n ** 62n);
+
+/** Without a message, it only brings the row of the stream up to date. */
+interface Append {
+  readonly stream: string;
+  readonly message?: { readonly id: string; readonly data: Buffer };
+}
+
+interface AppendRow {
+  readonly place: string;
+  /** Null if no message was added. */
+  readonly before: string | null;
+  readonly epoch: string;
+  readonly number: string;
+}
+
+interface ReadRow {
+  readonly last_epoch: string;
+  readonly last_number: string;
+  /** These are null if there is no message. */
+  readonly number: string | null;
+  readonly before: string;
+  readonly epoch: string;
+  readonly id_json: string;
+  readonly data: string;
+}
+
+/** Ids can be longer than an index allows. */
+function hashOf(id: string): Buffer {
+  return createHash("sha256").update(id).digest().subarray(0, 16);
+}
+
+function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry {
+  return {
+    before,
+    at: { epoch, offset: Number(number) },
+    id: JSON.parse(id_json),
+    data: Buffer.from(data, "base64"),
+  };
+}
+
+/** The history in the tables `topics` and `messages`. The appends of one turn are one statement. */
+export class PostgresLog implements HistoryLog {
+  readonly positionsMax = 1_000;
+  readonly handoverMark: HandoverMark;
+
+  readonly #database: Database;
+  readonly #schema: string;
+  readonly #limits: HistoryLimits;
+  /** How long the row of a stream stays. It is renewed when half of this time is left, and so outlives its messages. */
+  readonly #positionMs: number;
+  readonly #appends = new Batcher(
+    (appends: readonly Append[]) => this.#appendAll(appends),
+    ({ message }) => message?.data.length ?? 0,
+  );
+
+  constructor(database: Database, settings: DatabaseSettings, host: Pick<StoreHistoryHost, "limits">) {
+    this.handoverMark = postgresMark(database, settings);
+    this.#database = database;
+    this.#schema = settings.schema;
+    this.#limits = host.limits;
+    this.#positionMs = Math.max(positionMs, 2 * host.limits.ttlMs);
+    database.removeExpiredRows(["messages", "topics"]);
+  }
+
+  async append(stream: string, id: string, data: Buffer): Promise<Appended> {
+    const message = { id, data };
+    const appended = await this.#appends.add({ stream, message });
+
+    if (isErasure(message)) await this.#emptyRowsBefore(stream, id);
+    return appended;
+  }
+
+  async has(stream: string): Promise<boolean> {
+    const rows = await this.#database.query(
+      `select key from ${this.#schema}.topics where key = ${literal(stream)}`,
+    );
+    return rows.length > 0;
+  }
+
+  async read(stream: string, after?: number): Promise<StreamPage> {
+    let rows = await this.#select(stream, after);
+    if (rows.length === 0) {
+      await this.#appends.add({ stream });
+      rows = await this.#select(stream, after);
+    }
+
+    const [newest] = rows;
+    if (newest === undefined) throw new Error(`${this.#schema}.topics has lost the row of ${stream}`);
+    const last = { epoch: newest.last_epoch, offset: Number(newest.last_number) };
+
+    // After `ttlMs` was changed, messages do not expire in their order.
+    const hole = rows.findIndex(
+      ({ number }, index) => number === null || Number(number) !== last.offset - index,
+    );
+    const unbroken = hole < 0 ? rows : rows.slice(0, hole);
+    return { last, entries: unbroken.map(entryOf).reverse() };
+  }
+
+  async lastPositions(streams: readonly string[]): Promise<(Position | undefined)[]> {
+    const rows = await this.#database.query<{ key: string; epoch: string; number: string }>(
+      `select key, epoch, number from ${this.#schema}.topics
+      where key = any (${literalArray(streams)}) and store_epoch = (select ${this.#schema}.current_epoch())`,
+    );
+
+    const positions = new Map(rows.map(({ key, epoch, number }) => [key, { epoch, offset: Number(number) }]));
+    return streams.map((stream) => positions.get(stream));
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  /**
+   * The rows keep the hashes of their ids until they expire, so that a repeated push does not bring its message back. Appends delete
+   * old rows, so this takes their lock first.
+   */
+  async #emptyRowsBefore(stream: string, id: string): Promise<void> {
+    const messages = `${this.#schema}.messages`;
+    const key = literal(stream);
+    const idHash = `decode('${hashOf(id).toString("hex")}', 'hex')`;
+
+    await this.#database.query(
+      `select key from ${this.#schema}.topics where key = ${key} for update;
+      update ${messages} set data = '', id_json = '""', bytes_until = ${ERASED_BYTES_UNTIL}
+      where key = ${key} and number < (select number from ${messages} where key = ${key} and id_hash = ${idHash})`,
+    );
+  }
+
+  /** The newest message first. Has no row if the stream needs to be created or brought up to date. */
+  #select(stream: string, after: number | undefined): Promise<ReadRow[]> {
+    // A node that follows the stream gets more than a client can ask for, so that a burst does not look like a loss.
+    const scale = after === undefined ? 1 : idsPerMessage;
+    const messagesMax = this.#limits.messages * scale;
+    const bytesMax = this.#limits.topicBytes * scale;
+
+    return this.#database.queryCurrent<ReadRow>(
+      `select t.epoch as last_epoch, t.number as last_number, m.number, m.before, m.epoch, m.id_json, encode(m.data, 'base64') as data
+      from ${this.#schema}.topics t
+      left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest(${after ?? 0}, t.number - ${messagesMax})
+        and m.bytes_until > t.bytes - ${bytesMax} and m.expires_at > now()
+      where t.key = ${literal(stream)} and t.store_epoch = (select ${this.#schema}.current_epoch())
+        and t.expires_at > now() + ${this.#positionMs / 3} * interval '1 ms'
+      order by m.number desc`,
+    );
+  }
+
+  async #appendAll(appends: readonly Append[]): Promise<Appended[]> {
+    const rows = await this.#database.call<AppendRow>(
+      `select * from ${this.#schema}.append_messages($1, $2, $3, $4, $5, $6, $7) order by place`,
+      [
+        this.#limits.ttlMs,
+        this.#positionMs,
+        this.#limits.messages * idsPerMessage,
+        appends.map(({ stream }) => stream),
+        appends.map(({ message }) => message && JSON.stringify(message.id)),
+        appends.map(({ message }) => message && hashOf(message.id)),
+        appends.map(({ message }) => message?.data),
+      ],
+    );
+
+    return rows.map(({ before, epoch, number }, index) => {
+      const position = { epoch, offset: Number(number) };
+      const message = appends[index]?.message;
+      return {
+        position,
+        entry: before === null || message === undefined ? undefined : { ...message, before, at: position },
+      };
+    });
+  }
+}

@@ -1,0 +1,9 @@
+import { loadPackage } from "../../../shared/load-package.js";
+
+/** The package `redis`. Connecting loads it first. */
+export let redisPackage: typeof import("redis");
+
+/** Rejects with `engine_not_installed`. */
+export async function loadRedis(): Promise<void> {
+  redisPackage ??= await loadPackage("redis", () => import("redis"));
+}

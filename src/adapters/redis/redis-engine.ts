@@ -1,0 +1,21 @@
+import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
+import { BrokerEngine } from "../broker/engine.js";
+import { resolveBrokerOptions } from "../shared/broker-options.js";
+import { parseServers, type RedisOptions, redisDriver } from "./connection/redis-driver.js";
+
+/**
+ * Sends messages through a Redis server or cluster. Needs the package `redis`. Throws `engine_config_invalid` for
+ * invalid options.
+ *
+ * @example
+ * ```ts
+ * import { redis } from "simurgh/redis";
+ *
+ * const pubsub = redis({ url: process.env.REDIS_URL });
+ * createEndpoint({ sockets: { "/socket": app }, pubsub });
+ * ```
+ */
+export function redis(options: RedisOptions = {}): PubSubAdapter {
+  const { url, client } = options;
+  return new BrokerEngine(redisDriver(parseServers(options)), resolveBrokerOptions(options, { url, client }));
+}

@@ -1,0 +1,44 @@
+import { createEpoch } from "../../../history/create-epoch.js";
+import { createErasure } from "../../../history/replicated/gaps.js";
+import { defaultLimits } from "../../../options/history-limits.js";
+import { systemClock } from "../../../system/clock.js";
+import { systemRandom } from "../../../system/random.js";
+import type { BrokerSettings } from "../../shared/broker-options.js";
+import { cannotOpen } from "../../shared/store-errors.js";
+import type { RedisServers } from "../connection/redis-driver.js";
+import { historyNames } from "../history/redis-history.js";
+import { StreamScript } from "../history/stream-script.js";
+import { connectToStore, hasAnyKey } from "./store-connection.js";
+
+/** Appends an erasure, if Redis has the topic. The script sends it to the nodes. Rejects with `store_unusable`. */
+export async function eraseHistory(
+  servers: RedisServers,
+  settings: BrokerSettings,
+  topic: string,
+): Promise<void> {
+  const { prefix, eraKey, nameOf } = historyNames(settings);
+  const stream = nameOf(topic);
+  const script = new StreamScript({
+    prefix,
+    eraKey,
+    limits: defaultLimits,
+    createEpoch: () => createEpoch(systemRandom),
+  });
+  const connection = connectToStore(servers, systemClock, (link) => link.command(["EXISTS", stream]));
+
+  try {
+    await connection.use(async (link) => {
+      // The position outlives the messages, and so can the copies of the nodes.
+      const keys = [stream, `${stream}.last`];
+      if (!(await hasAnyKey(link, keys))) return;
+
+      const { id, data } = createErasure(systemRandom);
+      await script.load(link);
+      await script.append(link, stream, id, Buffer.from(data));
+    });
+  } catch (cause) {
+    throw cannotOpen("redis", cause);
+  } finally {
+    connection.close();
+  }
+}

@@ -1,0 +1,269 @@
+import type { AttachedSession } from "../channels/attachment.js";
+import type { Broadcast } from "../channels/delivery/broadcast.js";
+import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
+import type { WorkQueue } from "../limits/work-queue.js";
+import type { EndpointAuthOptions } from "../options/option-groups.js";
+import { optionTables } from "../options/option-tables.js";
+import { readOptions } from "../options/read-options.js";
+import type { Cancel, Clock } from "../shared/clock.js";
+import { readId } from "../shared/json.js";
+import type { Logger } from "../shared/logger.js";
+import type { Random } from "../shared/random.js";
+import { cannotRevoke, type Revocation } from "./auth-options.js";
+import { decodeRevocations, REVOCATION_TOPIC, type RevocationMessage } from "./revocation-codec.js";
+import {
+  latestEntryS,
+  type RevocationEntry,
+  RevocationTable,
+  revocationEntry,
+  revocationKinds,
+} from "./revocation-table.js";
+import { SessionAuth } from "./session-auth.js";
+
+export interface EndpointAuthContext {
+  readonly pubsub: PubSub;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Thousands of tokens may expire or be revoked at once. */
+  readonly work: WorkQueue;
+  readonly connections: () => Iterable<AttachedSession>;
+}
+
+/** Maximum length of a subject, socket id or token id that can be revoked. */
+const NAME_LENGTH_MAX = 512;
+
+const EXPIRY_CHECK_MS = 1_000;
+const DIGEST_PERIOD_MS = 5_000;
+/** Revocations that arrive within this time share one check of all connections. */
+const SWEEP_GAP_MS = 100;
+/** Maximum random delay in milliseconds before a node that has found a difference sends its digest. */
+const DIGEST_JITTER_MS = 200;
+/** Minimum milliseconds between two requests for the entries of other nodes. */
+const PULL_GAP_MS = 500;
+/** The same for nodes with different clocks, whose hashes are never equal. */
+const SKEWED_PULL_GAP_MS = 60_000;
+/** Tolerated difference of clocks in seconds, including the time of a message on the network. */
+const SKEW_MAX_S = 10;
+/** Maximum entries in one message, because PubSub engines limit its size. */
+const ENTRIES_PER_MESSAGE = 200;
+
+/**
+ * The tokens of all connections, and the revocations of the cluster. Each revocation is broadcast to all nodes. Because the message
+ * may be lost, nodes with revocations also broadcast a digest: one hash for each bucket of their table. A node requests the buckets
+ * that differ from its own.
+ */
+export class EndpointAuth implements Subscriber {
+  readonly revocations: RevocationTable;
+  readonly lifetimeMaxS: number;
+  readonly #context: EndpointAuthContext;
+  readonly #cancels: Cancel[] = [];
+  #state: "idle" | "started" | "stopped" = "idle";
+  /** Tasks that will run soon. */
+  readonly #scheduled = new Set<() => void>();
+  #lastPullMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: EndpointAuthOptions, context: EndpointAuthContext) {
+    const { logger } = context;
+    const { lifetimeMaxS, revocationsMax } = readOptions(optionTables.auth, options, { logger });
+    this.#context = context;
+    this.lifetimeMaxS = lifetimeMaxS;
+    this.revocations = new RevocationTable({ lifetimeMaxS, entriesMax: revocationsMax });
+  }
+
+  /** Resolves when this node receives the revocations of others. A second call has no effect. */
+  async start(): Promise<void> {
+    if (this.#state !== "idle") return;
+    this.#state = "started";
+
+    const { pubsub, clock } = this.#context;
+    this.#cancels.push(
+      clock.every(EXPIRY_CHECK_MS, () => this.#checkExpiries()),
+      clock.every(DIGEST_PERIOD_MS, () => this.#tick()),
+      pubsub.watch(({ type }) => {
+        if (type === "node_up" || type === "engine_up") this.#scheduleDigest();
+      }),
+    );
+
+    await pubsub.subscribe(REVOCATION_TOPIC, this);
+    // The others answer with their digests, so that a new node finds the differences.
+    this.#sendDigest();
+  }
+
+  stop(): void {
+    this.#state = "stopped";
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#context.pubsub.unsubscribe(REVOCATION_TOPIC, this);
+  }
+
+  #checkExpiries(): void {
+    const { clock, work, connections } = this.#context;
+    const nowS = clock.now() / 1_000;
+    for (const session of connections()) {
+      const auth = session.attachment(SessionAuth);
+      if (auth !== undefined && auth.dueS <= nowS) work.run(() => auth.checkExpiry());
+    }
+  }
+
+  /** Revokes tokens on all nodes. Throws `revocation_invalid`. */
+  revoke({ user, socketId, tokenId, issuedBefore }: Revocation): void {
+    const names = { user, socket: socketId, token: tokenId };
+    const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
+    if (another !== undefined) throw cannotRevoke("name a user, a socket or a token, not several");
+    if (kind === undefined && issuedBefore === undefined) throw cannotRevoke("name what to revoke");
+
+    const timeS = this.#timeOf(issuedBefore);
+    const entries = kind === undefined ? [] : [revocationEntry(kind, checkName(names[kind]), timeS)];
+    const everyoneBeforeS = kind === undefined ? timeS : 0;
+
+    this.#add(everyoneBeforeS, entries);
+    this.#publish("entries", { everyoneBeforeS, entries });
+    // A node without `auth` in its sockets has not started. It must repeat the revocation, in case the message is lost.
+    void this.start();
+  }
+
+  /** In whole seconds, as in most tokens. Without `issuedBefore`, includes the current second. */
+  #timeOf(issuedBefore: Date | undefined): number {
+    const nowMs = this.#context.clock.now();
+    if (issuedBefore === undefined) return Math.floor(nowMs / 1_000) + 1;
+
+    const timeMs = issuedBefore instanceof Date ? issuedBefore.getTime() : Number.NaN;
+    if (!(timeMs >= 0 && timeMs <= nowMs))
+      throw cannotRevoke("issuedBefore must be a date such as 2026-01-31T12:00:00Z, and not in the future");
+
+    return Math.ceil(timeMs / 1_000);
+  }
+
+  receive(broadcast: Broadcast): void {
+    const { logger, pubsub } = this.#context;
+    const message = decodeRevocations(broadcast);
+    if (message === undefined) {
+      logger.warn("revocation message cannot be decoded", { event: broadcast.event });
+      return;
+    }
+
+    const aheadS = message.sentS - this.#nowS;
+    const isSkewed = Math.abs(aheadS) > SKEW_MAX_S;
+    if (isSkewed) {
+      const fix = "synchronize the clocks of all nodes, for example by NTP";
+      logger.warn("clock of another node differs", { node: message.from, aheadS, fix });
+    }
+
+    if (message.kind === "pull") {
+      if (message.to === pubsub.nodeName) this.#sendEntries(message.parts);
+      return;
+    }
+
+    if (isSkewed) this.#addSkewed(message, aheadS);
+    else this.#add(message.everyoneBeforeS, message.entries);
+    if (message.kind === "digest") this.#compare(message, isSkewed);
+  }
+
+  /** Adds the revocations of a node whose clock is `aheadS` ahead of this one. */
+  #addSkewed({ sentS, everyoneBeforeS, entries }: RevocationMessage, aheadS: number): void {
+    // A later time means "until now" on the sender's clock, and is moved to this clock. Earlier times may come from a third node.
+    const latestUnchangedS = Math.min(sentS - SKEW_MAX_S, this.#nowS + 1 + SKEW_MAX_S);
+    const onOwnClock = (second: number) => (second > latestUnchangedS ? second - aheadS : second);
+
+    const moved = entries.map(({ key, issuedBeforeS }) => ({
+      key,
+      issuedBeforeS: onOwnClock(issuedBeforeS),
+    }));
+    this.#add(onOwnClock(everyoneBeforeS), moved);
+  }
+
+  get #nowS(): number {
+    return Math.floor(this.#context.clock.now() / 1_000);
+  }
+
+  /** A time in the future means now. */
+  #add(everyoneBeforeS: number, entries: readonly RevocationEntry[]): void {
+    const nowS = this.#nowS;
+    const capped = (timeS: number) => (timeS > latestEntryS(nowS) ? nowS + 1 : timeS);
+
+    let changed = this.revocations.addEveryone(capped(everyoneBeforeS));
+    for (const { key, issuedBeforeS } of entries) {
+      if (this.revocations.add({ key, issuedBeforeS: capped(issuedBeforeS) }, nowS)) changed = true;
+    }
+
+    if (this.revocations.fold()) {
+      this.#context.logger.warn("too many revocations: the oldest now revoke all tokens issued before them", {
+        everyoneBeforeS: this.revocations.everyoneBeforeS,
+      });
+    }
+    if (changed) this.#schedule(SWEEP_GAP_MS, this.#sweep);
+  }
+
+  /** Runs a task once, however often it is scheduled until then. */
+  #schedule(delayMs: number, task: () => void): void {
+    if (this.#scheduled.has(task)) return;
+
+    this.#scheduled.add(task);
+    this.#context.clock.after(delayMs, () => {
+      this.#scheduled.delete(task);
+      if (this.#state !== "stopped") task();
+    });
+  }
+
+  readonly #sweep = (): void => {
+    const { work, connections } = this.#context;
+    for (const session of connections()) {
+      const auth = session.attachment(SessionAuth);
+      if (auth !== undefined) work.run(() => auth.checkRevoked());
+    }
+  };
+
+  #tick(): void {
+    this.revocations.prune(this.#nowS);
+    // Without revocations, the digests of other nodes show the difference.
+    if (this.revocations.size > 0 || this.revocations.everyoneBeforeS > 0) this.#sendDigest();
+  }
+
+  #scheduleDigest(): void {
+    this.#schedule(this.#context.random.fraction() * DIGEST_JITTER_MS, this.#sendDigest);
+  }
+
+  readonly #sendDigest = (): void => this.#publish("digest", this.revocations.digest);
+
+  #compare({ hashes, everyoneBeforeS, from }: RevocationMessage, isSkewed: boolean): void {
+    const buckets = this.revocations.differingBuckets(hashes);
+
+    // The other node may also lack entries of this one. With different clocks the digests would answer each other without end.
+    const differs = buckets.length > 0 || everyoneBeforeS !== this.revocations.everyoneBeforeS;
+    if (differs && !isSkewed) this.#scheduleDigest();
+
+    const nowMs = this.#context.clock.monotonic();
+    const gapMs = isSkewed ? SKEWED_PULL_GAP_MS : PULL_GAP_MS;
+    if (buckets.length === 0 || nowMs < this.#lastPullMs + gapMs) return;
+
+    this.#lastPullMs = nowMs;
+    this.#publish("pull", { to: from, parts: buckets });
+  }
+
+  /** Sent to all nodes, because others often lack the same entries. */
+  #sendEntries(buckets: readonly number[]): void {
+    const entries = this.revocations.entriesOf(buckets);
+    for (let sent = 0; sent < entries.length; sent += ENTRIES_PER_MESSAGE)
+      this.#publish("entries", { entries: entries.slice(sent, sent + ENTRIES_PER_MESSAGE) });
+  }
+
+  #publish(kind: RevocationMessage["kind"], content: Partial<RevocationMessage>): void {
+    if (this.#state === "stopped") return;
+
+    const { pubsub, logger } = this.#context;
+    const { everyoneBeforeS } = this.revocations;
+    const message = { sentS: this.#nowS, from: pubsub.nodeName, everyoneBeforeS, ...content };
+    try {
+      pubsub.broadcast(REVOCATION_TOPIC, kind, message, this);
+    } catch (cause) {
+      // The next digest repairs it.
+      logger.warn("revocations could not be sent", { error: String(cause) });
+    }
+  }
+}
+
+function checkName(given: unknown): string {
+  const name = readId(given) ?? "";
+  if (name !== "" && name.length <= NAME_LENGTH_MAX) return name;
+  throw cannotRevoke(`a name must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
+}

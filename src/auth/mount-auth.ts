@@ -1,0 +1,165 @@
+import type { Counters } from "../metrics/counters.js";
+import { invalid, requireMethod } from "../options/option-checks.js";
+import { optionTables } from "../options/option-tables.js";
+import { readOptions } from "../options/read-options.js";
+import type { Clock } from "../shared/clock.js";
+import { stackOf } from "../shared/errors.js";
+import type { Logger } from "../shared/logger.js";
+import type { SocketAuth } from "./auth-options.js";
+import type { EndpointAuth } from "./endpoint-auth.js";
+import {
+  type Permissions,
+  type PermissionsOfTopic,
+  permissionFault,
+  permissionListFault,
+} from "./permissions.js";
+import type { TokenRefusal, VerifiedToken } from "./token.js";
+
+/** The part of a token that a connection keeps. Without the claims, to save memory. */
+export interface Credential {
+  readonly subject: string | undefined;
+  readonly tokenId: string | undefined;
+  readonly issuedAtS: number | undefined;
+  /** Undefined for a client without a token. */
+  readonly expiresAtS: number | undefined;
+  /** Undefined: everything is allowed. */
+  readonly permissions: Permissions | PermissionsOfTopic | undefined;
+}
+
+/** `cause` is an exception of the application. */
+export interface RefusedToken {
+  readonly reason: TokenRefusal;
+  readonly fix?: string | undefined;
+  readonly cause?: unknown;
+}
+
+/** The result of a token check. Without `token` the client sent none. */
+export type TokenCheck =
+  | { readonly ok: true; readonly token: VerifiedToken | undefined; readonly credential: Credential }
+  | ({ readonly ok: false } & RefusedToken);
+
+/** Tolerated seconds between the issue time of a token and this node's clock. */
+const ISSUE_AHEAD_S = 10;
+
+interface AuthContext {
+  readonly clock: Clock;
+  readonly counters: Counters;
+  readonly logger: Logger;
+}
+
+/** Checks the tokens of one socket: expiry, revocation and permissions. */
+export type MountAuth = ReturnType<typeof mountAuth>;
+
+/** Throws `endpoint_config_invalid` for options that cannot work. */
+export function mountAuth(
+  path: string,
+  settings: SocketAuth,
+  { revocations, lifetimeMaxS }: EndpointAuth,
+  { clock, counters, logger }: AuthContext,
+) {
+  const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings, { logger });
+  const { verifier, permissions } = settings;
+  requireValidSettings(path, settings);
+
+  /** Undefined: everything is allowed. The result may be invalid. */
+  const permissionsOf = async (token: VerifiedToken | undefined): Promise<Credential["permissions"]> => {
+    // A token without the claim has no permissions. The caller checks the claim.
+    if (typeof permissions === "string") return (token?.claims[permissions] ?? {}) as Permissions;
+
+    const given = await permissions?.(token);
+    return typeof given === "function" ? (topic) => askApplication(given, topic, token?.subject) : given;
+  };
+
+  /** Never throws: a function that fails permits nothing. */
+  const askApplication = (
+    permissionsOfTopic: PermissionsOfTopic,
+    topic: string,
+    user: string | undefined,
+  ) => {
+    try {
+      const granted = permissionsOfTopic(topic);
+      const fault = permissionListFault(granted, user);
+      if (fault === undefined) return granted;
+
+      logger.warn("permissions of a token are invalid", { path, fault });
+    } catch (cause) {
+      logger.error("permissions crashed", { path, error: stackOf(cause) });
+    }
+    return [];
+  };
+
+  const revokes = (credential: Credential, socketId: string | undefined): boolean =>
+    // Without an expiry, the client has no token.
+    credential.expiresAtS !== undefined && revocations.revokes({ ...credential, socketId });
+
+  /** Checks the age and the permissions of a verified token, or of a client without one. */
+  const check = async (
+    token: VerifiedToken | undefined,
+    socketId: string | undefined,
+  ): Promise<TokenCheck> => {
+    const life = token === undefined ? ENDLESS : lifeOf(token, clock.now() / 1_000, lifetimeMaxS);
+    const hasExpired = life.expiresAtS !== undefined && life.expiresAtS * 1_000 <= clock.now();
+    if (hasExpired) {
+      const isTooOld = life.expiresAtS !== token?.expiresAtS;
+      const fix = isTooOld ? "it was issued too long ago: increase auth.lifetimeMaxS" : undefined;
+      return { ok: false, reason: "expired", fix };
+    }
+
+    const permitted = await permissionsOf(token);
+    const hasPatterns = permissions !== undefined && typeof permitted !== "function";
+    const fault = hasPatterns ? permissionFault(permitted, token?.subject) : undefined;
+    if (fault !== undefined) {
+      logger.warn("permissions of a token are invalid", { path, fault });
+      return { ok: false, reason: "wrong_claim" };
+    }
+
+    // Last, because a revocation can arrive during the steps that wait.
+    const credential = { subject: token?.subject, tokenId: token?.tokenId, ...life, permissions: permitted };
+    if (revokes(credential, socketId)) return { ok: false, reason: "revoked" };
+
+    return { ok: true, token, credential };
+  };
+
+  /** Verifies and checks a token, or a client without one. Never rejects. */
+  const verify = async (text: string | undefined, socketId: string | undefined): Promise<TokenCheck> => {
+    if (text !== undefined && text.length > tokenBytesMax) return { ok: false, reason: "too_large" };
+
+    try {
+      const verified = text === undefined ? undefined : await verifier.verify(text);
+      if (verified?.ok === false) return verified;
+
+      return await check(verified?.token, socketId);
+    } catch (cause) {
+      return { ok: false, reason: "unavailable", cause };
+    }
+  };
+
+  return { path, settings, warningLeadMs, clock, counters, logger, verify, revokes };
+}
+
+function requireValidSettings(path: string, { verifier, permissions, param, cookie }: SocketAuth): void {
+  requireMethod(`auth.verifier of ${path}`, verifier, "verify", "a verifier, such as jwt({ … })");
+  if (param === "" || cookie === "") throw invalid(`auth of ${path}: param and cookie must not be empty`);
+
+  const isClaimName = typeof permissions === "string" && permissions !== "";
+  if (permissions !== undefined && typeof permissions !== "function" && !isClaimName) {
+    throw invalid(`auth.permissions of ${path} must be the name of a claim, or a function`);
+  }
+}
+
+/** A client without a token. */
+const ENDLESS = { issuedAtS: undefined, expiresAtS: undefined };
+
+function lifeOf(
+  { issuedAtS, expiresAtS = Number.POSITIVE_INFINITY }: VerifiedToken,
+  nowS: number,
+  maxS: number,
+) {
+  // An issue time in the future means now, so that a revocation "until now" includes the token.
+  const isAhead = issuedAtS !== undefined && issuedAtS > Math.floor(nowS) + ISSUE_AHEAD_S;
+  return {
+    issuedAtS: isAhead ? Math.floor(nowS) : issuedAtS,
+    // Without an issue time, the maximum age begins now.
+    expiresAtS: Math.min(expiresAtS, (issuedAtS ?? nowS) + maxS),
+  };
+}

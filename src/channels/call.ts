@@ -1,0 +1,58 @@
+import type { MaybePromise, Reply } from "../shared/result.js";
+import type { Message, Ref } from "./protocol/message.js";
+
+/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is repeated, or has waited through an outage. */
+const ONCE = "once:";
+const LATE = "late:";
+
+/** Maximum characters of a ref with an id, because nodes store and exchange the ids. Longer refs are ordinary refs. */
+const REF_LENGTH_MAX = 100;
+
+/** The id of a push that its client repeats until it is answered; undefined for other pushes. */
+export function pushIdOf(ref: Ref): string | undefined {
+  if (typeof ref !== "string" || ref.length > REF_LENGTH_MAX) return undefined;
+  if (ref.startsWith(ONCE)) return ref.slice(ONCE.length);
+  return ref.startsWith(LATE) ? ref.slice(LATE.length) : undefined;
+}
+
+/**
+ * Work that a reply waits for, such as a broadcast on its way into the history. Resolves with undefined if the work has succeeded,
+ * otherwise with the error that replaces the reply. MUST NOT reject.
+ */
+export type ReplyCondition = Promise<Reply | undefined>;
+
+/** Waits for all conditions. Resolves with the error of the first one that has failed, if any. */
+export async function firstFailure(
+  conditions: Iterable<MaybePromise<Reply | undefined>>,
+): Promise<Reply | undefined> {
+  const outcomes = await Promise.all(conditions);
+  return outcomes.find((outcome) => outcome !== undefined);
+}
+
+/** One run of a callback of a channel, until it has returned or its promise has settled. */
+export class Call {
+  /** The push of the client. Undefined for other callbacks, such as `info`. */
+  readonly message: Message | undefined;
+  /** Whether the handler has called `socketRef`. */
+  repliesLater = false;
+  /** What the reply waits for. Undefined if it waits for nothing. */
+  conditions: ReplyCondition[] | undefined = undefined;
+  /** Undefined until it is needed. */
+  pushKey: string | undefined = undefined;
+  /** The actions that the handler has called, in order. Undefined before the first. */
+  actions: string[] | undefined = undefined;
+
+  constructor(message: Message | undefined) {
+    this.message = message;
+  }
+
+  get pushId(): string | undefined {
+    return this.message === undefined ? undefined : pushIdOf(this.message.ref);
+  }
+
+  /** Whether the push may have been handled before, or was made long ago. */
+  get isLate(): boolean {
+    const ref = this.message?.ref;
+    return typeof ref === "string" && ref.startsWith(LATE);
+  }
+}

@@ -1,0 +1,46 @@
+import { webSocketDefaults } from "../options/option-groups.js";
+import { isRecord } from "../shared/json.js";
+import { OK, Reply } from "../shared/result.js";
+import type { SessionHost } from "./host.js";
+import type { Vsn } from "./protocol/vsn.js";
+
+const NAME = /^[a-z0-9]{1,32}$/;
+
+/**
+ * Tells clients what this server adds to the protocol. 1: refusals have a `code`, and a ref can begin with `late:`.
+ * 2: `phx_room` and `phx_room_counted`. 3: no push overtakes one that has failed in an outage.
+ */
+const REVISION = 3;
+
+interface Greeter {
+  readonly vsn: Vsn;
+  readonly mount: Pick<SessionHost, "websocket" | "limits">;
+  readonly writer: { sendsCodes: boolean };
+  clientName: string | undefined;
+}
+
+/**
+ * The reply to a heartbeat. Clients of this package send their name with the first one. They get the limits of the socket, and stay
+ * below them.
+ */
+export function answerHeartbeat(session: Greeter, payload: unknown): Reply {
+  const name = isRecord(payload) ? payload.client : undefined;
+  if (session.vsn !== "2.0.0" || typeof name !== "string" || !NAME.test(name)) return OK;
+
+  session.clientName = name;
+  session.writer.sendsCodes = true;
+
+  const { websocket, limits } = session.mount;
+  const all = {
+    revision: REVISION,
+    frame_bytes: (websocket ?? webSocketDefaults).frameBytesMax,
+    bytes_per_s: limits.bytesPerS,
+    bytes_burst: limits.bytesBurstMax,
+    messages_per_s: limits.messagesPerS,
+    messages_burst: limits.messagesBurstMax,
+  };
+  return new Reply(
+    "ok",
+    Object.fromEntries(Object.entries(all).filter(([, limit]) => Number.isFinite(limit))),
+  );
+}

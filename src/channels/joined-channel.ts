@@ -1,0 +1,716 @@
+import { notJoined } from "../shared/errors.js";
+import { SLICE_MS } from "../shared/pacer.js";
+import {
+  andThen,
+  type HandlerResult,
+  isPromise,
+  type MaybePromise,
+  OK,
+  OK_ALONE,
+  type Reply,
+  Stop,
+  toReply,
+} from "../shared/result.js";
+import { settlesWithin } from "../shared/settles-within.js";
+import { ActionRunner } from "./action-runner.js";
+import {
+  type AttachedChannel,
+  type AttachedSession,
+  type ChannelAttachment,
+  type ClassOf,
+  findAttachment,
+  NO_ATTACHMENTS,
+} from "./attachment.js";
+import { Call, firstFailure, pushIdOf, type ReplyCondition } from "./call.js";
+import {
+  callHandler,
+  callJoin,
+  callOther,
+  callTerminate,
+  countWaiting,
+  reportCrash,
+} from "./channel-calls.js";
+import type { ChannelCallbacks } from "./channel-definition.js";
+import type { TerminateReason } from "./channel-types.js";
+import { type ClientIdentity, isAnonymous, pushKeyOf } from "./client-identity.js";
+import type { Broadcast, Payload } from "./delivery/broadcast.js";
+import { type FrameFormat, formatOf } from "./delivery/frame-format.js";
+import type { LatestKeys } from "./delivery/latest-keys.js";
+import { Refusal } from "./delivery/refusal.js";
+import type { SessionWriter } from "./delivery/session-writer.js";
+import type { TopicFeed } from "./delivery/topic-feed.js";
+import { type EndNotice, endNoticeOf, sendEndNotice } from "./end-notice.js";
+import { HandlerContext } from "./handler-context.js";
+import { HistoryAccess } from "./history-access.js";
+import type { Route, SessionHost } from "./host.js";
+import {
+  acceptsTasks,
+  awaitsDecision,
+  awaitsTerminate,
+  type ChannelEvent,
+  type ChannelState,
+  isAlive,
+  isJoining,
+  nextState,
+  reachesClient,
+} from "./life-cycle.js";
+import { Mailbox, type MailboxOwner } from "./mailbox.js";
+import { type Message, phx, type Ref } from "./protocol/message.js";
+import { checkBroadcast } from "./reserved-events.js";
+
+/** Maximum milliseconds that `phx_error` waits for `terminate`. The client joins again after `phx_error`. */
+const TERMINATE_MS = 5_000;
+
+/** Maximum pushes of actions that run together. A commit has no room for more. */
+const ACTIONS_MAX = 200;
+
+/** From this share of `inboxMax`, a channel that runs actions holds its client back. The rest is left for the server's own tasks. */
+const HOLD_BACK_FROM_SHARE = 0.9;
+
+const CONNECTION_CLOSED: TerminateReason = { kind: "closed" };
+
+/** A message of the client, or another call of the application. */
+type Task = Message | (() => MaybePromise<HandlerResult>);
+
+/** A call that has thrown. */
+interface Crash {
+  readonly call: Call;
+  readonly cause: unknown;
+}
+
+/** Actions that run together. For the mailbox and for `terminate`, they are one callback. */
+class ActionsCall extends Call {
+  /** Set if the session holds the client's further frames until these actions are done. */
+  releaseFrames: (() => void) | undefined = undefined;
+}
+
+/** What a channel needs of its session. */
+export interface ChannelSession extends AttachedSession {
+  readonly mount: SessionHost;
+  readonly assigns: object;
+  mayTrack(topic: string): boolean;
+  holdFrames(): () => void;
+  addChannel(channel: JoinedChannel): void;
+  removeChannel(channel: JoinedChannel): void;
+}
+
+/**
+ * One client in one topic, from its join to `terminate`. It moves through the states of `life-cycle.ts`, and runs the callbacks of the
+ * application through a {@link Mailbox}, so that they never overlap. An error in a callback ends only this channel.
+ */
+export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
+  readonly topic: string;
+  /** The join_ref of pushes and replies: that of the join, or its ref if it had none. */
+  readonly joinRef: Ref;
+  /** The join_ref as the client sent it. Later messages must have the same. */
+  readonly sentJoinRef: Ref;
+  readonly session: ChannelSession;
+  readonly writer: SessionWriter;
+  readonly route: Route;
+  readonly context: HandlerContext;
+
+  format: FrameFormat;
+  feed: TopicFeed | undefined = undefined;
+  cursor = 0;
+
+  #state: ChannelState = "checking";
+  /** What `terminate` is told. Set when the channel ends. */
+  #endReason = CONNECTION_CLOSED;
+  readonly #mailbox = new Mailbox<Task>(this);
+  #call: Call | undefined = undefined;
+  /** The conditions of all callbacks that have not settled yet. Undefined without any, to save memory. */
+  #openConditions: Set<ReplyCondition> | undefined = undefined;
+  /** The id of the push that must come next. See `awaitRetry`. */
+  #awaitedRetry: string | undefined = undefined;
+  #attachments: readonly ChannelAttachment[];
+
+  constructor(session: ChannelSession, route: Route, join: Message) {
+    this.topic = join.topic;
+    this.joinRef = join.joinRef ?? join.ref;
+    this.sentJoinRef = join.joinRef;
+    this.session = session;
+    this.writer = session.writer;
+    this.route = route;
+    this.context = new HandlerContext(this, session.assigns, route.assigns);
+    this.format = formatOf(session.vsn, join.payload);
+    this.#attachments =
+      route.attachments.length === 0 ? NO_ATTACHMENTS : route.attachments.map((create) => create());
+  }
+
+  get callbacks(): ChannelCallbacks {
+    return this.route.callbacks;
+  }
+
+  get latestKeys(): LatestKeys | undefined {
+    return this.route.latestKeys;
+  }
+
+  get alive(): boolean {
+    return isAlive(this.#state);
+  }
+
+  get call(): Call | undefined {
+    return this.#call;
+  }
+
+  get client(): ClientIdentity {
+    const { mount, userId, clientName } = this.session;
+    return { path: mount.path, userId, name: this.attachment(HistoryAccess)?.clientName ?? clientName };
+  }
+
+  get pushKey(): string | undefined {
+    const call = this.#call;
+    if (call?.message === undefined || call.pushId === undefined) return undefined;
+
+    call.pushKey ??= pushKeyOf(this.client, call.pushId, call.message);
+    return call.pushKey;
+  }
+
+  #transition(event: ChannelEvent): void {
+    this.#state = nextState(this.#state, event);
+  }
+
+  // The join. `Join` calls these methods in this order.
+
+  /** Returns the params that are meant for the application. */
+  takeParams(params: Payload): Payload {
+    let left = params;
+    for (const attachment of this.#attachments) {
+      if (attachment.takeParams !== undefined) left = attachment.takeParams(this, left);
+    }
+    return left;
+  }
+
+  /** Calls `join` of the application, and returns its reply. If this throws or rejects, the caller MUST call `crashJoin`. */
+  askApplication(params: unknown): MaybePromise<Reply> {
+    this.#transition("ask");
+
+    return andThen(callJoin(this, params), (reply) => {
+      if (reply.status === "ok") this.#accept();
+      else this.#refuse();
+      return reply;
+    });
+  }
+
+  #accept(): void {
+    this.#transition("accept");
+
+    // The channel was abandoned. The application still gets `afterJoin` and `terminate`, to release what `join` has acquired.
+    if (this.#state === "draining") this.#mailbox.start();
+  }
+
+  #refuse(): void {
+    const wasAlive = this.alive;
+    this.#transition("refuse");
+    this.#dropWaiting();
+    if (wasAlive) this.#endAttachments();
+  }
+
+  /** Lets the attachments prepare the join, all at the same time. Returns the first refusal, if there is one. */
+  prepareJoin(): MaybePromise<Reply | undefined> {
+    if (this.#attachments.length === 0) return undefined;
+
+    const results = this.#attachments.map((attachment) => {
+      try {
+        return attachment.prepareJoin?.(this);
+      } catch (cause) {
+        // Otherwise nothing would handle a rejection of the earlier attachments.
+        return Promise.reject(cause);
+      }
+    });
+    if (results.some(isPromise)) return firstFailure(results);
+    return results.find((result) => result !== undefined);
+  }
+
+  /** The reply `ok` to the join was sent. */
+  admit(): void {
+    const { feeds, limits } = this.session.mount;
+    this.#transition("answer");
+    this.route.metrics.channels++;
+    this.session.addChannel(this);
+    if (this.latestKeys !== undefined) this.session.watchLag();
+
+    // Before the feed, so that what a client has missed precedes new broadcasts.
+    for (const attachment of this.#attachments) attachment.onJoined?.(this);
+    if (this.alive) feeds.join(this);
+
+    if (this.#mailbox.length > limits.inboxMax) this.#overflow();
+    this.#mailbox.start();
+  }
+
+  /** A step of the join has thrown. If `join` has accepted the client before, `terminate` runs. */
+  crashJoin(cause: unknown): void {
+    if (awaitsDecision(this.#state)) this.#refuse();
+    else this.end({ kind: "crashed", error: cause });
+  }
+
+  // Messages of the client, and other callbacks.
+
+  /** Offers a message to the attachments. Returns whether one of them handles it. */
+  offer(message: Message): boolean {
+    for (const attachment of this.#attachments) {
+      if (attachment.consume?.(this, message) === true) return true;
+    }
+    return false;
+  }
+
+  postPush(push: Message, frame: string | Uint8Array): void {
+    const refusal = this.#runner?.holdPush(push, frame);
+
+    if (refusal !== undefined) this.post(this.#refusalOf(push, refusal));
+    else if (this.#isAction(push)) this.post(push);
+    else this.#postForHandler(push, frame);
+  }
+
+  #postForHandler(push: Message, frame: string | Uint8Array): void {
+    const { messages } = this.session.mount.guards;
+    const waiting = this.#mailbox.length;
+    if (!messages.takes(this.session, frame)) {
+      this.#overflow("messageMemory");
+      return;
+    }
+
+    const mustWait = waiting > 0 || this.#call !== undefined;
+    this.post(push);
+
+    // Most handlers are done by now, so their pushes are never measured.
+    const isKept = mustWait ? this.alive : this.#call?.message === push;
+    if (isKept) messages.hold(this.session, push, frame, waiting);
+  }
+
+  #dropWaiting(): void {
+    for (const task of this.#mailbox.clear()) this.#release(task);
+  }
+
+  #release(task: Task | undefined): void {
+    if (typeof task === "object") this.session.mount.guards.messages.release(task);
+  }
+
+  post(task: Task): void {
+    const { inboxMax } = this.session.mount.limits;
+    // During the join, one task above the limit stays in the mailbox. It tells `admit` of the overflow.
+    if (!acceptsTasks(this.#state) || this.#mailbox.length > inboxMax) return;
+
+    this.#mailbox.post(task);
+    if (this.#mailbox.length > inboxMax && this.#state === "joined") this.#overflow();
+
+    // Unlike a handler, actions end within a known time. So a burst of them can be slowed down instead of failing.
+    if (this.#call instanceof ActionsCall && this.#mailbox.length >= inboxMax * HOLD_BACK_FROM_SHARE)
+      this.#call.releaseFrames ??= this.session.holdFrames();
+  }
+
+  postFirst(task: Task): void {
+    if (acceptsTasks(this.#state)) this.#mailbox.postFirst(task);
+  }
+
+  #overflow(limit = "inboxMax"): void {
+    this.session.mount.guards.reports.exceeded(limit, { topic: this.topic });
+    this.end({ kind: "stopped", reason: "inbox full" });
+  }
+
+  /** For the mailbox. A synchronous callback creates no promise. */
+  runTask(task: Task): Promise<void> | undefined {
+    const isMessage = typeof task !== "function";
+    if (isMessage && task.event === phx.leave) {
+      this.writer.reply(this, task.ref, OK);
+      this.#endBetweenCallbacks({ kind: "left" });
+      return undefined;
+    }
+
+    if (isMessage && !this.#admitInOrder(task)) return undefined;
+
+    const runner = this.#isAction(task) ? this.#runner : undefined;
+    if (isMessage && runner !== undefined)
+      return countWaiting(this.session.mount, this.#runActions(runner, task));
+
+    if (isMessage) this.#runner?.releasePush(task);
+
+    const call = new Call(isMessage ? task : undefined);
+    this.#call = call;
+    try {
+      // This key depends on the payload, which the handler may change.
+      if (call.pushId !== undefined && isAnonymous(this.client)) call.pushKey = this.pushKey;
+
+      const returned = isMessage ? callHandler(this, task) : callOther(this, task);
+      const isDelayedStop = returned instanceof Stop && call.conditions !== undefined;
+      if (isPromise(returned) || isDelayedStop) return this.#completeLater(call, returned);
+
+      this.#complete(call, returned);
+    } catch (cause) {
+      this.#crash(call, cause);
+    }
+
+    this.#release(task);
+    return undefined;
+  }
+
+  async #completeLater(call: Call, returned: MaybePromise<HandlerResult>): Promise<void> {
+    try {
+      const result = await countWaiting(this.session.mount, finalResult(call, returned));
+      this.#complete(call, result);
+    } catch (cause) {
+      this.#crash(call, cause);
+    }
+
+    this.#release(call.message);
+  }
+
+  /** Sends the reply of a callback that has returned. Throws if the reply cannot be encoded. */
+  #complete(call: Call, result: HandlerResult): void {
+    this.#answer(call, result);
+
+    this.#call = undefined;
+    if (result instanceof Stop) this.#endBetweenCallbacks({ kind: "stopped", reason: result.reason });
+  }
+
+  #answer(call: Call, result: HandlerResult): void {
+    const isStop = result instanceof Stop;
+    const reply = toReply(isStop ? result.answer : result) ?? this.#defaultReply(call);
+    if (reply !== undefined && call.message !== undefined && this.#state === "joined") {
+      // A stop has waited for the conditions already.
+      this.#reply(call.message.ref, reply, isStop ? undefined : call.conditions);
+    }
+  }
+
+  /** A client repeats a push with an id until there is a reply, so it gets one even if the handler returns nothing. */
+  #defaultReply(call: Call): Reply | undefined {
+    if (call.repliesLater || call.pushId === undefined) return undefined;
+    return this.session.clientName === undefined ? OK : OK_ALONE;
+  }
+
+  /**
+   * Ends the channel after a callback has thrown. What the callback has sent before is not taken back: a broadcast that is on its way
+   * into the history is stored and delivered. The error reply does not wait for that.
+   */
+  #crash({ message, pushId }: Call, cause: unknown): void {
+    // Without a reply the client would repeat the push, and the handler would fail again.
+    if (message !== undefined && pushId !== undefined && this.#state === "joined") {
+      this.writer.reply(this, message.ref, new Refusal("channel crashed"));
+    }
+    reportCrash(this.session.mount, "channel crashed", this.topic, cause, message?.event);
+
+    this.#call = undefined;
+    this.#endBetweenCallbacks({ kind: "crashed", error: cause });
+  }
+
+  // The order of pushes after an outage. A client that has not got a failure retries that push together with the later ones. So a later
+  // push must not run until the client has shown that it knows of the failure: by the retry, or by a new join.
+
+  awaitRetry(pushId: string | undefined): void {
+    // In other channels, clients retry nothing.
+    if (this.callbacks.room !== undefined || this.callbacks.history !== undefined)
+      this.#awaitedRetry ??= pushId;
+  }
+
+  get awaitsRetry(): boolean {
+    return this.#awaitedRetry !== undefined;
+  }
+
+  /** Returns false if the push could overtake a failed one. The channel then ends, and its client joins again and retries both. */
+  #admitInOrder(push: Message): boolean {
+    if (this.#awaitedRetry === undefined) return true;
+
+    const pushId = pushIdOf(push.ref);
+    if (pushId === this.#awaitedRetry) this.#awaitedRetry = undefined;
+    if (pushId === undefined || !this.awaitsRetry) return true;
+
+    this.#runner?.releasePush(push);
+    this.#release(push);
+    this.end({ kind: "stopped", reason: "earlier push failed" });
+    return false;
+  }
+
+  // Pushes of actions. No code of the application runs between consecutive ones, so they need not wait for each other's commits.
+
+  get #runner(): ActionRunner | undefined {
+    return this.callbacks.room === undefined ? undefined : this.attachment(ActionRunner);
+  }
+
+  #isAction(task: Task): task is Message {
+    return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
+  }
+
+  /** Runs an action together with those that wait right behind it. */
+  async #runActions(runner: ActionRunner, first: Message): Promise<void> {
+    const together = new ActionsCall(undefined);
+    this.#call = together;
+
+    // Even without a pause, the other messages of the same packet reach the mailbox meanwhile.
+    await runner.gatherPushes();
+
+    const results = new Map<Call, MaybePromise<HandlerResult>>();
+    let crash: Crash | undefined;
+    let answered: Promise<Reply | undefined> | undefined;
+
+    await this.session.mount.pacer.run(() => {
+      answered = runner.callInOrder(this, () => {
+        crash = this.#startActions(first, results);
+      });
+      this.#call = together;
+    });
+
+    crash = (await this.#answerInOrder(results)) ?? crash;
+    const laterReply = await answered;
+    if (laterReply !== undefined) this.#refuseWaitingActions(laterReply);
+
+    const { releaseFrames } = together;
+    if (releaseFrames !== undefined) {
+      // Held actions must not count ahead of those that have just failed.
+      if (laterReply !== undefined) this.#mailbox.post(() => void this.#overflow());
+      // By then the next actions have begun, and can hold the client back again.
+      void this.session.mount.pacer.later(releaseFrames);
+    }
+
+    if (crash === undefined) this.#call = undefined;
+    else this.#crash(crash.call, crash.cause);
+  }
+
+  /** Adds the result of each push to `results`. Stops at the first push that throws, or when large payloads have used up the time. */
+  #startActions(first: Message, results: Map<Call, MaybePromise<HandlerResult>>): Crash | undefined {
+    const { clock } = this.session.mount;
+    const untilMs = clock.monotonic() + SLICE_MS;
+    let push: Message | undefined = first;
+
+    while (push !== undefined) {
+      this.#runner?.releasePush(push);
+
+      const call = new Call(push);
+      this.#call = call;
+      try {
+        results.set(call, callHandler(this, push));
+      } catch (cause) {
+        return { call, cause };
+      }
+
+      const takesMore = this.#mailbox.length > 0 && results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
+      push = takesMore ? this.#mailbox.takeIf((task) => this.#isAction(task)) : undefined;
+    }
+    return undefined;
+  }
+
+  async #answerInOrder(results: Map<Call, MaybePromise<HandlerResult>>): Promise<Crash | undefined> {
+    for (const [call, result] of results) {
+      try {
+        this.#answer(call, await result);
+      } catch (cause) {
+        return { call, cause };
+      }
+    }
+    return undefined;
+  }
+
+  #refuseWaitingActions(reply: Reply): void {
+    this.#mailbox.replaceWaiting((task) => (this.#isAction(task) ? this.#refusalOf(task, reply) : task));
+  }
+
+  /** Frees the payload of a push. The returned task sends the reply when it is the push's turn. */
+  #refusalOf(push: Message, reply: Reply): Task {
+    const call = new Call({ ...push, payload: null });
+    this.#runner?.releasePush(push);
+
+    return () => this.#answer(call, reply);
+  }
+
+  // Replies, pushes and broadcasts.
+
+  requireJoined(call: string): void {
+    if (isJoining(this.#state)) throw notJoined(call, this.topic);
+  }
+
+  delayReply(condition: ReplyCondition): void {
+    if (this.#call !== undefined) {
+      this.#call.conditions ??= [];
+      this.#call.conditions.push(condition);
+    }
+
+    this.#openConditions ??= new Set();
+    this.#openConditions.add(condition);
+    void condition.then(() => {
+      this.#openConditions?.delete(condition);
+      if (this.#openConditions?.size === 0) this.#openConditions = undefined;
+    });
+  }
+
+  /** A reply through `socketRef`. Any work of this channel may belong to its push, so it waits for all that is open. */
+  replyLater(ref: Ref, reply: Reply): void {
+    this.#reply(ref, reply, this.#openConditions);
+  }
+
+  /** Only the reply waits for the conditions. The mailbox continues with the next task. */
+  #reply(ref: Ref, reply: Reply, conditions: Iterable<ReplyCondition> | undefined): void {
+    // Encoded now, so that an error ends the channel like any other error of the callback.
+    const frame = this.writer.encodeReply(this, ref, reply);
+    if (conditions === undefined) {
+      this.writer.send(frame);
+      return;
+    }
+
+    void firstFailure(conditions).then((failure) => {
+      if (!this.alive) return;
+      if (failure === undefined) this.writer.send(frame);
+      else this.writer.reply(this, ref, failure);
+    });
+  }
+
+  push(event: string, payload: object): void {
+    this.requireJoined("push");
+    if (reachesClient(this.#state)) this.writer.push(this, event, payload);
+  }
+
+  /** Sends to all clients in a topic, except the channel `from`. */
+  broadcast(topic: string, event: string, payload: object, from: object | undefined): void {
+    checkBroadcast(this, topic, event);
+
+    for (const attachment of this.#attachments) {
+      if (attachment.publish?.(this, topic, event, payload, from) === true) return;
+    }
+
+    // An event that is not kept arrives at most once, and not long after its push.
+    if (this.call?.isLate === true) return;
+    this.session.mount.pubsub.broadcast(topic, event, payload, from);
+  }
+
+  intercepts(broadcast: Broadcast): boolean {
+    return this.callbacks.intercepts.has(broadcast.event) || this.#interceptorOf(broadcast) !== undefined;
+  }
+
+  intercept(broadcast: Broadcast): void {
+    this.session.mount.pubsub.afterDispatch(() => {
+      const attachment = this.#interceptorOf(broadcast);
+      if (attachment !== undefined) {
+        attachment.intercept?.(this, broadcast);
+        return;
+      }
+
+      // The channel may end while the task waits. Its client could not receive the broadcast then.
+      const handler = this.callbacks.intercepts.get(broadcast.event);
+      this.post(() => (this.alive ? handler?.(this.context, broadcast.payload) : undefined));
+    });
+  }
+
+  #interceptorOf(broadcast: Broadcast): ChannelAttachment | undefined {
+    for (const attachment of this.#attachments) {
+      if (attachment.intercepts?.(broadcast) === true) return attachment;
+    }
+    return undefined;
+  }
+
+  countUndeliverable(count: number): void {
+    this.session.mount.counters.undeliverable_total += count;
+  }
+
+  // Attachments.
+
+  /** Adds an attachment to this channel alone. MUST NOT be called after the end. */
+  attach<Added extends ChannelAttachment>(attachment: Added): Added {
+    this.#attachments = this.#attachments.concat(attachment);
+    return attachment;
+  }
+
+  attachment<Found extends ChannelAttachment>(type: ClassOf<Found>): Found | undefined {
+    return findAttachment(this.#attachments, type);
+  }
+
+  mayTrack(topic: string): boolean {
+    return this.session.mayTrack(topic);
+  }
+
+  applyPermissions(): void {
+    for (const attachment of this.#attachments) attachment.onPermissionsChanged?.(this);
+  }
+
+  #endAttachments(): void {
+    for (const attachment of this.#attachments) attachment.onEnd?.(this);
+  }
+
+  // The end.
+
+  /** Ends the channel: it gets no more messages or broadcasts. `terminate` follows when no callback runs or waits. */
+  end(reason: TerminateReason, notice = endNoticeOf(reason)): void {
+    if (!this.alive) return;
+
+    this.#endReason = reason;
+    if (this.#state === "joined") this.#endJoined(notice);
+    else this.#endJoining();
+  }
+
+  closeAfterCallbacks(
+    payload: object,
+    reason: TerminateReason = { kind: "stopped", reason: "normal" },
+  ): void {
+    const notice: EndNotice = { event: phx.close, json: JSON.stringify(payload) };
+
+    this.session.mount.feeds.leave(this);
+    this.post(() => this.end(reason, notice));
+  }
+
+  /** The client gets no reply `ok` to its join. */
+  #endJoining(): void {
+    this.#transition("lose");
+    this.#endAttachments();
+
+    // `join` has accepted the client, so the application gets `afterJoin` and `terminate`. While `join` runs, `#accept` does this.
+    if (this.#state === "draining") this.#mailbox.start();
+  }
+
+  /** `notice` is undefined if the client is gone. The messages that it has sent before are still handled then. */
+  #endJoined(notice: EndNotice | undefined): void {
+    this.#transition(notice === undefined ? "lose" : "stop");
+    if (notice !== undefined) this.#dropWaiting();
+
+    this.route.metrics.channels--;
+    this.session.mount.feeds.leave(this);
+    this.session.removeChannel(this);
+
+    // As in Phoenix, the pushes of `terminate` follow phx_close, and precede phx_error. A callback that is still running delays
+    // `terminate` until `onIdle`, but not the notice.
+    if (notice?.event === phx.close) sendEndNotice(this, notice);
+    const isIdle = this.#call === undefined && this.#mailbox.length === 0;
+    const terminated = isIdle ? this.#terminate() : undefined;
+    if (notice?.event === phx.error) this.#sendAfter(terminated, notice);
+
+    this.#endAttachments();
+  }
+
+  #sendAfter(terminated: MaybePromise<void>, notice: EndNotice): void {
+    if (!isPromise(terminated)) {
+      sendEndNotice(this, notice);
+      return;
+    }
+
+    const { clock } = this.session.mount;
+    void settlesWithin(clock, TERMINATE_MS, terminated).then(() => sendEndNotice(this, notice));
+  }
+
+  /** A leave, a stop or a crash. If the channel has ended before, this reason replaces the earlier one, and nothing else is handled. */
+  #endBetweenCallbacks(reason: TerminateReason): void {
+    if (this.alive) {
+      this.end(reason);
+      return;
+    }
+
+    this.#endReason = reason;
+    this.#dropWaiting();
+  }
+
+  /** For the mailbox. */
+  onIdle(): void {
+    if (awaitsTerminate(this.#state)) void this.#terminate();
+  }
+
+  /** Never throws or rejects. */
+  #terminate(): MaybePromise<void> {
+    this.#transition("terminate");
+    this.#runner?.releasePushes();
+    return andThen(callTerminate(this, this.#endReason), () => this.#transition("finish"));
+  }
+}
+
+/** The result of a callback. A stop must reply before it ends the channel, so it waits here for the conditions of its reply. */
+async function finalResult(call: Call, returned: MaybePromise<HandlerResult>): Promise<HandlerResult> {
+  const result = await returned;
+  if (!(result instanceof Stop) || call.conditions === undefined) return result;
+
+  const failure = await firstFailure(call.conditions);
+  return failure === undefined ? result : new Stop(result.reason, failure);
+}

@@ -1,0 +1,58 @@
+import type { Change } from "../../rooms/state/changes.js";
+import type { Json } from "../../shared/json.js";
+
+/** The events of the state of a room. */
+export const roomEvents = {
+  /** The whole state: after each join, and after each change for clients that take no diffs. */
+  state: "room_state",
+  /** The changes since the last event of either kind. */
+  diff: "room_diff",
+  /** A client pushes this after a join to get `room_diff` from then on. */
+  wantDiffs: "phx_room_diffs",
+  /** The client goes on in another room of the topic. It must drop the pushes that it has not sent yet. */
+  lost: "phx_room_lost",
+  /** Tells `simurgh/client` that the topic has a room, so a state follows the reply `ok`. It is an event: a binary reply has no fields. */
+  joining: "phx_room_joining",
+  /** Every later state has the change of the push with this `id`. */
+  counted: "phx_room_counted",
+} as const;
+
+/** `simurgh/client` ends the id of a push with this to ask for `phx_room_counted`. */
+export const OPTIMISTIC_SUFFIX = "-o";
+
+/** The payload of `phx_close` after `room.end()`. With a `reason`, clients would take the close for an error. */
+export const ROOM_ENDED_CLOSE = { room: "ended" } as const;
+
+/** The payloads of `phx_close` after `room.remove`, and if the view of a client's first state throws. */
+export const REMOVED_CLOSE = { reason: "removed from room" } as const;
+export const VIEW_CRASHED_CLOSE = { reason: "view crashed" } as const;
+
+export const REJOIN_PARAM = "phx_room";
+export const REJOIN_PUSHES_MAX = 100;
+
+/** The param `phx_room` of a join: the room that the client was in. */
+export type RoomRejoin = {
+  /** That of its last state. */
+  readonly epoch: string;
+  /** Sent pushes without a reply. If the room is no more, they are answered before the join. */
+  readonly pushes?: readonly (readonly [ref: string, event: string])[];
+  /** True: if the room has ended, the client wants the next one. */
+  readonly anew?: boolean;
+};
+
+/** The payload of `room_state`. */
+export type RoomStatePayload = {
+  readonly state: Json;
+  /** Grows with each change of the state. */
+  readonly version: number;
+  /** Versions are comparable only within one epoch. A room gets a new epoch when it begins anew, or may have lost changes. */
+  readonly epoch: string;
+  /** False: this client may have missed broadcasts of the room or got one twice, or the store has lost changes. */
+  readonly recovered: boolean;
+};
+
+/** The payload of `room_diff`. */
+export type RoomDiffPayload = {
+  readonly changes: readonly Change[];
+  readonly version: number;
+};

@@ -1,0 +1,138 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { invalid } from "../options/option-checks.js";
+import { optionTables } from "../options/option-tables.js";
+import { readOptions } from "../options/read-options.js";
+import type {
+  GivenUp,
+  LeaveOptions,
+  Member,
+  MemberRoom,
+  RetryOptions,
+  StateOptions,
+  Task,
+  Viewer,
+} from "../rooms/room-types.js";
+
+export type UntypedRoom = MemberRoom<unknown, Readonly<Record<string, object>>>;
+export type UntypedTask = Task<unknown, Readonly<Record<string, object>>, UntypedRoom>;
+export type MemberCallback = (room: UntypedRoom, member: Member) => unknown;
+
+export const LEAVE_AFTER_MS = optionTables.leave.defaults.afterMs;
+
+export interface MembersDefinition {
+  readonly enter?: MemberCallback;
+  readonly leave?: MemberCallback;
+  readonly afterMs: number;
+}
+
+export interface ActionDefinition {
+  readonly schema: StandardSchemaV1 | undefined;
+  readonly run: (room: UntypedRoom, payload: unknown, assigns: unknown) => unknown;
+  /** Whether clients can push it. */
+  readonly isPublic: boolean;
+}
+
+/** The callbacks of a channel with state, without their types, which were checked at the definition. */
+export interface RoomDefinition {
+  readonly initialState: (topic: string) => unknown;
+  readonly stateVersion: number;
+  readonly migrate: ((stored: unknown, storedVersion: number) => unknown) | undefined;
+  readonly idleMs: number | undefined;
+  readonly onlyExisting: boolean;
+  /** Undefined: the room does not know who is in it. */
+  readonly members: MembersDefinition | undefined;
+  readonly idle: ((room: UntypedRoom) => unknown) | undefined;
+  readonly givenUp: ((room: UntypedRoom, job: GivenUp) => unknown) | undefined;
+  readonly view: ((state: unknown, assigns: object, viewer?: Viewer) => unknown) | undefined;
+  readonly actions: ReadonlyMap<string, ActionDefinition>;
+  readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;
+  readonly tasks: ReadonlyMap<string, (task: UntypedTask) => unknown>;
+  /** By the name of a timer or task. */
+  readonly retryMs: ReadonlyMap<string, number>;
+}
+
+/** The channel that the topic of a room is routed to. */
+export interface RoomRoute {
+  readonly pattern: string;
+  readonly definition: RoomDefinition;
+}
+
+/** Throws `endpoint_config_invalid` for options that cannot work. */
+export function defineRoom(
+  initialState: RoomDefinition["initialState"],
+  options: StateOptions<unknown>,
+): RoomDefinition {
+  const { version, idleMs, onlyExisting } = readOptions(optionTables.state, options);
+  const { migrate } = options;
+  if (version > 1 && typeof migrate !== "function") {
+    throw invalid(
+      `state has version ${version}, but no migrate: add a function that converts the earlier versions`,
+    );
+  }
+
+  return {
+    initialState,
+    stateVersion: version,
+    // The application declares the type of its earlier states.
+    migrate: migrate as RoomDefinition["migrate"],
+    idleMs: Number.isFinite(idleMs) ? idleMs : undefined,
+    onlyExisting,
+    members: undefined,
+    idle: undefined,
+    givenUp: undefined,
+    view: undefined,
+    actions: new Map(),
+    timers: new Map(),
+    tasks: new Map(),
+    retryMs: new Map(),
+  };
+}
+
+export function withAction(room: RoomDefinition, name: string, action: ActionDefinition): RoomDefinition {
+  if (room.actions.has(name))
+    throw invalid(`a channel has two actions named ${JSON.stringify(name)}: rename one`);
+  return { ...room, actions: new Map(room.actions).set(name, action) };
+}
+
+export function withTimer(
+  room: RoomDefinition,
+  name: string,
+  options: RetryOptions,
+  run: (room: UntypedRoom, key: string) => unknown,
+): RoomDefinition {
+  requireNewJob(room, name);
+
+  const retryMs = new Map(room.retryMs).set(name, readOptions(optionTables.timer, options).retryMs);
+  return { ...room, timers: new Map(room.timers).set(name, run), retryMs };
+}
+
+export function withTask(
+  room: RoomDefinition,
+  name: string,
+  options: RetryOptions,
+  run: (task: UntypedTask) => unknown,
+): RoomDefinition {
+  requireNewJob(room, name);
+
+  const retryMs = new Map(room.retryMs).set(name, readOptions(optionTables.task, options).retryMs);
+  return { ...room, tasks: new Map(room.tasks).set(name, run), retryMs };
+}
+
+export function withEnter(room: RoomDefinition, enter: MemberCallback): RoomDefinition {
+  return { ...room, members: { afterMs: LEAVE_AFTER_MS, ...room.members, enter } };
+}
+
+export function withLeave(
+  room: RoomDefinition,
+  options: LeaveOptions,
+  leave: MemberCallback,
+): RoomDefinition {
+  const { afterMs } = readOptions(optionTables.leave, options);
+  return { ...room, members: { ...room.members, afterMs, leave } };
+}
+
+/** Timers and tasks share their names, because `room.cancel` takes both. */
+function requireNewJob({ timers, tasks }: RoomDefinition, name: string): void {
+  if (!timers.has(name) && !tasks.has(name)) return;
+  throw invalid(`a channel has two timers or tasks named ${JSON.stringify(name)}: rename one`);
+}

@@ -1,0 +1,236 @@
+import type { ChannelStatus, ClientChannel } from "../channel.js";
+import type { Client } from "../connect.js";
+import { ChannelError } from "../errors.js";
+import { type PresenceMeta, type PresentEntry, presenceList } from "../presence.js";
+import type {
+  ChannelAt,
+  ChannelsOf,
+  HistoryEvent,
+  JoinArguments,
+  Joined,
+  Received,
+  RejoinArguments,
+  Sends,
+  TopicOf,
+} from "../types.js";
+import { type Binding, constantBinding, createBinding, emptyList, stopAll } from "./binding.js";
+import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
+import { createEventList } from "./event-list.js";
+
+/** The names of the events that the server sends in a channel. */
+export type EventName<Types> = keyof Sends<Types> & string;
+
+/** The payload of an event, as the client receives it. */
+export type EventPayload<Types, Event extends EventName<Types>> = Received<Sends<Types>[Event]>;
+
+/** Who is present. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
+export type PresentEntries<Meta, Fields> = readonly (PresentEntry<Meta> & Fields)[];
+
+/** The types of the channel that an application routes a topic to. */
+export type TypesAt<App, Topic> = ChannelAt<ChannelsOf<App>, Topic>;
+
+/** What a page can do in a topic. */
+export interface ChannelActions<Types> extends Pick<ClientChannel<Types>, "push"> {
+  /**
+   * Joins the topic again now, also after a refusal. `params` override those of the same name, in this join and in later ones.
+   * Resolves with the reply. Rejects with a {@link ChannelError}, which is also the `error` of the channel.
+   */
+  rejoin(params?: Partial<NonNullable<JoinArguments<Types>[0]>>): Promise<Joined<Types>>;
+}
+
+/** A topic at one moment. Without a topic, `topic` is empty and `status` is `closed`. */
+export interface BoundChannel<Types>
+  extends Pick<ClientChannel<Types>, "topic" | "status" | "reply" | "error" | "state" | "hasEnded">,
+    ChannelActions<Types> {
+  /** @internal */
+  readonly methods: ChannelMethods;
+}
+
+/** A topic that is joined while this binding, or one of the bindings that it returns, has a subscriber. */
+export interface ChannelBinding<Types> extends Binding<BoundChannel<Types>>, ChannelActions<Types> {
+  /** Calls `listener` for each event, and keeps the topic joined, until the returned function is called. */
+  on<Event extends EventName<Types>>(
+    event: Event,
+    listener: (payload: EventPayload<Types, Event>) => void,
+  ): () => void;
+  /**
+   * Calls `listener` before the messages that the param `since` asks for, and after each rejoin, until the returned function is
+   * called. `recovered: false` means that messages are missing. Keeps the topic joined, like `on`.
+   */
+  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  /**
+   * The payloads of the latest events with this name, at most `max` (default 1000). In a topic with history, the list begins with
+   * the messages that the param `since` asks for, and has no gaps after a lost connection.
+   */
+  eventList<Event extends EventName<Types>>(
+    event: Event,
+    max?: number,
+  ): Binding<readonly EventPayload<Types, Event>[]>;
+  /** Who is present in the topic. */
+  presence<Meta = PresenceMeta, Fields = unknown>(): Binding<PresentEntries<Meta, Fields>>;
+}
+
+/** The methods of a {@link ChannelBinding}, without the types of the application, which only restrict its callers. */
+export interface ChannelMethods {
+  push(event: string, payload?: unknown, options?: object): Promise<unknown>;
+  rejoin(params?: object): Promise<unknown>;
+  on(event: string, listener: (payload: unknown) => void): () => void;
+  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  eventList(event: string, max?: number): Binding<readonly unknown[]>;
+  presence(): Binding<readonly unknown[]>;
+}
+
+interface UntypedSnapshot extends Pick<ChannelMethods, "push" | "rejoin"> {
+  readonly topic: string;
+  readonly status: ChannelStatus;
+  readonly reply: unknown;
+  readonly error: ChannelError | undefined;
+  readonly state: unknown;
+  readonly hasEnded: boolean;
+  readonly methods: ChannelMethods;
+}
+
+export type UntypedChannelBinding = Binding<UntypedSnapshot> & ChannelMethods;
+
+/**
+ * A binding of a topic. Bindings of the same topic share one join, with the params of the first one. The topic is left one second after
+ * the last subscription has ended. With `null` as the topic, the binding joins nothing.
+ */
+export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
+  client: Client<App>,
+  topic: Topic | null | undefined,
+  ...[params]: RejoinArguments<TypesAt<App, Topic>>
+): ChannelBinding<TypesAt<App, Topic>> {
+  const binding: unknown = createChannelBinding(client, topic, () => params);
+  return binding as ChannelBinding<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
+}
+
+/** `getParams` is called for each join. It returns the params, or a function that returns them. */
+export function createChannelBinding(
+  client: object,
+  topic: string | null | undefined,
+  getParams: () => unknown,
+): UntypedChannelBinding {
+  if (topic === null || topic === undefined) return bindingWithoutTopic();
+
+  return bindingOfTopic(client as UntypedClient, topic, () => {
+    const given = getParams();
+    return typeof given === "function" ? given() : given;
+  });
+}
+
+/** `push` and `rejoin` of a channel whose topic can change. They call the binding that `getBinding` returns at that moment. */
+export function actionsOf(getBinding: () => ChannelMethods): Pick<ChannelMethods, "push" | "rejoin"> {
+  return {
+    push: (event, payload, options) => getBinding().push(event, payload, options),
+    rejoin: (params) => getBinding().rejoin(params),
+  };
+}
+
+function bindingOfTopic(
+  client: UntypedClient,
+  topic: string,
+  getGivenParams: () => Params,
+): UntypedChannelBinding {
+  let overrides: Params = {};
+  const getParams = (): Params => ({ ...getGivenParams(), ...overrides });
+
+  const lease = new ChannelLease(client, topic, getParams);
+  const { channel } = lease;
+
+  function push(event: string, payload?: unknown, options?: object): Promise<unknown> {
+    lease.touch();
+    if (lease.shown !== channel) return rejectAsClosed(`push ${event}`, "room ended");
+
+    return channel.push(event, payload, options);
+  }
+
+  function rejoin(params?: object): Promise<unknown> {
+    // Nothing would leave this join.
+    if (lease.state === "expired") return rejectAsClosed(`join ${topic}`);
+
+    // Throws for what cannot be sent, such as the event of a click, before it would spoil all later joins.
+    JSON.stringify(params);
+    overrides = { ...overrides, ...params };
+
+    return lease.rejoin();
+  }
+
+  const methods: ChannelMethods = {
+    push,
+    rejoin,
+    presence: () => presenceBinding(lease),
+    on: (event, listener) => stopAll(channel.on(event, listener), lease.hold()),
+    onHistory: (listener) => stopAll(channel.onHistory(listener), lease.hold()),
+    eventList: (event, max = 1_000) => createEventList({ client, parent: lease, getParams, event, max }),
+  };
+  return { ...snapshotBinding(createSnapshot(topic, "joining", methods), lease), ...methods };
+}
+
+/** The state of a channel. It is `initial` as long as nothing holds the lease. */
+function snapshotBinding(initial: UntypedSnapshot, lease: ChannelLease): Binding<UntypedSnapshot> {
+  const { channel } = lease;
+  let snapshot = initial;
+
+  function get(): UntypedSnapshot {
+    const { status, reply, error, state, hasEnded } = lease.state === "active" ? lease.shown : initial;
+    const hasChanged =
+      status !== snapshot.status ||
+      reply !== snapshot.reply ||
+      error !== snapshot.error ||
+      state !== snapshot.state;
+    if (hasChanged) snapshot = { ...snapshot, status, reply, error, state, hasEnded };
+    return snapshot;
+  }
+
+  return createBinding({
+    initial,
+    get,
+    watch: (changed) => stopAll(channel.onStatus(changed), channel.onState(changed), lease.hold()),
+  });
+}
+
+/** Keep this at the top level: as a nested function, the minifier of webpack 5.114 drops its call of `presenceList`. */
+function presenceBinding(lease: ChannelLease): Binding<readonly unknown[]> {
+  const list = presenceList(lease.channel);
+
+  return createBinding({
+    initial: emptyList,
+    get: () => (list.entries.length > 0 ? list.entries : emptyList),
+    watch: (changed) => stopAll(list.onChange(changed), lease.hold()),
+  });
+}
+
+function bindingWithoutTopic(): UntypedChannelBinding {
+  const methods: ChannelMethods = {
+    push: (event) => rejectAsClosed(`push ${event}`, "no topic"),
+    rejoin: () => rejectAsClosed("join", "no topic"),
+    on: () => () => {},
+    onHistory: () => () => {},
+    eventList: () => constantBinding(emptyList),
+    presence: () => constantBinding(emptyList),
+  };
+  return { ...constantBinding(createSnapshot("", "closed", methods)), ...methods };
+}
+
+function createSnapshot(topic: string, status: ChannelStatus, methods: ChannelMethods): UntypedSnapshot {
+  const { push, rejoin } = methods;
+  return {
+    topic,
+    status,
+    reply: undefined,
+    error: undefined,
+    state: undefined,
+    hasEnded: false,
+    push,
+    rejoin,
+    methods,
+  };
+}
+
+/** Like the pushes of a client, the promise is no unhandled rejection if the page does not await it. */
+function rejectAsClosed(what: string, reason?: string): Promise<never> {
+  const rejected = Promise.reject(new ChannelError(what, "closed", { reason }));
+  rejected.catch(() => {});
+  return rejected;
+}

@@ -1,0 +1,164 @@
+import { Backoff } from "../backoff.js";
+import type { ChannelStatus } from "../channel.js";
+import type { ChannelError } from "../errors.js";
+import type { HistoryEvent } from "../types.js";
+
+/** Milliseconds that a topic stays joined without a holder: long enough for a page change and for React's StrictMode. */
+const leaveDelayMs = 1_000;
+
+/** Why a server refuses a join at its limit of channels. Earlier releases send no code with it. */
+const tooManyChannels = "too many channels joined";
+
+export type Params = Readonly<Record<string, unknown>>;
+
+/** A channel of the client, without the types of its events. */
+export interface UntypedChannel {
+  readonly topic: string;
+  readonly status: ChannelStatus;
+  readonly reply: unknown;
+  readonly error: ChannelError | undefined;
+  readonly state: unknown;
+  readonly hasEnded: boolean;
+  /** `keepsParams`: these params count only if no other channel has joined the topic. */
+  join(params: () => Params, keepsParams: boolean): Promise<unknown>;
+  /** Without params, it uses those of the previous join. */
+  rejoin(params?: () => Params): Promise<unknown>;
+  leave(): void;
+  push(event: string, payload?: unknown, options?: object): Promise<unknown>;
+  on(event: string, listener: (payload: unknown) => void): () => void;
+  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  onState(listener: () => void): () => void;
+  onStatus(listener: () => void): () => void;
+}
+
+export interface UntypedClient {
+  channel(topic: string): UntypedChannel;
+}
+
+/** The active leases of each client. */
+const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
+
+/**
+ * Joins a channel when something first holds it, and leaves it a second after the last holder has let go.
+ *
+ * All leases of a topic are in the same room. While one holds a room that has ended, a new one shows that room, because its join would
+ * begin the next. When one enters the next room, all do.
+ */
+export class ChannelLease {
+  readonly channel: UntypedChannel;
+  readonly #active: Set<ChannelLease>;
+  readonly #getParams: () => Params;
+  readonly #beforeJoin: (() => void) | undefined;
+  readonly #backoff = new Backoff(100, 4_000);
+  #state: "unused" | "active" | "expired" = "unused";
+  #holders = 0;
+  #leaveTimer: ReturnType<typeof setTimeout> | undefined;
+  #retryTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The channel of an ended room, which this lease shows without a join of its own. */
+  #ended: UntypedChannel | undefined;
+
+  /** `beforeJoin` is called whenever the channel starts afresh, and not when it continues after a lost connection. */
+  constructor(client: UntypedClient, topic: string, getParams: () => Params, beforeJoin?: () => void) {
+    this.channel = client.channel(topic);
+    this.#active = activeLeases.get(client) ?? new Set();
+    activeLeases.set(client, this.#active);
+    this.#getParams = getParams;
+    this.#beforeJoin = beforeJoin;
+
+    this.channel.onStatus(() => this.#retryIfOverLimit());
+  }
+
+  get state(): "unused" | "active" | "expired" {
+    return this.#state;
+  }
+
+  /** The channel whose status and state the page sees. */
+  get shown(): UntypedChannel {
+    return this.#ended ?? this.channel;
+  }
+
+  /** Keeps the channel joined until the returned function is called. */
+  hold(): () => void {
+    clearTimeout(this.#leaveTimer);
+    this.#holders += 1;
+    if (this.#state !== "active") this.#activate();
+
+    let isReleased = false;
+    return () => {
+      if (isReleased) return;
+      isReleased = true;
+
+      this.#holders -= 1;
+      if (this.#holders === 0) this.#leaveTimer = setTimeout(() => this.#leave(), leaveDelayMs);
+    };
+  }
+
+  /** Joins for a call that comes before the first holder: the effects of a child component run before those of its parent. */
+  touch(): void {
+    if (this.#state === "expired") return;
+
+    const release = this.hold();
+    release();
+  }
+
+  /** Starts afresh, so that the messages that `since` asks for arrive again. */
+  restart(): void {
+    this.channel.leave();
+    this.#join();
+  }
+
+  rejoin(): Promise<unknown> {
+    this.touch();
+    const others = this.#othersInEndedRoom();
+
+    this.#ended = undefined;
+    const joined = this.channel.rejoin(this.#getParams);
+    for (const other of others) other.#join();
+    return joined;
+  }
+
+  #activate(): void {
+    // First, because the join calls listeners, which can hold the channel, too.
+    this.#state = "active";
+    this.#active.add(this);
+
+    const others = this.#othersInEndedRoom();
+    this.#ended = others.find((other) => other.#holders > 0)?.shown;
+    if (this.#ended === undefined) for (const lease of [this, ...others]) lease.#join();
+  }
+
+  #othersInEndedRoom(): ChannelLease[] {
+    const { topic } = this.channel;
+    return [...this.#active].filter(
+      (other) => other !== this && other.channel.topic === topic && other.shown.hasEnded,
+    );
+  }
+
+  #join(): void {
+    this.#ended = undefined;
+    this.#beforeJoin?.();
+
+    // A refusal is not lost: it becomes the `error` of the channel.
+    this.channel.join(this.#getParams, true).catch(() => {});
+  }
+
+  /**
+   * After a page change, the topics of the previous page count against the server's limit until their leases expire. So this refusal
+   * is temporary for a lease, although it is final for a plain channel.
+   */
+  #retryIfOverLimit(): void {
+    clearTimeout(this.#retryTimer);
+    if (this.#state !== "active" || this.channel.error?.reason !== tooManyChannels) return;
+
+    // Another refusal becomes the `error` of the channel, and leads here again.
+    const delayMs = leaveDelayMs + this.#backoff.nextDelayMs();
+    this.#retryTimer = setTimeout(() => void this.channel.rejoin(), delayMs);
+  }
+
+  #leave(): void {
+    clearTimeout(this.#retryTimer);
+    this.#state = "expired";
+    this.#active.delete(this);
+    this.channel.leave();
+  }
+}

@@ -1,0 +1,112 @@
+import { useEffect, useInsertionEffect, useMemo, useRef, useSyncExternalStore } from "react";
+import type { Binding } from "../bindings/binding.js";
+import {
+  type BoundChannel,
+  createChannelBinding,
+  type EventName,
+  type EventPayload,
+  type PresentEntries,
+  type TypesAt,
+} from "../bindings/channel-binding.js";
+import { initialConnection } from "../bindings/connection-binding.js";
+import type { Client, ConnectionStatus } from "../connect.js";
+import type { PresenceMeta } from "../presence.js";
+import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
+
+/**
+ * Joins a topic while the component is mounted; with `null`, it waits for a topic. Components that use the same topic share one join,
+ * with the params of the first component. Changed params count from the next join: call `rejoin` to join with them now.
+ */
+export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
+  client: Client<App>,
+  topic: Topic | null | undefined,
+  ...[params]: RejoinArguments<TypesAt<App, Topic>>
+): BoundChannel<TypesAt<App, Topic>> {
+  const latestParams = useLatest(params);
+  const binding = useMemo(
+    () => createChannelBinding(client, topic, () => latestParams.current),
+    [client, topic, latestParams],
+  );
+
+  return useBinding(binding);
+}
+
+/** Calls `listener` for each event of a topic. */
+export function useEvent<Types, Event extends EventName<Types>>(
+  { methods }: BoundChannel<Types>,
+  event: Event,
+  listener: (payload: EventPayload<Types, Event>) => void,
+): void {
+  const latestListener = useLatest(listener);
+  useEffect(
+    // The server sends this event with this payload.
+    () => methods.on(event, (payload) => latestListener.current(payload as EventPayload<Types, Event>)),
+    [methods, event, latestListener],
+  );
+}
+
+/**
+ * Calls `listener` before the messages that `since` of `useChannel` asks for, and after each rejoin. `recovered: false` means that
+ * messages are missing: load again what the page has built from them.
+ */
+export function useHistoryNotice(
+  { methods }: Pick<BoundChannel<unknown>, "methods">,
+  listener: (notice: HistoryEvent) => void,
+): void {
+  const latestListener = useLatest(listener);
+  useEffect(() => methods.onHistory((notice) => latestListener.current(notice)), [methods, latestListener]);
+}
+
+/**
+ * The payloads of the latest events with this name, at most `max` (default 1000). In a topic with history, the list begins with the
+ * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
+ */
+export function useEventList<Types, Event extends EventName<Types>>(
+  { methods }: BoundChannel<Types>,
+  event: Event,
+  max?: number,
+): readonly EventPayload<Types, Event>[] {
+  const list = useMemo(() => methods.eventList(event, max), [methods, event, max]);
+  return useBinding(list);
+}
+
+/** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
+export function usePresence<Meta = PresenceMeta, Fields = unknown>({
+  methods,
+}: Pick<BoundChannel<unknown>, "methods">): PresentEntries<Meta, Fields> {
+  const presence = useMemo(() => methods.presence(), [methods]);
+  return useBinding(presence);
+}
+
+/** Whether the client is connected. */
+export function useConnectionStatus(client: Pick<Client, "status" | "onStatus">): ConnectionStatus {
+  return useSyncExternalStore(
+    client.onStatus,
+    () => client.status,
+    () => initialConnection.status,
+  );
+}
+
+/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
+export function useConnectionError(client: Pick<Client, "error" | "onStatus">): Error | undefined {
+  return useSyncExternalStore(
+    client.onStatus,
+    () => client.error,
+    () => initialConnection.error,
+  );
+}
+
+/** The value of a binding, with the type that the signature of the calling hook gives it. */
+function useBinding<Value>(binding: Binding<unknown>): Value {
+  return useSyncExternalStore(binding.subscribe, binding.get, () => binding.initial) as Value;
+}
+
+/** The value of the latest render, for functions that are created once. */
+function useLatest<Value>(value: Value): { readonly current: Value } {
+  const latest = useRef(value);
+  // It runs before all other effects, so that `rejoin` in the effect of a child component sees the new params.
+  useInsertionEffect(() => {
+    latest.current = value;
+  });
+  return latest;
+}

@@ -1,0 +1,143 @@
+import { onMount } from "svelte";
+import * as svelteStores from "svelte/store";
+import { derived, get, type Readable, readable, writable } from "svelte/store";
+import type { Binding } from "../bindings/binding.js";
+import {
+  actionsOf,
+  type ChannelActions,
+  type BoundChannel as ChannelSnapshot,
+  createChannelBinding,
+  type EventName,
+  type EventPayload,
+  type PresentEntries,
+  type TypesAt,
+  type UntypedChannelBinding,
+} from "../bindings/channel-binding.js";
+import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
+import { memoizeLast } from "../bindings/memoize-last.js";
+import type { Client, ConnectionStatus } from "../connect.js";
+import type { PresenceMeta } from "../presence.js";
+import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
+
+/** A value, a store, or in Svelte 5 a function that reads state. */
+type Source<Value> = Value | Readable<Value> | (() => Value);
+
+/** A topic, as a store: `$channel.status`, `$channel.reply`, `$channel.error`, `$channel.state`. */
+export interface BoundChannel<Types> extends Readable<ChannelSnapshot<Types>>, ChannelActions<Types> {
+  /** @internal */
+  readonly current: Readable<UntypedChannelBinding>;
+}
+
+/**
+ * Joins a topic while the component is mounted; with `null`, it waits for a topic. A changed topic is joined at once. If the params
+ * change, pass a function: it is called for each join. Call `rejoin` to join with them now.
+ */
+export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
+  client: Client<App>,
+  topic: Source<Topic | null | undefined>,
+  ...[params]: RejoinArguments<TypesAt<App, Topic>>
+): BoundChannel<TypesAt<App, Topic>> {
+  const bindingOf = memoizeLast((name?: string | null) => createChannelBinding(client, name, () => params));
+  const topics = toReadable(topic);
+  const current = derived(topics, bindingOf);
+  // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
+  const getBinding = () => bindingOf(typeof topic === "function" ? topic() : get(topics));
+
+  const channel: unknown = {
+    ...useBinding(current),
+    ...actionsOf(getBinding),
+    current,
+  };
+  return channel as BoundChannel<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
+}
+
+/** Calls `listener` for each event of a topic, while the component is mounted. */
+export function useEvent<Types, Event extends EventName<Types>>(
+  channel: BoundChannel<Types>,
+  event: Event,
+  listener: (payload: EventPayload<Types, Event>) => void,
+): void {
+  // The server sends this event with this payload.
+  whileMounted(channel.current, (binding) => binding.on(event, listener as (payload: unknown) => void));
+}
+
+/**
+ * Calls `listener` before the messages that `since` of `useChannel` asks for, and after each rejoin. `recovered: false` means that
+ * messages are missing: load again what the page has built from them.
+ */
+export function useHistoryNotice(
+  channel: Pick<BoundChannel<unknown>, "current">,
+  listener: (notice: HistoryEvent) => void,
+): void {
+  whileMounted(channel.current, (binding) => binding.onHistory(listener));
+}
+
+/**
+ * The payloads of the latest events with this name, at most `max` (default 1000). In a topic with history, the list begins with the
+ * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
+ */
+export function useEventList<Types, Event extends EventName<Types>>(
+  channel: BoundChannel<Types>,
+  event: Event,
+  max?: number,
+): Readable<readonly EventPayload<Types, Event>[]> {
+  const list = useBinding(derived(channel.current, (binding) => binding.eventList(event, max)));
+  return list as Readable<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
+}
+
+/** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
+export function usePresence<Meta = PresenceMeta, Fields = unknown>(
+  channel: Pick<BoundChannel<unknown>, "current">,
+): Readable<PresentEntries<Meta, Fields>> {
+  const presence = useBinding(derived(channel.current, (binding) => binding.presence()));
+  return presence as Readable<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
+}
+
+/** Whether the client is connected. */
+export function useConnectionStatus(client: Connectable): Readable<ConnectionStatus> {
+  const connection = useBinding(readable(bindConnection(client)));
+  return derived(connection, ({ status }) => status);
+}
+
+/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
+export function useConnectionError(client: Connectable): Readable<Error | undefined> {
+  const connection = useBinding(readable(bindConnection(client)));
+  return derived(connection, ({ error }) => error);
+}
+
+function toReadable<Topic extends string | null | undefined>(topic: Source<Topic>): Readable<Topic> {
+  if (typeof topic === "object" && topic !== null) return topic;
+  if (typeof topic !== "function") return readable(topic);
+
+  // With an import by name, bundlers would refuse this module in Svelte 4.
+  const toStore: typeof svelteStores.toStore | undefined = Reflect.get(svelteStores, "toStore");
+  if (toStore === undefined) throw new TypeError("a function as the topic needs Svelte 5: pass a store");
+  return toStore(topic);
+}
+
+/** The value of the binding that `current` currently holds. */
+function useBinding<Value>(current: Readable<Binding<Value>>): Readable<Value> {
+  const { set, subscribe } = writable(get(current).initial);
+  whileMounted(current, (binding) => binding.subscribe(set));
+  return { subscribe };
+}
+
+/**
+ * Calls `start` after mounting and for each new value of `source`. The function that it returns is called when this value ends.
+ *
+ * A subscription with `$` cannot take this role: it also begins on the server, and in Svelte 5 only when the value is first read.
+ */
+function whileMounted<Value>(source: Readable<Value>, start: (value: Value) => () => void): void {
+  onMount(() => {
+    let stop = () => {};
+    const unsubscribe = source.subscribe((value) => {
+      stop();
+      stop = start(value);
+    });
+
+    return () => {
+      unsubscribe();
+      stop();
+    };
+  });
+}

@@ -1,0 +1,158 @@
+import { type ComputedRef, computed, type Ref, shallowRef, unref, watch, watchPostEffect } from "vue";
+import type { Binding } from "../bindings/binding.js";
+import {
+  actionsOf,
+  type ChannelActions,
+  createChannelBinding,
+  type EventName,
+  type EventPayload,
+  type PresentEntries,
+  type TypesAt,
+  type UntypedChannelBinding,
+} from "../bindings/channel-binding.js";
+import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
+import { memoizeLast } from "../bindings/memoize-last.js";
+import type { ChannelStatus } from "../channel.js";
+import type { Client, ConnectionStatus } from "../connect.js";
+import type { ChannelError } from "../errors.js";
+import type { PresenceMeta } from "../presence.js";
+import type { ChannelsOf, HistoryEvent, JoinArguments, Joined, StateOf, TopicOf } from "../types.js";
+
+/** A value, a ref or a getter. Vue has this type and `toValue` only since 3.3. */
+type Source<Value> = Value | Readonly<Ref<Value>> | (() => Value);
+
+/** The same arguments, each of which can also be a ref or a getter. */
+type Sources<Arguments> = { [Index in keyof Arguments]: Source<Arguments[Index]> };
+
+/** A topic, as refs that can be destructured. Without a topic, `topic` is empty and `status` is `closed`. */
+export interface BoundChannel<Types> extends ChannelActions<Types> {
+  readonly topic: ComputedRef<string>;
+  readonly status: ComputedRef<ChannelStatus>;
+  /** The reply to the latest join. */
+  readonly reply: ComputedRef<Joined<Types> | undefined>;
+  /** Why the server refused the latest join. */
+  readonly error: ComputedRef<ChannelError | undefined>;
+  /** In a channel with state: what this client sees of it. Undefined until the first state has arrived. */
+  readonly state: ComputedRef<StateOf<Types> | undefined>;
+  /** Whether the topic is closed because its room has ended. */
+  readonly hasEnded: ComputedRef<boolean>;
+  /** @internal */
+  readonly getBinding: () => UntypedChannelBinding;
+}
+
+/**
+ * Joins a topic until the component or effect scope ends; with `null`, it waits for a topic. A changed topic is joined at once.
+ * Changed params count from the next join: call `rejoin` to join with them now.
+ */
+export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
+  client: Client<App>,
+  topic: Source<Topic | null | undefined>,
+  ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
+): BoundChannel<TypesAt<App, Topic>> {
+  const bindingOf = memoizeLast((name?: string | null) =>
+    createChannelBinding(client, name, () => toValue(params)),
+  );
+  const getBinding = () => bindingOf(toValue(topic));
+  const current = useBinding(getBinding);
+
+  const channel: unknown = {
+    topic: computed(() => current.value.topic),
+    status: computed(() => current.value.status),
+    reply: computed(() => current.value.reply),
+    error: computed(() => current.value.error),
+    state: computed(() => current.value.state),
+    hasEnded: computed(() => current.value.hasEnded),
+    ...actionsOf(getBinding),
+    getBinding,
+  };
+  return channel as BoundChannel<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
+}
+
+/** Calls `listener` for each event of a topic. */
+export function useEvent<Types, Event extends EventName<Types>>(
+  channel: BoundChannel<Types>,
+  event: Event,
+  listener: (payload: EventPayload<Types, Event>) => void,
+): void {
+  // The server sends this event with this payload.
+  whileMounted(channel.getBinding, (binding) => binding.on(event, listener as (payload: unknown) => void));
+}
+
+/**
+ * Calls `listener` before the messages that `since` of `useChannel` asks for, and after each rejoin. `recovered: false` means that
+ * messages are missing: load again what the page has built from them.
+ */
+export function useHistoryNotice(
+  channel: Pick<BoundChannel<unknown>, "getBinding">,
+  listener: (notice: HistoryEvent) => void,
+): void {
+  whileMounted(channel.getBinding, (binding) => binding.onHistory(listener));
+}
+
+/**
+ * The payloads of the latest events with this name, at most `max` (default 1000). In a topic with history, the list begins with the
+ * messages that `since` of `useChannel` asks for, also in a component that is mounted later, and has no gaps after a lost connection.
+ */
+export function useEventList<Types, Event extends EventName<Types>>(
+  channel: BoundChannel<Types>,
+  event: Event,
+  max?: number,
+): ComputedRef<readonly EventPayload<Types, Event>[]> {
+  const listOf = memoizeLast((binding: UntypedChannelBinding) => binding.eventList(event, max));
+  const list = useBinding(() => listOf(channel.getBinding()));
+  return list as ComputedRef<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
+}
+
+/** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
+export function usePresence<Meta = PresenceMeta, Fields = unknown>(
+  channel: Pick<BoundChannel<unknown>, "getBinding">,
+): ComputedRef<PresentEntries<Meta, Fields>> {
+  const presenceOf = memoizeLast((binding: UntypedChannelBinding) => binding.presence());
+  const presence = useBinding(() => presenceOf(channel.getBinding()));
+  return presence as ComputedRef<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
+}
+
+/** Whether the client is connected. */
+export function useConnectionStatus(client: Connectable): ComputedRef<ConnectionStatus> {
+  const connection = useBinding(() => bindConnection(client));
+  return computed(() => connection.value.status);
+}
+
+/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
+export function useConnectionError(client: Connectable): ComputedRef<Error | undefined> {
+  const connection = useBinding(() => bindConnection(client));
+  return computed(() => connection.value.error);
+}
+
+function toValue<Value>(source: Source<Value>): Value {
+  // Topics and params are not functions.
+  return typeof source === "function" ? (source as () => Value)() : unref(source as Value | Ref<Value>);
+}
+
+/** The value of the binding that `getBinding` currently returns. */
+function useBinding<Value>(getBinding: () => Binding<Value>): ComputedRef<Value> {
+  const value = shallowRef(getBinding().initial);
+
+  whileMounted(getBinding, (binding) =>
+    binding.subscribe((next) => {
+      value.value = next;
+    }),
+  );
+  return computed(() => value.value);
+}
+
+/** Calls `start` after mounting and for each new value of `source`. The function that it returns is called when this value ends. */
+function whileMounted<Value>(source: () => Value, start: (value: Value) => () => void): void {
+  // Like `onMounted`, this never runs on the server and comes after hydration. It also works outside of components, as in Pinia.
+  const isMounted = shallowRef(false);
+  watchPostEffect(() => {
+    isMounted.value = true;
+  });
+
+  watch(
+    () => (isMounted.value ? source() : undefined),
+    (value, _previous, onCleanup) => {
+      if (value !== undefined) onCleanup(start(value));
+    },
+  );
+}

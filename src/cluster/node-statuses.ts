@@ -1,0 +1,209 @@
+import type { Broadcast } from "../channels/delivery/broadcast.js";
+import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
+import type { Cancel, Clock } from "../shared/clock.js";
+import type { Logger } from "../shared/logger.js";
+import type { ClusterClock } from "./cluster-clock.js";
+import { logOutdatedPeer, type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
+
+const EVENT = "status";
+
+/** Nodes publish their status this soon after another one has connected. */
+const STATUS_AFTER_CONNECT_MS = 100;
+/** The longest wait for the statuses of other nodes. They answer a connect, so a long period need not delay a start. */
+const ANSWER_MS_MAX = 5_000;
+
+/** Number of nodes for which a message helps to measure the latency. */
+const echoesMax = 64;
+/** A node is removed after this number of periods without a message. */
+const forgetPeriods = 10;
+/** A status is current for this number of periods. */
+const freshPeriods = 3;
+
+export type OwnStatus = Pick<NodeStatus, "stage" | "values" | "connectsTotal" | "madeUpKeySinceMs">;
+
+export interface StatusContext {
+  readonly pubsub: PubSub;
+  readonly clock: Clock;
+  readonly clusterClock: ClusterClock;
+  readonly logger: Logger;
+  readonly periodMs: number;
+  readonly measure: () => OwnStatus;
+  /** Whether the history of this node is in its store. */
+  readonly storesHistory: () => boolean;
+}
+
+/** Up to this number of nodes, each one publishes in every period. More nodes take turns, so that the load of a node is limited. */
+const nodesPerPeriod = 16;
+
+/** Publishes the status of this node once per period, and keeps the latest status of each other node. */
+export class NodeStatuses implements Subscriber {
+  readonly #context: StatusContext;
+  readonly #others = new Map<string, NodeStatus>();
+  /** Nodes that sent a message since the last own one: how far their clock is ahead, minus the latency. */
+  readonly #aheadMs = new Map<string, number>();
+  #lagsMs: number[] = [];
+  own: NodeStatus | undefined = undefined;
+  #cancels: Cancel[] = [];
+  /** Number of successive periods in which the clock was wrong. */
+  #wrongPeriods = 0;
+  /** Number of periods since the last own status. */
+  #periods = 0;
+  #cancelSoon: Cancel | undefined = undefined;
+  balancer: string | undefined = undefined;
+
+  constructor(context: StatusContext) {
+    this.#context = context;
+  }
+
+  /** Await it before `start`. With an idle period, the other nodes answer the first status of this node only once. */
+  async subscribe(): Promise<void> {
+    await this.#context.pubsub.subscribe(STATUS_TOPIC, this);
+  }
+
+  start(): void {
+    const { pubsub, clock, clusterClock, periodMs } = this.#context;
+    const unwatch = pubsub.watch((event) => {
+      if (event.type === "node_down") this.#forget(event.node);
+      if (event.type === "node_up") this.#publishSoon();
+    });
+
+    this.#cancels = [clock.every(periodMs, () => this.#nextPeriod()), unwatch];
+    clusterClock.tick(periodMs);
+    this.publish();
+  }
+
+  stop(): void {
+    this.#context.pubsub.unsubscribe(STATUS_TOPIC, this);
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#cancelSoon?.();
+  }
+
+  /** Publishes once for all nodes that connect within a moment. */
+  #publishSoon(): void {
+    this.#cancelSoon ??= this.#context.clock.after(STATUS_AFTER_CONNECT_MS, () => this.publish());
+  }
+
+  #forget(node: string): void {
+    this.#others.delete(node);
+    this.#context.clusterClock.forget(node);
+  }
+
+  /** A running node is heard within this time after the start of this one. */
+  get heardWithinMs(): number {
+    return Math.min(1.25 * this.#context.periodMs, ANSWER_MS_MAX);
+  }
+
+  /** Returns the known nodes, sorted by name. Unreachable nodes stay in the list for some periods. */
+  all(): readonly NodeStatus[] {
+    const statuses = [...this.#others.values()];
+    if (this.own !== undefined) statuses.push(this.own);
+    return statuses.sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The ready nodes behind the same load balancer: clients of this node can reconnect to them. */
+  takingClients(): readonly NodeStatus[] {
+    const sinceMs = this.#context.clock.monotonic() - freshPeriods * this.#interval * this.#context.periodMs;
+    return [...this.#others.values()].filter(
+      ({ stage, balancer, measuredAtMs }) =>
+        stage === "ready" && balancer === this.balancer && measuredAtMs >= sinceMs,
+    );
+  }
+
+  /** The number of periods between two statuses of a node. */
+  get #interval(): number {
+    const { pubsub, periodMs } = this.#context;
+    const forClusterSize = (this.#others.size + 1) / nodesPerPeriod;
+    const forEngine = pubsub.idlePeriodMs / periodMs;
+    return Math.ceil(Math.max(forClusterSize, forEngine));
+  }
+
+  publish(): void {
+    this.#cancelSoon?.();
+    this.#cancelSoon = undefined;
+    this.#periods = 0;
+
+    const { pubsub, clock, logger, measure } = this.#context;
+    const measured = measure();
+    const lag = this.#lagsMs.length === 0 ? {} : { publishLagMs: Math.max(...this.#lagsMs) };
+    const sentAtMs = clock.monotonic();
+    const values = { ...measured.values, ...lag };
+    const status = { ...measured, name: pubsub.nodeName, balancer: this.balancer, values };
+    this.own = { ...status, measuredAtMs: sentAtMs };
+
+    const echoes = Object.fromEntries(
+      [...this.#aheadMs].map(([name, aheadMs]) => [name, sentAtMs + aheadMs]),
+    );
+    this.#aheadMs.clear();
+
+    try {
+      const message = {
+        ...status,
+        sentAtMs,
+        clockMs: clock.now(),
+        echoes,
+        // Without it, a node of 0.4.0 takes this one for a node of 0.2.0.
+        scopesIds: true,
+        storesHistory: this.#context.storesHistory(),
+      };
+      pubsub.broadcast(STATUS_TOPIC, EVENT, message, this);
+    } catch (cause) {
+      logger.warn("status not published", { error: String(cause) });
+    }
+  }
+
+  receive({ payload }: Broadcast): void {
+    const { clock, clusterClock, pubsub, logger } = this.#context;
+    const message = readStatus(payload);
+    if (message === undefined) {
+      logger.warn("invalid status message ignored");
+      return;
+    }
+
+    const { sentAtMs, clockMs, echoes, scopesIds, storesHistory: _, ...status } = message;
+    const { name } = status;
+    if (name === pubsub.nodeName) return;
+
+    if (!scopesIds && !this.#others.has(name)) logOutdatedPeer(logger, name);
+
+    // That node may have started after the last status of this one, and should not wait for an idle period.
+    if (pubsub.idlePeriodMs > 0 && !this.#others.has(name)) this.#publishSoon();
+
+    if (clockMs !== undefined) clusterClock.report(name, clockMs);
+    const nowMs = clock.monotonic();
+    this.#others.set(name, { ...status, measuredAtMs: nowMs });
+
+    // The echo is the time of our last message plus the time that the other node has held it. The rest is the way there and back.
+    if (this.#aheadMs.size < echoesMax) this.#aheadMs.set(name, sentAtMs - nowMs);
+    const echo = echoes[pubsub.nodeName];
+    if (typeof echo === "number") this.#lagsMs.push(Math.max(0, (nowMs - echo) / 2));
+  }
+
+  #checkClock(): void {
+    const { clusterClock, logger } = this.#context;
+    const aheadS = clusterClock.aheadMs / 1_000;
+    this.#wrongPeriods = aheadS === 0 ? 0 : this.#wrongPeriods + 1;
+
+    // In a single period, the messages of the others may only have been late.
+    if (this.#wrongPeriods === 2) {
+      const fix = "synchronize the clocks of all nodes, for example by NTP";
+      logger.warn("clock of this node differs from the others", { aheadS, fix });
+    }
+  }
+
+  #nextPeriod(): void {
+    this.#context.clusterClock.tick(this.#context.periodMs);
+
+    const { clock, periodMs } = this.#context;
+    const forgetMs = clock.monotonic() - forgetPeriods * this.#interval * periodMs;
+    for (const [name, { measuredAtMs }] of this.#others) {
+      if (measuredAtMs < forgetMs) this.#forget(name);
+    }
+
+    this.#checkClock();
+
+    this.#periods += 1;
+    if (this.#periods < this.#interval) return;
+    this.publish();
+    this.#lagsMs = [];
+  }
+}

@@ -1,0 +1,56 @@
+import { isRecord } from "../shared/json.js";
+import type { Logger } from "../shared/logger.js";
+import { isNodeStage, type NodeReport, readSignalValues, type SignalValues } from "./node-report.js";
+
+export const STATUS_TOPIC = "phx_fleet:status";
+
+/** The status of one node of the fleet. */
+export interface NodeStatus extends NodeReport {
+  /** The name of its load balancer, see {@link FrontBalancer}. */
+  readonly balancer: string | undefined;
+  readonly measuredAtMs: number;
+  readonly values: SignalValues;
+  readonly connectsTotal: number;
+  /** Set if the node has no secret, and its tokens depend on a key that it has made up: the time of its start. */
+  readonly madeUpKeySinceMs?: number;
+}
+
+/** For a peer of 0.3.0 or older. The mesh refuses such a node, but a broker lets it in. */
+export function logOutdatedPeer(logger: Logger, peer: string): void {
+  logger.error("peer runs Simurgh 0.3 or older, so messages and changes of rooms can be lost", {
+    peer,
+    fix: "upgrade all nodes to 0.4 first, one release at a time, or stop the old nodes before you start the new ones",
+  });
+}
+
+/**
+ * Reads a status, and the times by which the receiver measures the latency. Undefined for an invalid message. `echoes` has for other
+ * nodes when they sent their last message, plus the time since it arrived. Times are on the clock of the node that measures.
+ */
+export function readStatus(payload: unknown) {
+  if (!isRecord(payload)) return undefined;
+
+  const { name, stage, balancer, values, connectsTotal, sentAtMs, clockMs, echoes, madeUpKeySinceMs } =
+    payload;
+  if (typeof name !== "string" || !isNodeStage(stage) || !isRecord(values) || !isRecord(echoes))
+    return undefined;
+  if (typeof connectsTotal !== "number" || connectsTotal < 0 || typeof sentAtMs !== "number")
+    return undefined;
+
+  return {
+    name,
+    stage,
+    balancer: typeof balancer === "string" ? balancer : undefined,
+    values: readSignalValues(values),
+    connectsTotal,
+    ...(typeof madeUpKeySinceMs === "number" && { madeUpKeySinceMs }),
+    sentAtMs,
+    /** The wall clock of the sender. */
+    clockMs: typeof clockMs === "number" ? clockMs : undefined,
+    /** False if the sender runs 0.2.0 or older. */
+    scopesIds: payload.scopesIds === true,
+    /** Whether the history of the sender is in its store. */
+    storesHistory: payload.storesHistory === true,
+    echoes,
+  };
+}

@@ -1,9 +1,0 @@
-import { loadPackage } from "../../../runtime/load-package.js";
-
-/** The package `redis`. Connecting loads it first. */
-export let redisPackage: typeof import("redis");
-
-/** Rejects with `engine_not_installed`. */
-export async function loadRedis(): Promise<void> {
-  redisPackage ??= await loadPackage("redis", () => import("redis"));
-}

@@ -1,0 +1,92 @@
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
+import type { SendBatch } from "../io-uring.js";
+import type { Store } from "../rooms/store.js";
+import type { Logger } from "../shared/logger.js";
+import type { Endpoint, Listening, ListenOptions } from "./endpoint-types.js";
+import type { StoreWait } from "./open-stores.js";
+
+/** The settings of a node under `simurgh up` and `simurgh node`. */
+export interface NodeContext {
+  /** The name of the node, such as `n1@127.0.0.1`. Unique in the cluster. */
+  readonly name: string;
+  /** The PubSub engine. */
+  readonly pubsub: PubSubAdapter;
+  /** The store of `--store`. */
+  readonly store?: Store | undefined;
+  /** Derived from the secret of the cluster, so equal on all nodes. */
+  readonly secretKeyBase: string;
+  /** Whether the node runs under `simurgh up`, which restarts it if it dies. */
+  readonly supervised: boolean;
+  /**
+   * Whether only this machine can connect to `simurgh up`, as in development. Web pages of other sites can still send
+   * requests through the browser, so check `host` and `origin`.
+   */
+  readonly local?: boolean | undefined;
+  /** @deprecated Always undefined. */
+  readonly sendBatch?: SendBatch | undefined;
+  readonly logger: Logger;
+}
+
+/**
+ * An endpoint, or an object with `listen`, `drain` and `stop`. The other methods are optional:
+ * - without `cancelDrain`, `simurgh drain --cancel` fails;
+ * - without `fleet`, `simurgh up --autoscale` does not change the size of the fleet;
+ * - without `rebalance`, the node keeps its clients when new nodes start.
+ */
+export type AppEndpoint = Pick<Endpoint, "listen" | "drain" | "stop"> &
+  Partial<Pick<Endpoint, "behind" | "cancelDrain" | "fleet" | "rebalance">> & {
+    /** How long `stop` may wait for running handlers. The commands allow 3 s more for the stop, and at least 8 s. */
+    readonly handlersMs?: number;
+  };
+
+/**
+ * The default export of an application that does not call `listen`. Creates the endpoint of one node, for which `name`,
+ * `pubsub`, `store`, `secretKeyBase` and `logger` are the defaults.
+ */
+export type App = (node: NodeContext) => AppEndpoint | Promise<AppEndpoint>;
+
+/** The endpoint of an application, which does not listen yet. */
+export interface LoadedApp {
+  readonly endpoint: AppEndpoint;
+  /** The options of `listen`, if the program called it. */
+  readonly listenOptions?: ListenOptions;
+  /** Set if the program called `listen` itself. Call it when the endpoint listens: the program then continues. */
+  readonly onListening?: (at: Listening) => void;
+}
+
+/** Where the store of a command comes from. */
+export interface HostStore {
+  readonly store: Store;
+  /** False: it is the default. */
+  readonly isChosen: boolean;
+  /** The folder of `--store files`, also if the store is another one. */
+  readonly folder: string;
+}
+
+/** The command that runs this program: `simurgh up`, `simurgh node` or `simurgh schema`. */
+export interface AppHost {
+  /** Defaults for the options of `createEndpoint`. */
+  readonly context: NodeContext;
+  /** How `listen` waits for a store that is away. */
+  readonly storeWait?: StoreWait | undefined;
+  readonly storeSource?: HostStore | undefined;
+  /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
+  takeOver?: ((app: LoadedApp) => void) | undefined;
+}
+
+// A global symbol, because the application can have its own copy of this package.
+const key = Symbol.for("simurgh.host");
+// TypeScript does not know the property.
+const holder = globalThis as { [key]?: AppHost | undefined };
+
+/** Sets the host of the next endpoint. */
+export function setAppHost(host: AppHost): void {
+  holder[key] = host;
+}
+
+/** Returns the host of a new endpoint. Further endpoints of the program have none. */
+export function claimAppHost(): AppHost | undefined {
+  const host = holder[key];
+  holder[key] = undefined;
+  return host;
+}

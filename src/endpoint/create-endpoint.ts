@@ -1,0 +1,342 @@
+import type { RequestListener, Server } from "node:http";
+import { Server as NetServer, type Socket } from "node:net";
+import { local } from "../adapters/memory/local-engine.js";
+import { memoryStore } from "../adapters/memory/memory-store.js";
+import type { ChannelsOf } from "../channels/channel-contract.js";
+import { formatHostPort } from "../cluster/node-address.js";
+import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
+import type { NodeStatus } from "../cluster/status-message.js";
+import { Dashboard } from "../dashboard/dashboard.js";
+import type { HistoryPage } from "../history/node-history.js";
+import { publicApi } from "../http-api/public-api.js";
+import { invalid, requireMethod } from "../options/option-checks.js";
+import type { FleetOptions } from "../options/option-groups.js";
+import { optionTables } from "../options/option-tables.js";
+import { checkNames } from "../options/read-options.js";
+import { adminHostOf, storedRooms } from "../rooms/admin/stored-rooms.js";
+import type { StoredRooms } from "../rooms/admin/stored-rooms-types.js";
+import { roomHandle } from "../rooms/room-handle.js";
+import type { RoomHandle } from "../rooms/room-types.js";
+import type { Store } from "../rooms/store.js";
+import { SimurghError } from "../shared/errors.js";
+import type { Logger } from "../shared/logger.js";
+import { andThen } from "../shared/result.js";
+import { systemClock } from "../system/clock.js";
+import { clusterMark } from "../system/cluster-mark.js";
+import { guardLogger, lineLogger, silentLogger } from "../system/logger.js";
+import { isMadeUpKeyInUse } from "../system/made-up-key.js";
+import { MIB, usableMemoryBytes } from "../system/memory.js";
+import { openFilesForClients } from "../system/open-files.js";
+import { phoenixToken } from "../system/phoenix-token.js";
+import { systemLoad, watchEventLoopDelay } from "../system/process-load.js";
+import { systemRandom } from "../system/random.js";
+import { stopOnSignals, warnOldNode } from "../system/standalone.js";
+import { warnSeparateWorkers } from "../system/workers.js";
+import { bunApi } from "../transports/bun/api.js";
+import type { HttpServer } from "../transports/http-server.js";
+import { NodeHttp } from "../transports/node/node-http.js";
+import { NodeServer } from "../transports/node/node-server.js";
+import { onSlowClose } from "../transports/node/shared-server.js";
+import { BROKEN_WS, isWsBroken } from "../transports/node/ws-bundling.js";
+import { type AppHost, claimAppHost } from "./app-host.js";
+import { EndpointCore, type EndpointCoreOptions } from "./endpoint.js";
+import type {
+  Endpoint,
+  EndpointOptions,
+  EndpointStats,
+  Listening,
+  ListenOptions,
+  SocketsByPath,
+  TypedEndpoint,
+} from "./endpoint-types.js";
+import { type EndpointHealthPort, openHealthPort } from "./health-port.js";
+import { warnAboutStore } from "./store-warnings.js";
+
+/**
+ * Creates an endpoint. Throws `endpoint_config_invalid` for invalid options. `simurgh up` and `simurgh node` change the
+ * defaults: their name, engine, secret and logger.
+ *
+ * @example
+ * ```ts
+ * const endpoint = createEndpoint({ sockets: { "/socket": app } });
+ * await endpoint.listen(4000);
+ * ```
+ */
+export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics extends boolean = false>(
+  given: EndpointOptions<Sockets> & { readonly strictTopics?: StrictTopics } & ThisType<
+      TypedEndpoint<ChannelsOf<Sockets[keyof Sockets]>, StrictTopics>
+    >,
+): TypedEndpoint<ChannelsOf<Sockets[keyof Sockets]>, StrictTopics> {
+  const host = claimAppHost();
+  const options: EndpointOptions<Sockets> = { ...host?.context, ...given };
+  const { logger: log = true } = options;
+  const logger = log === true ? lineLogger() : log ? guardLogger(log) : silentLogger;
+  const adapter = options.pubsub || local();
+  requireMethod("pubsub", adapter, "start", "a PubSub engine, such as mesh({ … })");
+  if (options.store) requireMethod("store", options.store, "rooms", "a store, such as memoryStore()");
+  if (options.outbox) requireMethod("outbox", options.outbox, "start", "postgres({ … })");
+  if (options.http) requireMethod("http", options.http, "apply", LISTENERS);
+  const lone =
+    adapter.engine === "local" ? Buffer.from(systemRandom.bytes(32)).toString("base64url") : undefined;
+  checkGroups(given, logger);
+  warnOldNode(logger);
+  if (isWsBroken()) logger.error(BROKEN_WS.message, { fix: BROKEN_WS.fix });
+  if (lone !== undefined) warnSeparateWorkers(logger);
+  const secret = options.secretKeyBase ?? lone;
+  const coreOptions = {
+    ...options,
+    name: options.name ?? `node-${Buffer.from(systemRandom.bytes(4)).toString("hex")}`,
+    host: options.url?.host ?? undefined,
+    outbox: options.outbox || undefined,
+    adapter,
+    store: options.store || memoryStore(),
+    fleet: adapter.engine === "local" ? undefined : { ...options.fleet, processLoad: systemLoad() },
+    presence: [options.presence ?? []].flat(),
+    signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
+    // The key of a command is derived from the secret, or made up.
+    clusterMark: (store: string) => clusterMark(adapter, host ? undefined : options.secretKeyBase, store),
+    storeWait: host?.storeWait,
+    usesMadeUpKey: host && isMadeUpKeyInUse,
+    memoryBytes: usableMemoryBytes(),
+    clock: systemClock,
+    random: systemRandom,
+    logger,
+  };
+  const endpoint = new NodeEndpoint(coreOptions, options.http, host, options.store || undefined);
+  if (options.api) endpoint.publicApi = publicApi(endpoint, options.api);
+  // The types of events and payloads only restrict the callers.
+  return endpoint as unknown as TypedEndpoint<ChannelsOf<Sockets[keyof Sockets]>, StrictTopics>;
+}
+
+type NamesOf<Options> = { readonly [Name in keyof Options]-?: unknown };
+
+/** Checks the sockets, and the names in groups that only `createEndpoint` reads. */
+function checkGroups(given: EndpointOptions, logger: Logger): void {
+  // An application of `simurgh node` may pass on all that it got.
+  const own = { ...given, supervised: undefined, local: undefined };
+  const { sockets, url, fleet } = own;
+  checkNames<NamesOf<EndpointOptions>>(optionTables.endpoint, own, { logger });
+  checkNames(optionTables.url, url, { logger });
+  if (own.sendBatch !== undefined) logger.warn("sendBatch has no effect any more", { fix: "remove it" });
+  checkNames<NamesOf<FleetOptions>>(optionTables.fleet, fleet, { logger });
+  // Plain JavaScript can pass anything.
+  const routes = Object.values(Object(sockets)).map((one) => Object(Object(one).socket ?? one).routes);
+  if (!sockets || !routes.every(Array.isArray))
+    throw invalid('sockets must be sockets by path, such as { "/socket": app }');
+}
+
+/** An endpoint with its HTTP servers. */
+class NodeEndpoint extends EndpointCore implements Endpoint {
+  readonly #app: RequestListener | undefined;
+  readonly #host: AppHost | undefined;
+  readonly #givenStore: Store | undefined;
+  #server: HttpServer | undefined = undefined;
+  #dashboard: Dashboard | undefined = undefined;
+  #health: EndpointHealthPort | undefined = undefined;
+  readonly #turns = watchEventLoopDelay();
+  #undoStandalone = () => {};
+
+  constructor(
+    options: EndpointCoreOptions,
+    app: RequestListener | undefined,
+    host: AppHost | undefined,
+    givenStore: Store | undefined,
+  ) {
+    super(options);
+    // An Express application has its own `bind`.
+    this.#app =
+      app && ((request, response) => andThen(Reflect.apply(app, this, [request, response]), refuseFetch));
+    this.#host = host;
+    this.#givenStore = givenStore;
+  }
+
+  async listen(at: ListenOptions | number): Promise<Listening> {
+    const options = typeof at === "object" ? at : { port: Number(at) };
+    checkNames<NamesOf<ListenOptions>>(optionTables.listen, options, { logger: this.logger });
+
+    const takeOver = this.#host?.takeOver;
+    if (takeOver !== undefined)
+      return new Promise((onListening) => takeOver({ endpoint: this, listenOptions: options, onListening }));
+    if (this.state !== "idle")
+      throw new SimurghError("endpoint_state", `listen failed: the endpoint is ${this.state}`);
+
+    try {
+      return await this.#listen(options);
+    } catch (cause) {
+      if (this.state === "idle" && Object(cause).code === "store_unusable") await this.#closeHealthPort();
+      else await this.stop();
+      throw cause;
+    }
+  }
+
+  async #closeHealthPort(): Promise<void> {
+    const health = this.#health;
+    this.#health = undefined;
+    await health?.stop();
+  }
+
+  async #listen(options: ListenOptions): Promise<Listening> {
+    const { host, healthPort, apiKeys = [], dashboardToken } = options;
+    let isListening = false;
+
+    if (dashboardToken !== undefined) this.#dashboard ??= new Dashboard(this, dashboardToken);
+    if (healthPort !== undefined) {
+      const state = { isListening: () => isListening, longestTurnMs: () => this.#turns.longestMs() };
+      this.#health = await openHealthPort(this, { host: host ?? "::", port: healthPort }, apiKeys, state);
+    } else if (apiKeys.length > 0) throw invalid("apiKeys need a healthPort: the HTTP API is served there");
+
+    await this.start(this.#health);
+    this.#dashboard?.start();
+
+    const server = await createHttpServer(this, this.#app);
+    this.#server = server;
+    const port = await server.listen(options.port, host);
+    isListening = true;
+    this.#health?.beat();
+
+    this.#logStart(`http://${formatHostPort({ host: host ?? "localhost", port })}`);
+    if (this.#host === undefined) this.#undoStandalone = stopOnSignals(() => this.stop());
+    await this.#warnAboutStore();
+    return { port, healthPort: this.#health?.port, takeOver: (client: Socket) => server.takeOver(client) };
+  }
+
+  /** Says what the node has understood, so that a wrong setting shows before the first client fails. */
+  #logStart(url: string): void {
+    this.logger.info("listening", {
+      url,
+      node: this.name,
+      engine: this.pubsub.engine,
+      store: this.store?.name,
+      memoryMb: Math.round(usableMemoryBytes() / MIB),
+      otherNodes: this.nodes().length,
+    });
+
+    // With a broker, the others are heard within a second after the start. The mesh logs its links itself.
+    const { engine } = this.pubsub;
+    if (engine === "mesh") return;
+
+    this.pubsub.watch((event) => {
+      const otherNodes = this.nodes().length;
+      if (event.type === "node_up") this.logger.info(`${engine} node up`, { node: event.node, otherNodes });
+      if (event.type === "node_down")
+        this.logger.info(`${engine} node down`, { node: event.node, reason: event.reason, otherNodes });
+    });
+  }
+
+  async attach(server: Server): Promise<void> {
+    if (bunApi() !== undefined) {
+      const fix = "on Bun call listen, and pass your request listener as the option http";
+      throw invalid(`attach needs the HTTP server of Node: ${fix}`);
+    }
+    // An Express application has the methods of a server, but never emits its events.
+    if (!(server instanceof NetServer))
+      throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
+    new NodeHttp(server, this, this.#app, false);
+    onSlowClose(server, () => this.#warnAboutClose());
+
+    // The server keeps its listeners, so there is no second attempt.
+    await this.start().catch(async (cause: unknown) => {
+      if (this.state === "idle") await this.stop();
+      throw cause;
+    });
+    await this.#warnAboutStore();
+  }
+
+  #warnAboutClose(): void {
+    const { connections } = this.counters;
+    if (this.state !== "ready" || connections === 0) return;
+
+    this.logger.warn("the HTTP server cannot close while clients are connected", {
+      connections,
+      fix: "call endpoint.stop() before server.close(); with Fastify, in a preClose hook",
+    });
+  }
+
+  /** Not a part of `start`, which `simurgh/testing` calls. */
+  async #warnAboutStore(): Promise<void> {
+    if (this.rooms !== undefined)
+      await warnAboutStore(this.#givenStore, this.#host?.storeSource, this.logger);
+  }
+
+  localBroadcast(topic: string, event: string, payload: object): void {
+    this.pubsub.publishLocally(topic, event, payload);
+  }
+
+  async history(topic: string, since = "-50"): Promise<HistoryPage> {
+    const { history, names } = this.pubsub;
+    names.checkTopic(topic);
+
+    if (history === undefined) throw invalid("no channel has history: add .history(…) to one");
+    return history.read(topic, since);
+  }
+
+  get storedRooms(): StoredRooms {
+    return storedRooms(() => adminHostOf(this.rooms));
+  }
+
+  room(topic: string): RoomHandle {
+    return roomHandle(this.rooms, topic);
+  }
+
+  disconnect(socketId: string): void {
+    this.broadcast(socketId, "disconnect", {});
+  }
+
+  watch(watcher: (event: PubSubEvent) => void): () => void {
+    return this.pubsub.watch(watcher);
+  }
+
+  nodes(): readonly string[] {
+    return this.pubsub.nodes();
+  }
+
+  stats(): EndpointStats {
+    const { counters, guards, pubsub, presences } = this;
+    guards.buffers.measure();
+    return {
+      ...counters,
+      longest_turn_ms: this.#turns.longestMs(),
+      history_bytes: pubsub.history?.bytes ?? 0,
+      limits: guards.reports.exceededBy.counts,
+      pubsub: pubsub.stats(),
+      ...(this.rooms && { rooms: this.rooms.stats() }),
+      presence: Object.fromEntries([...presences].map(([{ name }, node]) => [name, node.stats()])),
+    };
+  }
+
+  override drain(): Promise<void> {
+    this.#dashboard?.giveUpDrain();
+    return super.drain();
+  }
+
+  fleet(): readonly NodeStatus[] {
+    return this.statuses?.all() ?? [];
+  }
+
+  protected override async stopOnce(): Promise<void> {
+    const closed = this.#server?.close();
+    this.#dashboard?.stop();
+    await super.stopOnce();
+    await closed;
+    await this.#closeHealthPort();
+    this.#turns.stop();
+    this.#undoStandalone();
+  }
+}
+
+const LISTENERS =
+  "a request listener: app.routing of Fastify, app.callback() of Koa, getRequestListener for Hono";
+
+/** The client would wait for ever: a listener must write the response that it is given. */
+function refuseFetch(returned: unknown): void {
+  if (returned instanceof Response)
+    throw new TypeError("http returned a Response: pass getRequestListener(app.fetch) of @hono/node-server");
+}
+
+/** Creates the HTTP server for the current runtime. Node does not load the one for Bun. */
+async function createHttpServer(core: EndpointCore, app: RequestListener | undefined): Promise<HttpServer> {
+  const bun = bunApi();
+  if (bun === undefined) return new NodeServer(core, app, openFilesForClients());
+  const { BunServer } = await import("../transports/bun/server.js");
+  return new BunServer(bun, core, app);
+}

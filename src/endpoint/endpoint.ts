@@ -1,0 +1,545 @@
+import type { Revocation } from "../auth/auth-options.js";
+import { EndpointAuth } from "../auth/endpoint-auth.js";
+import type { Connection } from "../channels/connection.js";
+import type { BroadcastEvent } from "../channels/delivery/broadcast.js";
+import { Flusher } from "../channels/delivery/flusher.js";
+import { PubSub } from "../channels/delivery/pubsub.js";
+import { startLivenessChecks } from "../channels/liveness.js";
+import { closeCodes } from "../channels/protocol/close-codes.js";
+import type { AutoscalePolicy } from "../cluster/autoscale/policy.js";
+import { ClusterClock } from "../cluster/cluster-clock.js";
+import { Drain } from "../cluster/drain.js";
+import { sizingPolicy } from "../cluster/fleet-metrics.js";
+import type { HealthPort } from "../cluster/health.js";
+import { KeyConflict } from "../cluster/key-conflict.js";
+import { NodeStatuses, type OwnStatus } from "../cluster/node-statuses.js";
+import { nodesWithoutStore } from "../cluster/nodes-without-store.js";
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
+import { Rebalancer } from "../cluster/rebalancer.js";
+import { RestingClock } from "../cluster/resting-clock.js";
+import { createHistory } from "../history/create-history.js";
+import type { NodeHistory } from "../history/node-history.js";
+import { createGuards, type NodeGuards } from "../limits/node-guards.js";
+import { Counters } from "../metrics/counters.js";
+import { NodeMetrics } from "../metrics/node-metrics.js";
+import type { ProcessLoad } from "../metrics/process-load.js";
+import type { HistoryLimits } from "../options/history-limits.js";
+import { fitToMemory, fullDefaultsNeed } from "../options/memory-defaults.js";
+import type { NodeLimits } from "../options/node-limits.js";
+import { invalid, requireNodeName } from "../options/option-checks.js";
+import type {
+  DrainOptions,
+  EndpointAuthOptions,
+  FleetOptions,
+  FrontBalancer,
+} from "../options/option-groups.js";
+import { optionTables } from "../options/option-tables.js";
+import { readOptions } from "../options/read-options.js";
+import type { RoomOptions } from "../options/room-options.js";
+import { NodePresence } from "../presence/node-presence.js";
+import { definitionOf, type PresenceDefinition } from "../presence/presence.js";
+import type { TrackerContext } from "../presence/tracker.js";
+import { createRooms } from "../rooms/create-rooms.js";
+import type { NodeRooms } from "../rooms/node-rooms.js";
+import type { Store } from "../rooms/store.js";
+import type { Cancel, Clock } from "../shared/clock.js";
+import { SimurghError } from "../shared/errors.js";
+import type { HttpAnswer } from "../shared/http-answer.js";
+import type { Logger } from "../shared/logger.js";
+import { Pacer } from "../shared/pacer.js";
+import { pauseWhile } from "../shared/pause.js";
+import type { Random } from "../shared/random.js";
+import { ThrottledLogger } from "../shared/throttled-logger.js";
+import type { PublicApi } from "../sockets/connect-request.js";
+import { type Mount, mountSocket } from "../sockets/mount.js";
+import type { MountOptions } from "../sockets/mount-options.js";
+import type { AnySocket } from "../sockets/socket-definition.js";
+import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
+import { PollRouter } from "../transports/long-poll/poll-router.js";
+import { reportCollisions } from "./event-collisions.js";
+import { openStores, type StoreWait } from "./open-stores.js";
+import { outboxHost } from "./outbox-host.js";
+import type { OutboxHost, OutboxRelay } from "./outbox-relay.js";
+
+/** How long a start waits for the history: longer than it takes to give up a silent node, which delays it. */
+const HISTORY_START_MS = 15_000;
+
+export type EndpointState = "idle" | "starting" | "ready" | "draining" | "stopped";
+
+/** Options of `createEndpoint` that it passes on. */
+export interface PassedOptions {
+  readonly drain?: DrainOptions | undefined;
+  /** Limits of this node. The limits of one socket are in the `limits` of its mount. */
+  readonly limits?: Partial<NodeLimits> | undefined;
+  /**
+   * Addresses and ranges (`10.0.0.0/8`, `fd00::/8`) of the load balancers in front of this node. Only their
+   * `x-forwarded-for` headers are used. `[]`: clients connect directly. With this option the sockets of each address
+   * are counted for `socketsPerAddressMax`. Default: addresses are not counted.
+   */
+  readonly trustedProxies?: readonly string[] | undefined;
+  /**
+   * Whether `/ready` returns 503 while the PubSub engine is disconnected, so that load balancers prefer connected
+   * nodes. Default: true. With `false` the node accepts clients, whose broadcasts then stay on this node.
+   */
+  readonly readyNeedsEngine?: boolean | undefined;
+  /** Limits of tokens and revocations, for sockets with `auth`. */
+  readonly auth?: EndpointAuthOptions | undefined;
+  /** Limits of the events that channels keep with `.history(…)`. The same on all nodes. */
+  readonly history?: Partial<HistoryLimits> | undefined;
+  /**
+   * Broadcasts what transactions have written to a database: `postgres({ url })` of `simurgh/postgres`. The same on all nodes.
+   */
+  readonly outbox?: OutboxRelay | undefined;
+  /** Limits of channels with `.state(…)`. The same on all nodes. */
+  readonly rooms?: Partial<RoomOptions> | undefined;
+}
+
+/** What `createEndpoint` passes to `EndpointCore`. */
+export interface EndpointCoreOptions extends PassedOptions {
+  readonly name: string;
+  readonly host: string | undefined;
+  readonly sockets: Readonly<Record<string, AnySocket | MountOptions>>;
+  readonly adapter: PubSubAdapter;
+  /** Undefined is allowed if no channel has state. */
+  readonly store?: Store | undefined;
+  /** Undefined: a start rejects at once if the store is away. */
+  readonly storeWait?: StoreWait | undefined;
+  /** Exchanges statuses with the other nodes; undefined for a single node. */
+  readonly fleet?: (FleetOptions & { readonly processLoad: ProcessLoad }) | undefined;
+  /** Signs the tokens of long-poll sessions; undefined without a secret that the nodes share. */
+  readonly signerFor: LongPollParts["signerFor"] | undefined;
+  /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
+  readonly usesMadeUpKey?: (() => boolean) | undefined;
+  /** See `RoomContext`. */
+  readonly clusterMark?: ((store: string) => string) | undefined;
+  /** The results of `presence(…)`. */
+  readonly presence?: readonly object[] | undefined;
+  /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
+  readonly memoryBytes?: number | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The sockets of one node and its connection to the cluster. HTTP servers are in `transports`. */
+export class EndpointCore {
+  readonly name: string;
+  readonly pubsub: PubSub<NodeHistory>;
+  readonly counters = new Counters();
+  readonly metrics: NodeMetrics;
+  readonly guards: NodeGuards;
+  readonly mounts: Mount[] = [];
+  readonly pagesByPath = new Map<string, HttpAnswer>();
+  /** Undefined: the HTTP API is only at the health port. */
+  publicApi: PublicApi | undefined = undefined;
+  readonly longPolls: readonly LongPoll[];
+  readonly presences: ReadonlyMap<PresenceDefinition, NodePresence>;
+  readonly auth: EndpointAuth;
+  /** Limits the rate of repeated lines, because clients can cause them. */
+  readonly logger: Logger;
+  readonly outbox: OutboxRelay | undefined;
+  /** Undefined: no channel has state. */
+  readonly rooms: NodeRooms | undefined;
+  readonly store: Store | undefined;
+  readonly clock: RestingClock;
+  /** A test may set it. Each call of `stop` runs it last, and rejects if it throws. */
+  onStopped: (() => void) | undefined = undefined;
+  readonly #polls: PollRouter;
+  readonly #drainOptions: Required<DrainOptions>;
+  /** Statuses of the nodes in the fleet; undefined for a single node. */
+  readonly statuses: NodeStatuses | undefined;
+  readonly #keyConflict: KeyConflict | undefined;
+  readonly #rebalancer: Rebalancer;
+  /** The policy behind `simurgh_fleet_nodes_wanted`. */
+  readonly sizing: AutoscalePolicy;
+  readonly #readyNeedsEngine: boolean;
+  readonly #outboxHost: OutboxHost;
+  readonly #cancels: Cancel[] = [];
+  #state: EndpointState = "idle";
+  /** Whether the endpoint has ever been ready. A drain or a stop can begin before that. */
+  #started = false;
+  #draining: Drain | undefined = undefined;
+  #stopping: Promise<void> | undefined = undefined;
+  readonly #openStores: () => Promise<void>;
+
+  constructor(options: EndpointCoreOptions) {
+    const { random, name, drain, host } = options;
+    const clock = new RestingClock(options.clock);
+    const logger = new ThrottledLogger(options.logger, clock);
+    this.name = requireNodeName(name);
+    this.clock = clock;
+    this.store = options.store;
+    this.metrics = new NodeMetrics(clock);
+    this.logger = logger;
+    this.#drainOptions = readOptions(optionTables.drain, drain, { logger });
+    this.#readyNeedsEngine = options.readyNeedsEngine ?? true;
+
+    this.pubsub = new PubSub(options.adapter, { nodeName: name, clock, random, logger: options.logger });
+    const { pubsub, counters, metrics } = this;
+    const context = { pubsub, clock, random, logger, counters, connections: () => this.#connections() };
+
+    const readLimits = readOptions(optionTables.history, options.history, { logger });
+    const historyLimits = fitToMemory(
+      readLimits,
+      options.history,
+      fullDefaultsNeed.history,
+      options.memoryBytes,
+    );
+
+    const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
+    const hasOtherRooms = (node: string) => this.rooms?.hasOtherStore(node) === true;
+    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
+    pubsub.history = createHistory(
+      () => this.mounts,
+      sockets,
+      { ...context, store: options.store, oldNodes },
+      historyLimits,
+    );
+
+    // Deadlines that nodes share, such as the expiry of a token, use the time of the cluster.
+    const clusterClock = new ClusterClock(clock);
+
+    const pacer = new Pacer(clock);
+    const roomLimits = readOptions(optionTables.rooms, options.rooms, { logger });
+    const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
+    const hasOwnStateLimit = options.rooms?.stateBytesMax !== undefined;
+    const roomContext = {
+      clusterClock,
+      random,
+      logger,
+      pacer,
+      options: roomOptions,
+      hasOwnStateLimit,
+      restMs: clock.restMs,
+      clusterMark: options.store?.name === "memory" ? undefined : options.clusterMark,
+    };
+    const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
+    this.rooms = rooms;
+    pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
+
+    const storeUsers = [pubsub.history, rooms].filter((user) => user !== undefined);
+    const isStarting = () => this.#state === "starting";
+    // Not the throttled logger, because each reason is logged once.
+    const storeContext = { clock, random, logger: options.logger, wait: options.storeWait, isStarting };
+    this.#openStores = () => openStores(storeUsers, storeContext);
+
+    this.outbox = options.outbox;
+    this.#outboxHost = outboxHost({ ...context, messagesKept: historyLimits.messages });
+    this.presences = presencesOf(options.presence, context);
+
+    const guards = createGuards(options, context);
+    this.guards = guards;
+    const authContext = { ...context, clock: clusterClock, work: guards.closings };
+    this.auth = new EndpointAuth(options.auth ?? {}, authContext);
+
+    const flusher = new Flusher(clock, guards.buffers, counters);
+    const { presences } = this;
+    const nodeParts = {
+      pubsub,
+      presences,
+      rooms,
+      flusher,
+      pacer,
+      counters,
+      metrics,
+      guards,
+      logger,
+      clock: clusterClock,
+    };
+    for (const [path, socket] of Object.entries(options.sockets)) {
+      this.mounts.push(mountSocket(path, socket, host, nodeParts, this.auth));
+    }
+
+    this.#polls = new PollRouter(context);
+
+    const { fleet, usesMadeUpKey } = options;
+    const startedAtMs = clock.now();
+    const madeUpKey = () => (usesMadeUpKey?.() ? { madeUpKeySinceMs: startedAtMs } : {});
+    this.statuses =
+      fleet &&
+      new NodeStatuses({
+        ...context,
+        clusterClock,
+        periodMs: readOptions(optionTables.fleet, { statusPeriodMs: fleet.statusPeriodMs }).statusPeriodMs,
+        measure: () => ({ ...this.#measure(fleet.processLoad), ...madeUpKey() }),
+        storesHistory: () => pubsub.history?.isInStore === true,
+      });
+    this.#keyConflict =
+      usesMadeUpKey && this.statuses && new KeyConflict({ ...context, statuses: this.statuses });
+    this.#rebalancer = new Rebalancer({
+      ...context,
+      isOn: fleet?.rebalance,
+      statuses: this.statuses,
+      isReady: () => this.readyLocally,
+      connections: () => this.clients(),
+    });
+    this.sizing = sizingPolicy(fleet?.signals);
+
+    this.longPolls = this.mounts.flatMap((mount) => this.#longPollOf(mount, options) ?? []);
+  }
+
+  #measure(processLoad: ProcessLoad): OwnStatus {
+    // Other nodes must not count on a node that stands back to take their clients.
+    const state = this.#state === "ready" && this.rooms?.standsBack ? "starting" : this.#state;
+    const stage = state === "ready" || state === "starting" ? state : "draining";
+
+    let queuedBytes = 0;
+    for (const session of this.#connections()) queuedBytes += session.queuedBytes;
+
+    const { connections, connects_total: connectsTotal } = this.counters;
+    const values = {
+      connections,
+      queuedBytes,
+      eventLoop: processLoad.eventLoop(),
+      rssBytes: processLoad.rssBytes(),
+    };
+    return { stage, values, connectsTotal };
+  }
+
+  *#connections(): Iterable<Connection> {
+    for (const mount of this.mounts) yield* mount.connections;
+  }
+
+  /** The connections without the open pages of the dashboard, which have their own counters. */
+  *clients(): Iterable<Connection> {
+    for (const { counters, connections } of this.mounts) if (counters === this.counters) yield* connections;
+  }
+
+  #longPollOf(mount: Mount, { signerFor }: EndpointCoreOptions): LongPoll | undefined {
+    if (mount.longpoll === undefined) return undefined;
+    if (signerFor === undefined) {
+      throw invalid(
+        `${mount.path} uses long poll on several nodes: set the same secretKeyBase on all of them`,
+      );
+    }
+    return new LongPoll(mount, mount.longpoll, {
+      router: this.#polls,
+      signerFor,
+      isServing: () => this.serving,
+      acceptsClients: () => this.acceptsClients,
+    });
+  }
+
+  /** Whether the endpoint has started, and has not stopped. */
+  get serving(): boolean {
+    return this.#state === "ready" || this.#state === "draining";
+  }
+
+  /** Whether sessions may open. As in Phoenix, they also may during a drain, unless the closed clients return. */
+  get acceptsClients(): boolean {
+    return this.serving && this.#draining?.refusesClients !== true;
+  }
+
+  get state(): EndpointState {
+    return this.#state;
+  }
+
+  get ready(): boolean {
+    return this.readyLocally && (!this.#readyNeedsEngine || this.pubsub.healthy);
+  }
+
+  /** Whether the node accepts new connections, regardless of the PubSub engine. */
+  get readyLocally(): boolean {
+    return (
+      this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true && !this.rooms?.standsBack
+    );
+  }
+
+  /**
+   * Connects to the store and the cluster. If the store cannot be opened, it rejects, and can be called again. After any other failure,
+   * such as the `SimurghError` of the PubSub engine, the endpoint is stopped.
+   */
+  async start(health?: HealthPort): Promise<void> {
+    if (this.#state !== "idle") throw this.#wrongState("start");
+
+    this.#state = "starting";
+    try {
+      // First, because nothing else can be undone.
+      await this.#openStores();
+    } catch (cause) {
+      if (this.#state === "starting") this.#state = "idle";
+      throw cause;
+    }
+    if (this.state !== "starting") throw this.#wrongState("start");
+
+    reportCollisions(this.mounts, this.logger);
+
+    try {
+      for (const { auth } of this.mounts) {
+        if (auth !== undefined) await auth.settings.verifier.start?.(this.logger);
+      }
+
+      // All that follows uses the engine.
+      await this.pubsub.start(health);
+      await this.pubsub.history?.start();
+      await this.rooms?.start();
+      if (this.longPolls.length > 0) await this.#polls.start();
+      await Promise.all([...this.presences.values()].map((node) => node.start()));
+
+      const acceptsTokens =
+        this.publicApi !== undefined || this.mounts.some(({ auth }) => auth !== undefined);
+      if (acceptsTokens) await this.auth.start();
+      await this.statuses?.subscribe();
+      await this.#waitForHistory();
+
+      // Last, because it broadcasts at once.
+      if (this.#state === "starting") await this.outbox?.start(this.#outboxHost);
+    } catch (cause) {
+      await this.stop();
+      throw cause;
+    }
+
+    // Meanwhile `stop` or `drain` was called.
+    if (this.#state !== "starting") throw this.#wrongState("start");
+
+    for (const mount of this.mounts) {
+      if (mount.websocket === undefined) continue;
+      this.#cancels.push(startLivenessChecks(mount.connections, mount.websocket, this.clock));
+    }
+    for (const [definition, node] of this.presences) this.#cancels.push(definition.attach(node));
+
+    this.#state = "ready";
+    this.#started = true;
+    this.statuses?.start();
+    if (this.#keyConflict !== undefined) this.#cancels.push(this.#keyConflict.start());
+    this.#cancels.push(this.#rebalancer.start());
+  }
+
+  /** Whoever sees this node ready may rely on it, and stop another one. So the history must have its copies here by then. */
+  async #waitForHistory(): Promise<void> {
+    const isWaiting = () => this.#state === "starting" && this.pubsub.history?.isReady === false;
+    await pauseWhile(this.clock, HISTORY_START_MS, isWaiting);
+
+    if (isWaiting()) {
+      this.logger.warn("ready before the history has joined the cluster", {
+        seconds: HISTORY_START_MS / 1_000,
+        fix: "check that every node reaches every other one: until then, a failure can lose kept messages",
+      });
+    }
+  }
+
+  #wrongState(call: string): SimurghError {
+    return new SimurghError("endpoint_state", `${call} failed: the endpoint is ${this.#state}`);
+  }
+
+  /**
+   * Closes all connections with 1012 after `noticeMs`, no faster than the other nodes can accept them. Resolves when
+   * all are closed and the tasks of rooms have had their time, or the drain was cancelled.
+   */
+  drain(): Promise<void> {
+    if (this.#state === "stopped") return this.#draining?.done ?? Promise.resolve();
+    if (this.#draining !== undefined) return this.#draining.done;
+
+    this.#state = "draining";
+    this.rooms?.setDraining(true);
+    this.#draining = new Drain({
+      options: this.#drainOptions,
+      statuses: this.statuses,
+      clock: this.clock,
+      logger: this.logger,
+      connections: () => this.#connections(),
+      hasTasks: () => this.rooms?.hasTasks === true,
+    });
+    this.statuses?.publish();
+    return this.#draining.done;
+  }
+
+  cancelDrain(): boolean {
+    if (this.#state !== "draining" || this.#draining === undefined || !this.#started) return false;
+
+    this.#draining.cancel();
+    this.#draining = undefined;
+    this.#state = "ready";
+    this.rooms?.setDraining(false);
+    this.statuses?.publish();
+    this.logger.info("drain cancelled", { connections: this.counters.connections });
+    return true;
+  }
+
+  behind(balancer: FrontBalancer): void {
+    if (this.#state !== "idle") throw this.#wrongState("behind");
+    if (this.statuses !== undefined) this.statuses.balancer = balancer.name;
+  }
+
+  rebalance(): void {
+    if (this.#state !== "idle") throw this.#wrongState("rebalance");
+    this.#rebalancer.rebalance();
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.stopOnce();
+    return this.onStopped === undefined ? this.#stopping : this.#stopping.then(this.onStopped);
+  }
+
+  protected async stopOnce(): Promise<void> {
+    this.#state = "stopped";
+    // Tells the other nodes at once; otherwise they wait for a timeout.
+    if (this.#started) this.statuses?.publish();
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    this.#draining?.cancel();
+
+    for (const session of this.#connections()) session.close(closeCodes.draining, "stopped");
+    this.guards.handshakes.stop();
+    this.auth.stop();
+
+    // A closed session ends its channels and presences in a microtask. The other nodes must still hear of that.
+    await undefined;
+    await this.#waitForCallbacks();
+    await this.rooms?.stop();
+
+    // The outbox needs the history, and all of these need the engine.
+    await this.outbox?.stop();
+    await this.pubsub.history?.stop();
+    this.statuses?.stop();
+    this.#polls.stop();
+    for (const node of this.presences.values()) node.stop();
+    await this.pubsub.stop();
+  }
+
+  /** For the commands, which limit the time of a stop. */
+  get handlersMs(): number {
+    return this.#drainOptions.handlersMs;
+  }
+
+  /** Waits for running callbacks, so that their last messages are sent. `drain.handlersMs` is the limit. */
+  async #waitForCallbacks(): Promise<void> {
+    const { handlersMs } = this.#drainOptions;
+    // A closed connection stays listed while messages of its client wait for a join.
+    const countWaiting = () => this.counters.callbacks_waiting + [...this.#connections()].length;
+
+    await pauseWhile(this.clock, handlersMs, () => countWaiting() > 0);
+
+    const waiting = countWaiting();
+    if (waiting > 0) this.logger.warn("stopped with running callbacks", { waiting, handlersMs });
+  }
+
+  broadcast(topic: string, event: string, payload: object): void {
+    this.pubsub.publish(topic, event, payload);
+  }
+
+  revoke(revocation: Revocation): void {
+    if (this.#state !== "ready" && this.#state !== "draining") throw this.#wrongState("revoke");
+    this.auth.revoke(revocation);
+  }
+
+  subscribe(topic: string, listener: (event: BroadcastEvent) => void): () => void {
+    this.pubsub.names.checkTopic(topic);
+    return this.pubsub.listen(topic, listener);
+  }
+}
+
+function presencesOf(
+  definitions: readonly object[] = [],
+  context: TrackerContext,
+): EndpointCore["presences"] {
+  const running = new Map<PresenceDefinition, NodePresence>();
+  for (const definition of definitions.map(definitionOf)) {
+    const { name, settings } = definition;
+    if ([...running.keys()].some((other) => other.name === name)) {
+      throw invalid(`two presences are named ${name}: give each its own name`);
+    }
+    settings.warnings.logTo(context.logger);
+    running.set(definition, new NodePresence(settings, context));
+  }
+  return running;
+}

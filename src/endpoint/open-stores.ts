@@ -1,0 +1,55 @@
+import { reconnectPauseMs } from "../shared/backoff.js";
+import type { Clock } from "../shared/clock.js";
+import { isStoreAway, plainMessageOf } from "../shared/errors.js";
+import type { Logger } from "../shared/logger.js";
+import { pause } from "../shared/pause.js";
+import type { Random } from "../shared/random.js";
+
+/** Rooms or history. */
+export interface StoreUser {
+  openStore(): Promise<void>;
+  /** Undoes `openStore`, also if that has failed. */
+  closeStore(): Promise<void>;
+}
+
+/** How a node that a command has started waits for a store that is away. */
+export interface StoreWait {
+  readonly limitMs: number;
+  /** Called when the wait begins. */
+  onWaiting?(): void;
+}
+
+interface StoreContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly wait: StoreWait | undefined;
+  /** False once the node was told to stop. */
+  isStarting(): boolean;
+}
+
+/** Opens the store for all its users, or for none. So it can be called again after it has rejected. */
+export async function openStores(users: readonly StoreUser[], context: StoreContext): Promise<void> {
+  const { clock, random, logger, wait } = context;
+  const untilMs = clock.monotonic() + (wait?.limitMs ?? 0);
+  let loggedReason: string | undefined;
+
+  for (let attempt = 0; context.isStarting(); attempt++) {
+    try {
+      for (const user of users) if (context.isStarting()) await user.openStore();
+      return;
+    } catch (cause) {
+      await Promise.all(users.map((user) => user.closeStore()));
+      if (wait === undefined || !isStoreAway(cause) || clock.monotonic() >= untilMs) throw cause;
+
+      if (attempt === 0) wait.onWaiting?.();
+      const reason = plainMessageOf(cause);
+      if (reason !== loggedReason)
+        logger.warn("waiting for the store", { reason, limitS: wait.limitMs / 1_000 });
+      loggedReason = reason;
+    }
+
+    const pauseMs = reconnectPauseMs(attempt, random.fraction());
+    await pause(clock, pauseMs);
+  }
+}

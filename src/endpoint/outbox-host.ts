@@ -1,0 +1,87 @@
+import { Broadcast } from "../channels/delivery/broadcast.js";
+import { parseKeepingText } from "../channels/delivery/payload.js";
+import { isReserved } from "../channels/delivery/reserved-names.js";
+import { isJoinable } from "../channels/joinable-topics.js";
+import { idsPerMessage } from "../options/history-limits.js";
+import { type ErrorCode, SimurghError } from "../shared/errors.js";
+import type { NodeParts } from "../sockets/mount.js";
+import type { OutboxHost, OutboxMessage } from "./outbox-relay.js";
+
+/** Messages of one batch. */
+const batchMax = 500;
+
+/** Errors that a retry does not solve. */
+const permanent: readonly ErrorCode[] = [
+  "payload_too_large",
+  "payload_not_object",
+  "payload_not_json",
+  "field_too_long",
+  "name_reserved",
+];
+
+interface Parts extends Pick<NodeParts, "pubsub" | "clock" | "logger"> {
+  /** `messages` of the history, which is also the measure for its ids. */
+  readonly messagesKept: number;
+}
+
+/** Broadcasts the messages of a relay as `endpoint.broadcast` does, but with one order for all events of a topic. */
+export function outboxHost({ pubsub, clock, logger, messagesKept }: Parts): OutboxHost {
+  /** Messages that the history has not confirmed yet. */
+  const unconfirmed = new Set<Promise<void>>();
+
+  function sendDirectly(topic: string, event: string, payload: object): void {
+    // The engine would drop the message.
+    if (!pubsub.healthy) throw new SimurghError("engine_unreachable", "the PubSub engine is not connected");
+
+    pubsub.broadcast(topic, event, payload);
+  }
+
+  async function broadcast({ id, topic, event, payload: text }: OutboxMessage): Promise<void> {
+    const { history } = pubsub;
+    const payload = parseKeepingText(text);
+
+    // Connections do not follow the history of their id. They should get the earlier messages before they are closed.
+    if (event === "disconnect" && !history?.keeps(topic, event)) {
+      if (unconfirmed.size > 0) await Promise.allSettled(unconfirmed);
+      sendDirectly(topic, event, payload);
+      return;
+    }
+
+    if (!history?.has(topic)) {
+      sendDirectly(topic, event, payload);
+      return;
+    }
+
+    // The history and the engine take different ways to other nodes, so an event that is sent directly could overtake a kept one.
+    const message = Broadcast.of(topic, event, payload);
+    const confirmed = history.keeps(topic, event)
+      ? history.keep(message, id)
+      : history.sendInOrder(message, id);
+    unconfirmed.add(confirmed);
+    await confirmed.finally(() => unconfirmed.delete(confirmed));
+  }
+
+  async function send(message: OutboxMessage): Promise<string | undefined> {
+    if (!isJoinable(message.topic)) return "clients cannot join this topic";
+    if (isReserved(message.event)) return "events cannot begin with phx_";
+
+    try {
+      pubsub.names.checkMessage(message.topic, message.event);
+      await broadcast(message);
+      return undefined;
+    } catch (cause) {
+      if (cause instanceof SimurghError && permanent.includes(cause.code)) return cause.message;
+      throw cause;
+    }
+  }
+
+  return {
+    nodeName: pubsub.nodeName,
+    clock,
+    logger,
+    // Half of the ids, because other messages have ids as well.
+    batchMax: Math.min(batchMax, Math.ceil((messagesKept * idsPerMessage) / 2)),
+    nodes: () => pubsub.nodes(),
+    send,
+  };
+}

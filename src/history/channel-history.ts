@@ -1,0 +1,284 @@
+import type { AttachedChannel, ChannelAttachment } from "../channels/attachment.js";
+import { Broadcast, type Payload } from "../channels/delivery/broadcast.js";
+import { withPositions } from "../channels/delivery/frame-format.js";
+import { Refusal } from "../channels/delivery/refusal.js";
+import { encodePosition, framesOf } from "../channels/delivery/serializer.js";
+import { HistoryAccess } from "../channels/history-access.js";
+import type { Route } from "../channels/host.js";
+import { HISTORY_REQUEST, PLAIN_HISTORY_EVENTS } from "../channels/protocol/internal-events.js";
+import type { Message, Ref } from "../channels/protocol/message.js";
+import {
+  andThen,
+  type HandlerResult,
+  isPromise,
+  type MaybePromise,
+  type Reply,
+  Stop,
+} from "../shared/result.js";
+import { requireLimit } from "./history-limit.js";
+import type { AppendOutcome, NodeHistory } from "./node-history.js";
+import { parseSince } from "./replicated/replay.js";
+import { type Resume, takeResume } from "./resume-params.js";
+
+/** The reply to a push whose broadcasts may be lost. */
+const NOT_KEPT = new Refusal("broadcast not kept");
+
+/** The same in an outage, for `simurgh/client`. */
+const NOT_KEPT_YET = new Refusal(NOT_KEPT.response.reason, { retry: true });
+
+const NO_RESUME: Resume = { since: undefined, client: undefined };
+
+/**
+ * Connects a channel to the history: it stores the channel's broadcasts, and sends the client what it has missed.
+ *
+ * On a node with history, every channel has one, also without `.history(…)`. A channel can broadcast to any topic, and the channel of
+ * another socket may keep the events of its own topic.
+ */
+export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
+  hasGap = false;
+  readonly #history: NodeHistory;
+  readonly #route: Pick<Route, "callbacks" | "metrics">;
+  /** Undefined if the client does not resume. */
+  #resume: Resume | undefined = undefined;
+  /** How far back the client may read. From the reply to the join on, it is a position. Undefined: no limit. */
+  #limit: string | undefined = undefined;
+  /** Whether this channel has opened its topic in the history. */
+  #isOpen = false;
+  /** Tasks in the mailbox that deliver broadcasts of the history. */
+  #queuedDeliveries = 0;
+
+  constructor(history: NodeHistory, route: Pick<Route, "callbacks" | "metrics">) {
+    super();
+    this.#history = history;
+    this.#route = route;
+  }
+
+  get since(): string | undefined {
+    return this.#resume?.since;
+  }
+
+  get clientName(): string | undefined {
+    return this.#resume?.client;
+  }
+
+  limit(since: string): void {
+    this.#limit = requireLimit(since);
+  }
+
+  takeParams(channel: AttachedChannel, given: Payload): Payload {
+    if (this.#route.callbacks.history === undefined) return given;
+
+    const { clientName } = channel.session;
+    const { resume, params } = takeResume(given, clientName);
+    this.#resume = resume;
+    if (resume !== undefined) channel.format = withPositions(channel.format, clientName !== undefined);
+    return params;
+  }
+
+  /** The join waits until this node has the messages of the topic. */
+  prepareJoin({ topic }: AttachedChannel): Promise<undefined> | undefined {
+    if (!this.#history.has(topic)) return undefined;
+
+    this.#isOpen = true;
+    return this.#history.open(topic, this.since, this.#limit).then(() => undefined);
+  }
+
+  /** Sends what the client has missed, before new broadcasts and before what `afterJoin` sends. */
+  onJoined(channel: AttachedChannel): void {
+    // Otherwise `""` would also hide the messages that arrive between this join and a later request.
+    if (this.#limit !== undefined && this.#isOpen)
+      this.#limit = this.#history.positionOf(channel.topic, this.#limit);
+    if (this.#resume === undefined) return;
+
+    const missed = this.#announceMissed(channel, this.#resume, undefined);
+    if (this.#hasIntercepts) channel.postFirst(this.#deliveryTask(channel, missed));
+    else void this.#deliver(channel, missed.values());
+  }
+
+  onEnd({ topic }: AttachedChannel): void {
+    if (this.#isOpen) this.#history.close(topic);
+  }
+
+  /**
+   * Stores a broadcast, which the history then delivers. The reply to the running callback waits for that. Nothing takes the broadcast
+   * back, also if the callback throws or the channel ends meanwhile.
+   */
+  publish(
+    channel: AttachedChannel,
+    topic: string,
+    event: string,
+    payload: object,
+    from: object | undefined,
+  ): boolean {
+    if (!this.#history.keeps(topic, event)) return false;
+
+    const broadcast = Broadcast.of(topic, event, payload);
+    const pushId = channel.call?.pushId;
+
+    // A handler that was already running when an earlier broadcast failed must not overtake it. Its retry broadcasts again.
+    const outcome: Promise<AppendOutcome> =
+      pushId !== undefined && channel.awaitsRetry
+        ? Promise.resolve("unconfirmed")
+        : this.#history.append(broadcast, from, this.#idOf(channel, topic, from !== undefined));
+
+    channel.delayReply(outcome.then((given) => this.#afterAppend(channel, pushId, given)));
+    return true;
+  }
+
+  /** Returns the error that replaces the reply to the push, if there is one. */
+  #afterAppend(
+    channel: AttachedChannel,
+    pushId: string | undefined,
+    outcome: AppendOutcome,
+  ): Reply | undefined {
+    if (outcome === "kept") return undefined;
+    if (outcome === "refused" || pushId === undefined) return NOT_KEPT;
+
+    channel.awaitRetry(pushId);
+    return channel.session.clientName === undefined ? NOT_KEPT : NOT_KEPT_YET;
+  }
+
+  /** The id of the channel's next broadcast. */
+  #idOf({ call, pushKey, client }: AttachedChannel, topic: string, excludesSender: boolean): string {
+    const cause = pushKey ?? this.#history.createId();
+    // Each earlier broadcast of this callback has added a condition, so a repeated push counts to the same numbers.
+    const number = call?.conditions?.length ?? 0;
+    return this.#history.idOf(topic, { cause, pushId: call?.pushId, number, client, excludesSender });
+  }
+
+  /** Answers `phx_history`, by which a handle of the client that has started later requests messages again. */
+  consume(channel: AttachedChannel, { event, ref, payload }: Message): boolean {
+    const isRequest = event === HISTORY_REQUEST && channel.session.clientName !== undefined;
+    if (!isRequest || this.#route.callbacks.history === undefined) return false;
+
+    const { resume = NO_RESUME } = takeResume(payload, this.#resume?.client);
+    const answer = (): void => {
+      if (!channel.alive) return;
+      // Not through the mailbox: nothing may come between the answer and its messages.
+      void this.#deliver(channel, this.#announceMissed(channel, resume, ref).values());
+    };
+    const refuse = (): void => channel.writer.reply(channel, ref, new Refusal("history not available"));
+
+    void this.#history
+      .open(channel.topic, resume.since)
+      .then(answer, refuse)
+      .finally(() => this.#history.close(channel.topic));
+    return true;
+  }
+
+  /**
+   * Sends the event `history`, and returns the broadcasts that MUST follow it. `request` is the ref of `phx_history`, and undefined
+   * after a join.
+   */
+  #announceMissed(channel: AttachedChannel, resume: Resume, request: Ref | undefined): readonly Broadcast[] {
+    const { topic, writer, format } = channel;
+    const { callbacks, metrics } = this.#route;
+
+    const { recovered, position, broadcasts } = this.#history.missedBy(topic, {
+      since: resume.since,
+      limit: this.#limit,
+      client: channel.client,
+    });
+    if (resume.since !== undefined) metrics.resumes.add(recovered ? "recovered" : "incomplete");
+    if (request === undefined) this.hasGap = !recovered && typeof parseSince(resume.since) === "object";
+
+    const missed = broadcasts.filter((broadcast) => {
+      // After a request the client expects exactly `count` messages, and the application may drop an event that it intercepts.
+      if (callbacks.intercepts.has(broadcast.event)) return request === undefined;
+      // Some clients cannot receive bytes.
+      return framesOf(broadcast, format).length > 0;
+    });
+
+    const summary = {
+      recovered,
+      count: missed.length,
+      ...(request !== undefined && { for: request }),
+      ...(this.#hasOwnHistoryEvent(channel) && { name_taken: true }),
+    };
+    const announcement = Broadcast.of(topic, format.historyEvents.history, summary);
+    announcement.position = position;
+    writer.sendBroadcast(announcement, format);
+    return missed;
+  }
+
+  /**
+   * Whether a client with a name must not pass its notices on as the event `history`, because the application has such an event. The
+   * server knows that of events which are kept or intercepted. All other events are declared only in types.
+   */
+  #hasOwnHistoryEvent({ topic, session }: AttachedChannel): boolean {
+    if (session.clientName === undefined) return false;
+
+    const event = PLAIN_HISTORY_EVENTS.history;
+    return this.#route.callbacks.intercepts.has(event) || this.#history.keeps(topic, event);
+  }
+
+  /** Whether the application intercepts some of the events that this channel keeps. */
+  get #hasIntercepts(): boolean {
+    const { history, intercepts } = this.#route.callbacks;
+    if (history === undefined) return false;
+
+    for (const event of intercepts.keys()) {
+      if (history.has(event)) return true;
+    }
+    return false;
+  }
+
+  /**
+   * If the application intercepts one event of the history, all broadcasts with a position come here: none may overtake another.
+   * Otherwise an intercepted event takes the ordinary way, and the client does not get its position, which could arrive too late.
+   */
+  intercepts({ position }: Broadcast): boolean {
+    return position !== undefined && this.#hasIntercepts;
+  }
+
+  /** A broadcast waits for the earlier ones, so that the position of the client never skips one. */
+  intercept(channel: AttachedChannel, broadcast: Broadcast): void {
+    const mustWait = this.#queuedDeliveries > 0 || this.#route.callbacks.intercepts.has(broadcast.event);
+    if (mustWait) channel.post(this.#deliveryTask(channel, [broadcast]));
+    else if (channel.alive) channel.writer.sendBroadcast(broadcast, channel.format);
+  }
+
+  /** A task for the mailbox, which the caller MUST post. */
+  #deliveryTask(
+    channel: AttachedChannel,
+    broadcasts: readonly Broadcast[],
+  ): () => MaybePromise<HandlerResult> {
+    this.#queuedDeliveries++;
+    return () =>
+      andThen(this.#deliver(channel, broadcasts.values()), (result) => {
+        this.#queuedDeliveries--;
+        return result;
+      });
+  }
+
+  /** Delivers broadcasts in order. It is synchronous, unless the application intercepts one of them asynchronously. */
+  #deliver(channel: AttachedChannel, remaining: IterableIterator<Broadcast>): MaybePromise<HandlerResult> {
+    for (const broadcast of remaining) {
+      if (!channel.alive) return undefined;
+
+      const result = this.#deliverOne(channel, broadcast);
+      if (result instanceof Stop) return result;
+      if (isPromise(result)) {
+        // The iterator continues behind this broadcast.
+        return result.then((late) => (late instanceof Stop ? late : this.#deliver(channel, remaining)));
+      }
+    }
+    return undefined;
+  }
+
+  #deliverOne(channel: AttachedChannel, broadcast: Broadcast): MaybePromise<HandlerResult> {
+    const { topic, format, writer, context } = channel;
+    const handler = this.#route.callbacks.intercepts.get(broadcast.event);
+    if (handler === undefined) {
+      writer.sendBroadcast(broadcast, format);
+      return undefined;
+    }
+
+    // The application may push the event. Pushes have no position, so the client gets it afterwards.
+    const { payload, position } = broadcast;
+    return andThen(handler(context, payload), (result) => {
+      if (position !== undefined && format.hasPositions) writer.send(encodePosition(format, topic, position));
+      return result;
+    });
+  }
+}

@@ -1,0 +1,347 @@
+import type { ClientIdentity } from "../channels/client-identity.js";
+import { Broadcast, type Payload } from "../channels/delivery/broadcast.js";
+import { traced, traces } from "../metrics/tracing.js";
+import { SimurghError } from "../shared/errors.js";
+import { Fifo } from "../shared/fifo.js";
+import { hasEarlierSender, storedEarlierId } from "./earlier-releases.js";
+import { eraseTopic } from "./erase-topic.js";
+import { applyLimit, requireLimit } from "./history-limit.js";
+import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
+import type { KeptMessage } from "./replicated/host.js";
+import { parseSince, type Resumed } from "./replicated/replay.js";
+import { takeSince } from "./resume-params.js";
+import type { HistoryListener, HistoryStore } from "./store.js";
+import { openStoreHistory, type StoreHistory, type StoreHistoryContext } from "./store-history.js";
+
+export interface HistoryContext extends StoreHistoryContext {
+  /** The events that the channels of a topic keep. Undefined: the topic has no history. */
+  readonly eventsOf: (topic: string) => ReadonlySet<string> | undefined;
+  /** Equal on nodes whose channels keep the same events. */
+  readonly keptEventsHash: string;
+  /** Tells the clients of this node in a topic that they missed messages. */
+  readonly missed: (topic: string, position: string) => void;
+}
+
+/** What a reader wants of the history of a topic. */
+interface ReadRequest {
+  readonly since: string | undefined;
+  /** How far back the reader may go. Undefined: no limit. */
+  readonly limit: string | undefined;
+  /** The reader, if it is a client. It does not get what it has sent with `broadcastFrom`. */
+  readonly client?: ClientIdentity;
+}
+
+/** Messages of a topic with history. */
+export interface HistoryPage {
+  /** False: some messages after the position are not kept any more, or the position is unknown. */
+  readonly recovered: boolean;
+  readonly messages: readonly {
+    readonly event: string;
+    readonly payload: Payload;
+    readonly position: string;
+  }[];
+  /** The position after the last message. A client that joins with it continues from here. */
+  readonly position: string;
+}
+
+/** `unconfirmed`: the store has not answered in time. It may have the message, and a retry with the same id can succeed. */
+export type AppendOutcome = "kept" | "unconfirmed" | "refused";
+
+/** Decides when the messages of a topic reach the clients of this node. It MUST keep their order. */
+export interface DeliveryGate {
+  /** Calls `deliver` now or later. */
+  pass(id: string, deliver: () => void): void;
+  /** Whether a message waits here. */
+  holds(id: string): boolean;
+}
+
+/** Ends the ids of messages that are ordered with the kept ones, but not replayed. All other ids end with a digit. */
+const LIVE_ONLY = "!live";
+
+/** An id is unique only within its topic. */
+function ownKey(topic: string, id: string): string {
+  return `${id.length} ${id}${topic}`;
+}
+
+/** The history of one node: it gives the broadcasts of the node to the store, and dispatches what the store delivers. */
+export class NodeHistory {
+  /** By topic. A room uses one to merge the history's messages with its states. */
+  readonly gates = new Map<string, DeliveryGate>();
+  /** Whether the endpoint's store keeps the messages, and not the engine. */
+  isInStore = false;
+  readonly #context: HistoryContext;
+  readonly #listener: HistoryListener;
+  #opening: Promise<StoreHistory | undefined> | undefined = undefined;
+  #store: HistoryStore | undefined = undefined;
+  #starting: Promise<HistoryStore> | undefined = undefined;
+  /** Broadcasts of this node that are not delivered yet, with the channel that they exclude. By `ownKey`. */
+  readonly #own = new Map<string, { readonly broadcast: Broadcast; readonly from: object | undefined }>();
+  /** Deliveries of the store. They run after it has returned, because they may call it again. */
+  readonly #deliveries = new Fifo<() => void>();
+  /** Number of channels and other subscribers by topic. */
+  readonly #users = new Map<string, number>();
+  /** Begins the ids of `createId`. It differs for each start of each node. */
+  readonly #idPrefix: string;
+  #lastId = 0;
+
+  constructor(context: HistoryContext) {
+    this.#context = context;
+    this.#idPrefix = Buffer.from(context.random.bytes(9)).toString("base64url");
+    this.#listener = {
+      keeps: context.keptEventsHash,
+      keepsTopic: (topic) => this.has(topic),
+      deliver: (topic, message, position) =>
+        this.#queueDelivery(topic, message.id, () => this.#dispatch(topic, message, position)),
+      missed: (topic, position) => this.#queueDelivery(topic, "", () => context.missed(topic, position)),
+    };
+  }
+
+  /** Connects to the store of the endpoint, if that keeps history. Call it before `start`. */
+  async openStore(): Promise<void> {
+    this.#opening = openStoreHistory(this.#context, this.#listener);
+    this.isInStore = (await this.#opening) !== undefined;
+  }
+
+  async closeStore(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+
+    // A store that could not be opened has told `openStore`.
+    const stored = await opening?.catch(() => undefined);
+    await stored?.store.stop();
+  }
+
+  /** Call it after the PubSub engine has started. */
+  async start(): Promise<void> {
+    this.#starting = this.#start();
+    this.#store = await this.#starting;
+    for (const topic of this.#users.keys()) this.#store.open(topic);
+  }
+
+  async #start(): Promise<HistoryStore> {
+    const { pubsub, limits } = this.#context;
+    const stored = await this.#opening;
+    if (stored === undefined) return pubsub.createHistory(this.#listener, limits);
+
+    await stored.start();
+    return stored.store;
+  }
+
+  /** Call it before the PubSub engine stops: other nodes take over first. */
+  async stop(): Promise<void> {
+    // A history that could not start has told `start`.
+    const started = await this.#starting?.catch(() => undefined);
+    if (!this.isInStore) await started?.stop();
+
+    await this.closeStore();
+    this.#store = undefined;
+  }
+
+  get #started(): HistoryStore {
+    if (this.#store !== undefined) return this.#store;
+    throw new SimurghError("endpoint_state", "topics with history need a started endpoint");
+  }
+
+  /** Whether the guarantees of the history hold with this node. */
+  get isReady(): boolean {
+    return this.#store?.isReady ?? true;
+  }
+
+  get ttlMs(): number {
+    return this.#context.limits.ttlMs;
+  }
+
+  get bytes(): number {
+    return this.#store?.bytes ?? 0;
+  }
+
+  keeps(topic: string, event: string): boolean {
+    return this.#context.eventsOf(topic)?.has(event) === true;
+  }
+
+  /** Whether any channel keeps events of the topic. They reach only nodes that have opened it. */
+  has(topic: string): boolean {
+    return this.#context.eventsOf(topic) !== undefined;
+  }
+
+  /**
+   * Stores a broadcast and delivers it on all nodes. Logs an error if it may be lost. Broadcasts with the same `id` are delivered once.
+   * The channel `from` does not receive it.
+   */
+  async append(broadcast: Broadcast, from?: object, id = this.createId()): Promise<AppendOutcome> {
+    try {
+      await this.keep(broadcast, id, from);
+      return "kept";
+    } catch (cause) {
+      this.#context.logger.error("broadcast not kept", { topic: broadcast.topic, error: String(cause) });
+      return cause instanceof SimurghError && cause.code === "history_timeout" ? "unconfirmed" : "refused";
+    }
+  }
+
+  /** Like `append`, but rejects if the broadcast may be lost. It can be repeated with the same id. */
+  async keep(broadcast: Broadcast, id: string, from?: object): Promise<void> {
+    const { topic, event } = broadcast;
+    const append = () => this.#started.append(topic, { id, data: broadcast.encode() });
+
+    this.#own.set(ownKey(topic, id), { broadcast, from });
+    try {
+      await traced(traces.broadcast, { topic, event }, append);
+    } finally {
+      this.#own.delete(ownKey(topic, id));
+    }
+  }
+
+  /** Like `keep`, for an event that is not kept: all nodes deliver it in its place among the kept ones, and none replays it. */
+  sendInOrder(broadcast: Broadcast, id: string): Promise<void> {
+    return this.keep(broadcast, `${id}${LIVE_ONLY}`);
+  }
+
+  /** Keeps an event and sends it to all clients in a topic. */
+  broadcast(topic: string, event: string, payload: object): void {
+    void this.append(Broadcast.of(topic, event, payload));
+  }
+
+  /** An id for a broadcast that is not repeated. */
+  createId(): string {
+    this.#lastId++;
+    return `${this.#idPrefix}/${this.#lastId}`;
+  }
+
+  /** The id of a broadcast of a channel. */
+  idOf(topic: string, origin: MessageOrigin): string {
+    return storedEarlierId(topic, origin, this.#store) ?? messageId(origin);
+  }
+
+  /** Resolves when this node has the messages of a topic. The caller MUST call `close` afterwards. */
+  async open(topic: string, since?: string, limit?: string): Promise<void> {
+    const store = this.#started;
+    this.#use(topic);
+    await store.resume(topic, since);
+    // The limit may be a position that another node has just reached. Until this node knows it, it would hide nothing.
+    if (limit) await store.resume(topic, limit);
+  }
+
+  #use(topic: string): void {
+    const count = this.#users.get(topic) ?? 0;
+    this.#users.set(topic, count + 1);
+    if (count === 0) this.#store?.open(topic);
+  }
+
+  /**
+   * Delivers the kept events of a topic on this node, also without clients in the topic, until the returned function is
+   * called.
+   */
+  follow(topic: string): () => void {
+    if (!this.has(topic)) return () => {};
+
+    this.#use(topic);
+    return () => this.close(topic);
+  }
+
+  /** Ends an `open`. */
+  close(topic: string): void {
+    const count = this.#users.get(topic) ?? 0;
+    if (count > 1) {
+      this.#users.set(topic, count - 1);
+      return;
+    }
+
+    this.#users.delete(topic);
+    this.#store?.close(topic);
+  }
+
+  /** What a client missed, after `open`, and the position before it. Later messages are delivered as usual. */
+  missedBy(topic: string, { since, limit, client }: ReadRequest) {
+    // The replay has the messages that wait for their delivery. After it, the client would get them a second time.
+    this.#runDeliveries();
+
+    const asked = this.#replay(topic, since);
+    const resumed =
+      limit === undefined ? asked : applyLimit(asked, since, this.#replay(topic, limit || undefined));
+
+    const gate = this.gates.get(topic);
+    const isOwn = client && sentBy(client);
+    const broadcasts = resumed.messages.flatMap(({ id, data, position }) => {
+      // The client gets it with all others, when the gate opens.
+      if (gate?.holds(id)) return [];
+      if (isOwn?.(id) || hasEarlierSender(id, client)) return [];
+      return this.#decode(topic, data, position) ?? [];
+    });
+    return { recovered: resumed.recovered, broadcasts, position: resumed.position };
+  }
+
+  /** The position that a limit means now, after `open`. */
+  positionOf(topic: string, limit: string): string {
+    return this.#replay(topic, limit || undefined).position;
+  }
+
+  /** The messages of the store without those of `sendInOrder`, which do not count among the latest ones either. */
+  #replay(topic: string, since: string | undefined): Resumed {
+    const store = this.#store;
+    if (store === undefined) return { recovered: false, messages: [], position: "" };
+
+    const isKept = ({ id }: KeptMessage) => !id.endsWith(LIVE_ONLY);
+    const resumed = store.replay(topic, since);
+    if (resumed.messages.every(isKept)) return resumed;
+
+    const latestCount = parseSince(since);
+    if (typeof latestCount !== "number") return { ...resumed, messages: resumed.messages.filter(isKept) };
+
+    const all = store.replay(topic, `-${Number.MAX_SAFE_INTEGER}`);
+    const kept = all.messages.filter(isKept);
+    const before = kept.at(-latestCount - 1) ?? all;
+    return { recovered: all.recovered, messages: kept.slice(-latestCount), position: before.position };
+  }
+
+  /** Reads the messages after a position, or the latest ones. */
+  async read(topic: string, from: string, limit?: string): Promise<HistoryPage> {
+    const { since } = takeSince(from);
+    if (limit !== undefined) requireLimit(limit);
+
+    await this.open(topic, since, limit);
+    const { recovered, broadcasts, position } = this.missedBy(topic, { since, limit });
+    this.close(topic);
+
+    const messages = broadcasts.map(({ event, payload, position: after = position }) => ({
+      event,
+      payload,
+      position: after,
+    }));
+    return { recovered, messages, position: messages.at(-1)?.position ?? position };
+  }
+
+  /** Removes the messages of a topic on all nodes, if it has history. See `HistoryStore.erase`. */
+  async erase(topic: string): Promise<void> {
+    if (this.has(topic)) await eraseTopic(this.#started, topic);
+  }
+
+  #queueDelivery(topic: string, id: string, deliver: () => void): void {
+    this.#deliveries.push(() => {
+      const gate = this.gates.get(topic);
+      if (gate === undefined) deliver();
+      else gate.pass(id, deliver);
+    });
+
+    if (this.#deliveries.length === 1) queueMicrotask(() => this.#runDeliveries());
+  }
+
+  #runDeliveries(): void {
+    for (let next = this.#deliveries.shift(); next !== undefined; next = this.#deliveries.shift()) next();
+  }
+
+  #dispatch(topic: string, { id, data }: KeptMessage, position: string): void {
+    const own = this.#own.get(ownKey(topic, id));
+    const broadcast = own?.broadcast ?? this.#decode(topic, data, position);
+    if (broadcast === undefined) return;
+
+    broadcast.position = position;
+    this.#context.pubsub.dispatch(broadcast, own?.from);
+  }
+
+  #decode(topic: string, data: Uint8Array, position: string): Broadcast | undefined {
+    const broadcast = Broadcast.decode(topic, data);
+    if (broadcast === undefined) this.#context.logger.warn("invalid message in history", { topic, position });
+    else broadcast.position = position;
+    return broadcast;
+  }
+}

@@ -1,0 +1,72 @@
+import type { KeptMessage } from "./replicated/host.js";
+import type { Resumed } from "./replicated/replay.js";
+
+/** What the runtime gives a history store. None of these functions may call the store. */
+export interface HistoryListener {
+  /** Equal on nodes whose channels keep the same events. */
+  readonly keeps?: string;
+  /** Whether a channel of this node keeps events of the topic. If so, this node opens it for each subscriber. */
+  keepsTopic?(topic: string): boolean;
+  /** A message for all subscribers of this node. Clients keep the newest position. */
+  deliver(topic: string, message: KeptMessage, position: string): void;
+  /** The subscribers of this node missed messages: they are told `recovered: false` before anything else. */
+  missed(topic: string, position: string): void;
+}
+
+/** A mark in a store that all its nodes share. It says that no node keeps its history in the engine any more. */
+export interface HandoverMark {
+  isSet(): Promise<boolean>;
+  /** The mark MUST last for a day, unless it is cleared. Running nodes set it again before that. */
+  set(): Promise<void>;
+  clear(): Promise<void>;
+}
+
+/**
+ * Keeps the newest messages of topics.
+ *
+ * Guarantee: a message whose `append` has resolved is not lost when one node dies. It reaches every subscriber that
+ * stays or resumes within `ttlMs`, once, and in one order for all; otherwise `missed` is called or `recovered` is false
+ * before anything newer arrives.
+ *
+ * How a channel uses it: `open` before the first subscriber, then `resume` for each join, with the position that the
+ * client sent as `since`. After that, in one turn, the channel sends the result of `replay` and subscribes the client; no
+ * message falls between the two. A store does not know clients: who sent a message, for `broadcastFrom`, belongs in `data`.
+ */
+export interface HistoryStore {
+  /** Memory of the messages on this node. */
+  readonly bytes: number;
+  /**
+   * Whether the guarantee holds with this node. A starting endpoint waits for it, for a limited time, before it accepts clients.
+   * Undefined: it holds at once.
+   */
+  readonly isReady?: boolean;
+  /** For the history of a `Store`. Without the mark, each starting node listens for nodes without the store, usually for 1.25 s. */
+  readonly handoverMark?: HandoverMark;
+  /** The topic has subscribers on this node. */
+  open(topic: string): void;
+  /** The last subscriber left. The messages stay for `ttlMs`. */
+  close(topic: string): void;
+  /**
+   * Broadcasts a message, also to this node. Resolves when it was delivered here and another node has it. Rejects with
+   * `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be repeated with the same id.
+   */
+  append(topic: string, message: KeptMessage): Promise<void>;
+  /** Resolves when the node has caught up, and has what a client with this position missed. */
+  resume(topic: string, since?: string): Promise<void>;
+  /** Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. */
+  replay(topic: string, since?: string): Resumed;
+  /**
+   * Whether this node knows a message with this id in an open topic. Without this method, a push that a node of 0.2.0 has stored can be
+   * broadcast again if its client repeats it at a newer node.
+   */
+  has?(topic: string, id: string): boolean;
+  /**
+   * Removes all messages of a topic, which need not be open. When it resolves, this node replays them no more. Other nodes follow within
+   * about a second; a node that is frozen or cut off, within about a second after it has connected again. A client that resumes from
+   * before an erased message is told `recovered: false`, and subscribers MAY be told so too. Rejects like `append`, and can be repeated.
+   * Only operators need it.
+   */
+  erase?(topic: string): Promise<void>;
+  /** Hands over to other nodes, within a bound, and frees everything. */
+  stop(): Promise<void>;
+}

@@ -1,0 +1,149 @@
+import type { BrokerLimits } from "../../adapters/shared/broker-options.js";
+import type { HistoryLimits } from "../../options/history-limits.js";
+import type { Cancel, Clock } from "../../shared/clock.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Random } from "../../shared/random.js";
+import { createErasure, readAcrossGaps } from "../replicated/gaps.js";
+import type { KeptMessage } from "../replicated/host.js";
+import type { Resumed } from "../replicated/replay.js";
+import { Retention } from "../replicated/retention.js";
+import type { HistoryListener, HistoryStore } from "../store.js";
+import { type StreamContext, StreamCopy } from "./stream-copy.js";
+import type { StreamLink } from "./stream-link.js";
+
+const tickMs = 250;
+
+/** How long a push waits for the server, unless `ttlMs` is so short that it could be repeated after that. */
+const pushMs = 10_000;
+
+interface StreamSettings {
+  /** The kind of server, for errors. */
+  readonly server: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly listener: HistoryListener;
+  readonly limits: HistoryLimits;
+  readonly sizes: BrokerLimits;
+  /** The name of a topic's stream. */
+  readonly nameOf: (topic: string) => string;
+}
+
+/**
+ * A history whose messages a server orders and stores: a stream for each topic, and copies on the nodes that use the topic. A subclass
+ * connects it to one kind of server.
+ */
+export abstract class StreamHistory implements HistoryStore {
+  /** The streams that this node uses, by their names. */
+  protected readonly streams = new Map<string, StreamCopy>();
+  readonly #settings: StreamSettings;
+  readonly #context: StreamContext;
+  readonly #cancelTick: Cancel;
+  /** Bytes of the pushes that wait for the server. */
+  #waitingBytes = 0;
+
+  constructor(settings: StreamSettings) {
+    const { server, clock, listener, limits } = settings;
+
+    this.#settings = settings;
+    this.#context = {
+      server,
+      retention: new Retention(limits),
+      listener,
+      nowMs: () => clock.monotonic(),
+      link: () => this.link,
+      onRefused: (operation, reason) => this.onRefused(operation, reason),
+    };
+    this.#cancelTick = clock.every(tickMs, () => this.#tick());
+  }
+
+  /** Undefined while there is none. */
+  protected abstract get link(): StreamLink | undefined;
+
+  /** The server refuses an operation. It is tried again. */
+  protected abstract onRefused(operation: string, reason: string): void;
+
+  /** Releases the link, within a bound. */
+  protected abstract disconnect(): Promise<void>;
+
+  /** Call it when there is a new link, or the server may have lost messages. */
+  protected connectStreams(): void {
+    for (const stream of this.streams.values()) void stream.connect();
+  }
+
+  get bytes(): number {
+    return this.#context.retention.bytes;
+  }
+
+  isOpen(topic: string): boolean {
+    return this.streams.get(this.#settings.nameOf(topic))?.isUsed === true;
+  }
+
+  open(topic: string): void {
+    this.#streamOf(topic).open();
+  }
+
+  close(topic: string): void {
+    this.#streamOf(topic).close();
+  }
+
+  async append(topic: string, { id, data }: KeptMessage): Promise<void> {
+    const { server, sizes, clock, limits } = this.#settings;
+    const { messageBytesMax, queueBytesMax } = sizes;
+    if (data.length > messageBytesMax)
+      throw new SimurghError("payload_too_large", `a message with history can have ${messageBytesMax} bytes`);
+    if (this.#waitingBytes + data.length > queueBytesMax)
+      throw new SimurghError("engine_unreachable", `more than ${queueBytesMax} bytes wait for ${server}`);
+
+    const deadlineMs = clock.monotonic() + Math.min(pushMs, limits.ttlMs / 4);
+    const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+
+    this.#waitingBytes += data.length;
+    try {
+      await this.#streamOf(topic).append(id, bytes, deadlineMs);
+    } finally {
+      this.#waitingBytes -= data.length;
+    }
+  }
+
+  resume(topic: string, since?: string): Promise<void> {
+    return this.#streamOf(topic).resume(since);
+  }
+
+  replay(topic: string, since?: string): Resumed {
+    return readAcrossGaps(this.#streamOf(topic).log, since);
+  }
+
+  has(topic: string, id: string): boolean {
+    return this.#streamOf(topic).log?.has(id) === true;
+  }
+
+  erase(topic: string): Promise<void> {
+    return this.append(topic, createErasure(this.#settings.random));
+  }
+
+  async stop(): Promise<void> {
+    this.#cancelTick();
+    await this.disconnect();
+    for (const stream of this.streams.values()) stream.failPushes();
+  }
+
+  #tick(): void {
+    const nowMs = this.#context.nowMs();
+    this.#context.retention.expire(nowMs);
+
+    for (const [name, stream] of this.streams) {
+      stream.tick(nowMs);
+      if (!stream.isUsed) this.streams.delete(name);
+    }
+  }
+
+  #streamOf(topic: string): StreamCopy {
+    const name = this.#settings.nameOf(topic);
+    const known = this.streams.get(name);
+    if (known !== undefined) return known;
+
+    const created = new StreamCopy(topic, name, this.#context);
+    this.streams.set(name, created);
+    return created;
+  }
+}

@@ -1,0 +1,153 @@
+import type { EndpointCore } from "../endpoint/endpoint.js";
+import { SimurghError, stackOf } from "../shared/errors.js";
+import type { HttpAnswer } from "../shared/http-answer.js";
+import { pathOf } from "../shared/request-path.js";
+import { type Handshake, header, queryOf } from "../sockets/connect-request.js";
+import { readBody } from "../transports/long-poll/post-body.js";
+import { broadcast } from "./broadcast.js";
+import type { Route } from "./call.js";
+import { type ApiAction, allActions, type Caller } from "./caller.js";
+import { ApiFailure, forbidden, notFound, tooLarge, unauthorized } from "./failure.js";
+import { type ApiKey, keyFinder } from "./keys.js";
+import { listNodes, readHistory, readPresence } from "./reads.js";
+import { Repeats } from "./repeats.js";
+import { callAction, readState } from "./rooms.js";
+import { disconnect, revoke } from "./sign-out.js";
+import { operatorRoutes } from "./stored-rooms.js";
+import type { UserFinder } from "./users.js";
+
+export interface ApiRequest extends Pick<Handshake, "method" | "target" | "headers"> {
+  readonly body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+}
+
+const routes: Readonly<Record<ApiAction, Route>> = {
+  broadcast: { method: "POST", handle: broadcast },
+  disconnect: { method: "POST", handle: disconnect },
+  revoke: { method: "POST", handle: revoke },
+  presence: { method: "GET", handle: readPresence },
+  history: { method: "GET", handle: readHistory },
+  nodes: { method: "GET", handle: listNodes },
+  call: { method: "POST", handle: callAction },
+  state: { method: "GET", handle: readState },
+  ...operatorRoutes,
+};
+
+const BODY_BYTES_MAX = 1_000_000;
+
+/**
+ * The HTTP API for programs in any language, below the path `base`. docs/http-api.md describes it. The returned function never
+ * rejects. Throws `endpoint_config_invalid` for invalid keys.
+ */
+export function httpApi(
+  core: EndpointCore,
+  base: string,
+  keys: readonly (string | ApiKey)[],
+  findUser?: UserFinder,
+): (request: ApiRequest) => Promise<HttpAnswer> {
+  const findServer = keyFinder(keys);
+  const repeats = new Repeats(core.pubsub);
+
+  async function findCaller(request: ApiRequest): Promise<Caller | undefined> {
+    const bearer = header(request, "authorization")?.replace(/^Bearer +/i, "");
+    const apikey = header(request, "apikey");
+    const secret = bearer || apikey;
+    if (!secret) return undefined;
+
+    // Clients of Supabase send the key of their project as `apikey`, beside the token of the user. Where users are known, the key
+    // must not replace that token.
+    const server = findServer(secret);
+    if (findUser !== undefined) return server ?? findUser(secret);
+    return server ?? findServer(apikey ?? "");
+  }
+
+  async function answer(request: ApiRequest): Promise<HttpAnswer> {
+    const caller = await findCaller(request);
+    if (caller === undefined) {
+      core.logger.warn("http api refused a request", { reason: refusalOf(request), keys: keys.length });
+      throw unauthorized();
+    }
+
+    const path = pathOf(request.target).slice(base.length);
+    const bytesMax = bodyBytesMaxOf(path, caller);
+    const body = await readBody(request.body, bytesMax);
+    if (caller.kind === "user") caller.limiter.chargeRequest(body?.length ?? bytesMax);
+    if (body === undefined) throw tooLarge(`a body has at most ${bytesMax} bytes`);
+
+    const [name = "", ...segments] = splitPath(path).map(decodeUrlPart);
+    const { handle } = findRoute(name, request.method, caller);
+    if (!core.serving) throw new ApiFailure(503, "not_ready", "the node is starting or has stopped");
+
+    const { headers } = request;
+    try {
+      return await handle({
+        core,
+        repeats,
+        caller,
+        body,
+        path,
+        segments,
+        headers,
+        query: readQuery(request),
+      });
+    } catch (cause) {
+      // The endpoint has refused what the request contains.
+      throw cause instanceof SimurghError ? new ApiFailure(400, cause.code, cause.message) : cause;
+    }
+  }
+
+  return (request) =>
+    answer(request).catch((cause: unknown) => {
+      if (cause instanceof ApiFailure) return cause.answer;
+
+      core.logger.error("http api crashed", { path: pathOf(request.target), error: stackOf(cause) });
+      return new ApiFailure(500, "failed", "the server has a fault").answer;
+    });
+}
+
+/** Only for the log. The response is the same for all reasons. */
+function refusalOf(request: ApiRequest): string {
+  const authorization = header(request, "authorization");
+
+  if (!authorization && !header(request, "apikey")) return "no Authorization header";
+  if (/^(?!Bearer )\S+ /i.test(authorization ?? "")) return "the scheme is not Bearer";
+  return "unknown key or invalid token";
+}
+
+/** The name of the action, and the segments after it. */
+function splitPath(path: string): string[] {
+  const segments = path.split("/").filter(Boolean);
+  const name = segments.splice(0, segments[0] === "rooms" ? 2 : 1).join("/");
+  return [name, ...segments];
+}
+
+function bodyBytesMaxOf(path: string, caller: Caller): number {
+  const [name] = splitPath(path);
+  const action = caller.kind === "server" ? caller.actions.find((allowed) => allowed === name) : undefined;
+  return (action && routes[action].bodyBytesMax) ?? BODY_BYTES_MAX;
+}
+
+/** Throws an `ApiFailure` if there is no such route, or the caller may not use it. */
+function findRoute(name: string, method: string, caller: Caller): Route {
+  const action = allActions.find((known) => known === name);
+  if (action === undefined) throw notFound();
+
+  const route = routes[action];
+  if (method !== route.method) throw new ApiFailure(405, "wrong_method", `${name} takes ${route.method}`);
+  if (!caller.actions.includes(action)) throw forbidden(action);
+  return route;
+}
+
+/** Throws an `ApiFailure` for bytes that are not UTF-8. `URLSearchParams` would replace them, and so name another topic. */
+function readQuery(request: ApiRequest): URLSearchParams {
+  for (const [escapes] of request.target.matchAll(/(?:%[0-9a-f]{2})+/gi)) decodeUrlPart(escapes);
+
+  return queryOf(request);
+}
+
+function decodeUrlPart(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    throw new ApiFailure(400, "invalid_path", "the path or the query is not URL-encoded UTF-8");
+  }
+}

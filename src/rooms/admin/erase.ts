@@ -1,0 +1,106 @@
+import { pause } from "../../shared/pause.js";
+import { lastTasksName } from "../jobs/last-task-names.js";
+import { isLastRecord } from "../lives.js";
+import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
+import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../storage/ended-rooms.js";
+import { StoredRoom } from "../storage/stored-room.js";
+import type { RoomStore } from "../store.js";
+import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
+import { invalidInput } from "./input-checks.js";
+import {
+  commitAsOperator,
+  firstRecord,
+  type NextHead,
+  replaceAsOperator,
+  type StoredRecord,
+} from "./operator-commit.js";
+import { findNames, lastTaskNames } from "./room-names.js";
+
+/** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
+const STRAGGLERS_MS = 2_000;
+
+/**
+ * The record is replaced by an empty one, which the nodes remove later. Without a record, they would take the room for lost, and begin
+ * it anew for its clients.
+ */
+export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadRoom: boolean }> {
+  const { store, clock, ids, nodes } = host;
+  if (store.list === undefined) throw lacksMethod("list");
+  if (store.eraseLog === undefined) throw lacksMethod("eraseLog");
+  const nowMs = await nowMsOf(host);
+
+  const { base, record } = await replaceAsOperator(host, topic, async (base, next) => {
+    if (base === undefined) return undefined;
+
+    const mayHaveClients = base.status === "open" || isLastRecord({ ...base, format: ROOM_FORMAT });
+    if (mayHaveClients) await markEnded(store, topic, base.epoch, nowMs, ids);
+    return emptyRecord(next, nowMs);
+  });
+  await eraseBesideRecord(host, topic, record?.version);
+
+  // A node may be about to store these. An empty record in their place prevents that.
+  const coming = base?.jobs.flatMap(({ key, last }) => (last ? [lastTasksName(topic, key)] : [])) ?? [];
+  for (const name of new Set([...coming, ...(await lastTaskNames(store, topic))])) {
+    const emptied = await replaceAsOperator(host, name, async (_, next) => emptyRecord(next, nowMs));
+    await eraseBesideRecord(host, name, emptied.record?.version);
+  }
+
+  for (const key of await findNames(store, ENDED_PREFIX, (name) => topicOfEnded(name) === topic))
+    await eraseLastState(store, key, ids);
+
+  if (base !== undefined && record !== undefined && mayHaveStragglers(store, base, nowMs)) {
+    await pause(clock, STRAGGLERS_MS);
+    // A commit that has lost against the empty record has the same version.
+    await eraseBesideRecord(host, topic, record.version + 1);
+  }
+  await nodes.eraseHistory(topic);
+
+  // Only now, because a topic can end with this character.
+  if (base === undefined && topic.endsWith("*"))
+    throw invalidInput(
+      "erase takes one topic, not a pattern: list the rooms and erase each, or select idle rooms",
+    );
+
+  return { hadRoom: base?.status === "open" };
+}
+
+/**
+ * Erases a room only if its record still has this tag. The rest of the topic stays, as after an end by `idleMs`: its history, and the
+ * last tasks of earlier rooms, may be in use.
+ */
+export async function eraseIfUnchanged(
+  host: AdminHost,
+  topic: string,
+  tag: string,
+  nowMs: number,
+): Promise<boolean> {
+  const { record } = await commitAsOperator(host, topic, async (base, next) =>
+    base?.tag === tag ? emptyRecord(next, nowMs) : undefined,
+  );
+  if (record === undefined) return false;
+
+  await eraseBesideRecord(host, topic, record.version);
+  return true;
+}
+
+function mayHaveStragglers(
+  store: RoomStore,
+  { outbox, committedAtMs }: StoredRecord,
+  nowMs: number,
+): boolean {
+  const isInProcess = store.heapBytes !== undefined;
+  return !isInProcess && (outbox.length > 0 || nowMs - committedAtMs < STRAGGLERS_MS);
+}
+
+function emptyRecord(next: NextHead, nowMs: number): RoomRecord {
+  return { ...firstRecord(next, nowMs), status: "ended", expiresAtMs: nowMs + LOG_MS };
+}
+
+async function eraseBesideRecord(
+  host: AdminHost,
+  room: string,
+  beforeVersion = Number.MAX_SAFE_INTEGER,
+): Promise<void> {
+  await host.store.eraseLog?.(room, beforeVersion);
+  await new StoredRoom(host.store, room, host).removeSnapshots(undefined);
+}

@@ -1,0 +1,126 @@
+import { matches } from "../../channels/routes.js";
+import { plainMessageOf, SimurghError } from "../../shared/errors.js";
+import { isLastRecord } from "../lives.js";
+import { ROOM_FORMAT, silentCommit } from "../record.js";
+import { DamagedRoom } from "../storage/damaged-room.js";
+import { markEnded } from "../storage/ended-rooms.js";
+import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { StoredRoom } from "../storage/stored-room.js";
+import { type AdminHost, nowMsOf } from "./admin-host.js";
+import { type ImportedRoom, parseLine } from "./export-format.js";
+import { requirePattern } from "./input-checks.js";
+import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
+import { ROOMS_AT_ONCE } from "./room-pages.js";
+import { linesOf, textOf } from "./saved-text.js";
+import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-types.js";
+
+/** A result names this many failed lines, and as many skipped rooms. */
+const NAMED_MAX = 100;
+
+/**
+ * One run of an import. Each room begins a new life. An export has no log, so a push that a client repeats could not be recognised: it
+ * must fail, as after any loss of its room.
+ */
+export class Import {
+  readonly #host: AdminHost;
+  readonly #options: ImportOptions;
+  readonly #pattern: string;
+  readonly #counts = { imported: 0, skipped: 0, failed: 0 };
+  readonly #failures: { line: number; reason: string }[] = [];
+  readonly #skippedTopics: string[] = [];
+  /** The rooms that are written next, by name. */
+  readonly #batch = new Map<string, { readonly line: number; readonly room: ImportedRoom }>();
+
+  constructor(host: AdminHost, options: ImportOptions) {
+    this.#host = host;
+    this.#options = options;
+    this.#pattern = requirePattern(options.pattern ?? "*");
+  }
+
+  async run(input: ImportInput): Promise<ImportResult> {
+    const { clock, pacer } = this.#host;
+    const offsetMs = (await nowMsOf(this.#host)) - clock.monotonic();
+    const nowMs = (): number => Math.floor(offsetMs + clock.monotonic());
+    let line = 0;
+
+    for await (const bytes of linesOf(input)) {
+      line++;
+      const room = await pacer.run(() => this.#parse(line, bytes, nowMs()));
+      if (room === undefined || !matches(this.#pattern, room.topic)) continue;
+
+      // Two lines of one room keep their order.
+      if (this.#batch.size === ROOMS_AT_ONCE || this.#batch.has(room.name)) await this.#writeBatch(nowMs());
+      this.#batch.set(room.name, { line, room });
+    }
+
+    await this.#writeBatch(nowMs());
+    return this.#result;
+  }
+
+  get #result(): ImportResult {
+    return {
+      ...this.#counts,
+      skippedTopics: [...this.#skippedTopics],
+      failures: this.#failures.toSorted((a, b) => a.line - b.line),
+    };
+  }
+
+  #parse(line: number, bytes: Buffer, nowMs: number): ImportedRoom | undefined {
+    try {
+      const text = textOf(bytes);
+      return text === "" ? undefined : parseLine(text, nowMs);
+    } catch (cause) {
+      this.#fail(line, cause);
+      return undefined;
+    }
+  }
+
+  /** Throws unless only this line is at fault. */
+  #fail(line: number, cause: unknown): void {
+    const isInvalid = cause instanceof SimurghError && cause.code === "room_input_invalid";
+    if (!isInvalid && !(cause instanceof DamagedRoom)) throw cause;
+
+    this.#counts.failed++;
+    if (this.#failures.length < NAMED_MAX) this.#failures.push({ line, reason: plainMessageOf(cause) });
+  }
+
+  async #writeBatch(nowMs: number): Promise<void> {
+    const writes = [...this.#batch.values()].map(({ line, room }) =>
+      this.#write(room, nowMs).catch((cause: unknown) => this.#fail(line, cause)),
+    );
+    this.#batch.clear();
+
+    await Promise.all(writes);
+    this.#options.onProgress?.(this.#result);
+  }
+
+  async #write({ topic, name, idleAfterMs, content }: ImportedRoom, nowMs: number): Promise<void> {
+    const host = this.#host;
+    const { replace = false } = this.#options;
+    const commit = replace ? replaceAsOperator : commitAsOperator;
+    const expiresAtMs = idleAfterMs === null ? null : nowMs + idleAfterMs;
+
+    const { record } = await commit(host, name, async (base, next) => {
+      if (base !== undefined && !replace) return undefined;
+
+      if (base !== undefined) await this.#keepRemains(name, base);
+      return { ...firstRecord(next, nowMs), ...content, expiresAtMs };
+    });
+
+    this.#counts[record === undefined ? "skipped" : "imported"]++;
+    if (record === undefined && this.#skippedTopics.length < NAMED_MAX) this.#skippedTopics.push(topic);
+    if (replace) await new StoredRoom(host.store, name, host).removeSnapshots(undefined);
+  }
+
+  /** Does what a node does before it replaces the record of an ended room. */
+  async #keepRemains(topic: string, base: StoredRecord): Promise<void> {
+    const { store, ids } = this.#host;
+    if (base.format !== ROOM_FORMAT) return;
+
+    if (isLastRecord(base)) await markEnded(store, topic, base.epoch, base.committedAtMs, ids);
+    for (const { name, record } of lastTaskRoomsOf(topic, base, ids)) {
+      if (record !== undefined)
+        await new StoredRoom(store, name, this.#host).write(undefined, record, silentCommit(record));
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import { plainMessageOf } from "../../shared/errors.js";
+import type { RoomRecord } from "../record.js";
+import { DamagedRoom } from "../storage/damaged-room.js";
+import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { StoredRoom } from "../storage/stored-room.js";
+import type { AdminHost } from "./admin-host.js";
+import { requirePattern, requireWhole } from "./input-checks.js";
+import { matchingNames, PAGE_MAX } from "./room-names.js";
+import type { RoomPage, RoomPageOptions } from "./stored-rooms-types.js";
+
+const PAGE = 100;
+
+/** Rooms that are read or written at the same time. Each can take megabytes of memory. */
+export const ROOMS_AT_ONCE = 20;
+
+/** A page stays short if the store needs longer to find enough matching rooms. */
+const SEARCH_MS = 1_000;
+
+const UNNAMED =
+  "a room has no readable topic: its file is damaged, or Simurgh 0.3.0 has stored only a hash, until the room's next change";
+
+/** An open room, or one of last tasks. */
+export interface FoundRoom {
+  readonly name: string;
+  readonly record: RoomRecord;
+}
+
+/** The room of a name if it is open, and the last tasks in its record that no node has moved to a room of their own yet. */
+export async function readRooms(host: AdminHost, name: string): Promise<FoundRoom[]> {
+  const { record } = await new StoredRoom(host.store, name, host).read();
+  if (record === undefined) return [];
+
+  const found = record.status === "open" ? [{ name, record }] : [];
+  for (const last of lastTaskRoomsOf(name, record, host.ids)) {
+    const [tag] = await host.store.tags([last.name]);
+    if (tag === undefined && last.record !== undefined) found.push({ name: last.name, record: last.record });
+  }
+  return found;
+}
+
+/** A page has what `describe` makes of each room. */
+export async function readPage<Room>(
+  host: AdminHost,
+  pattern: string,
+  { cursor: start, limit = PAGE }: RoomPageOptions,
+  describe: (found: FoundRoom) => Room,
+): Promise<RoomPage<Room>> {
+  requirePattern(pattern);
+  requireWhole("limit", limit, 1, PAGE_MAX);
+
+  const { store, clock, pacer } = host;
+  const untilMs = clock.monotonic() + SEARCH_MS;
+  const rooms: Room[] = [];
+  const unreadable: string[] = [];
+  let cursor = start;
+
+  const readOrNote = (name: string): Promise<FoundRoom[]> =>
+    readRooms(host, name).catch((cause: unknown) => {
+      if (!(cause instanceof DamagedRoom)) throw cause;
+
+      unreadable.push(plainMessageOf(cause));
+      return [];
+    });
+
+  do {
+    const page = await matchingNames(store, pattern, { cursor, limit: limit - rooms.length });
+    unreadable.push(...Array.from({ length: page.unnamed ?? 0 }, () => UNNAMED));
+
+    for (let at = 0; at < page.names.length; at += ROOMS_AT_ONCE) {
+      const found = await Promise.all(page.names.slice(at, at + ROOMS_AT_ONCE).map(readOrNote));
+      await pacer.forEach(found.flat(), (room) => rooms.push(describe(room)));
+    }
+    cursor = page.cursor;
+  } while (cursor !== undefined && rooms.length < limit && clock.monotonic() < untilMs);
+
+  return { rooms, cursor: cursor ?? null, unreadable };
+}

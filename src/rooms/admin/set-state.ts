@@ -1,0 +1,46 @@
+import { SimurghError } from "../../shared/errors.js";
+import { headOf, ROOM_FORMAT } from "../record.js";
+import { StoredRoom } from "../storage/stored-room.js";
+import { type AdminHost, nowMsOf } from "./admin-host.js";
+import { requireState, requireWhole } from "./input-checks.js";
+import { commitAsOperator } from "./operator-commit.js";
+import type { SetStateOptions } from "./stored-rooms-types.js";
+
+export async function setState(
+  host: AdminHost,
+  topic: string,
+  given: unknown,
+  { stateVersion, ifRevision }: SetStateOptions,
+): Promise<{ revision: number }> {
+  const state = requireState(given);
+  if (stateVersion !== undefined) requireWhole("stateVersion", stateVersion);
+  if (ifRevision !== undefined) requireWhole("ifRevision", ifRevision);
+
+  const nowMs = await nowMsOf(host);
+  const { record } = await commitAsOperator(host, topic, async (base, { version, tag }) => {
+    if (base?.status !== "open") return undefined;
+    if (ifRevision !== undefined && base.revision !== ifRevision)
+      throw new SimurghError("room_changed", `${topic} has revision ${base.revision} by now: read it again`);
+
+    // Nodes tell the age of an outbox by the time of its record.
+    const passedMs = base.outbox.length > 0 ? 0 : Math.max(nowMs - base.committedAtMs, 0);
+    return {
+      ...headOf({ ...base, format: ROOM_FORMAT }),
+      version,
+      tag,
+      state,
+      stateVersion: stateVersion ?? base.stateVersion,
+      revision: version,
+      committedAtMs: base.committedAtMs + passedMs,
+      expiresAtMs: base.expiresAtMs === null ? null : base.expiresAtMs + passedMs,
+    };
+  });
+  if (record === undefined) throw roomNotFound(topic);
+
+  await new StoredRoom(host.store, topic, host).removeSnapshots(undefined);
+  return { revision: record.revision };
+}
+
+export function roomNotFound(topic: string): SimurghError {
+  return new SimurghError("room_not_found", `the room ${topic} has not begun, or has ended`);
+}

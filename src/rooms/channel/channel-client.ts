@@ -1,0 +1,100 @@
+import type { AttachedChannel } from "../../channels/attachment.js";
+import { encodeExactPush } from "../../channels/delivery/serializer.js";
+import { closeCodes } from "../../channels/protocol/close-codes.js";
+import {
+  REMOVED_CLOSE,
+  ROOM_ENDED_CLOSE,
+  roomEvents,
+  VIEW_CRASHED_CLOSE,
+} from "../../channels/protocol/room.js";
+import { stop } from "../../shared/result.js";
+import type { Client, Dismissal } from "../clients/clients.js";
+
+/** A joined channel, as its room sees it. */
+export class ChannelClient implements Client {
+  readonly member: string | undefined;
+  takesDiffs = false;
+  /** The channel's calls count only in the room with this epoch. */
+  epoch: string;
+  readonly #channel: AttachedChannel;
+  readonly #hasNewerPeer: () => boolean;
+
+  constructor(
+    channel: AttachedChannel,
+    member: string | undefined,
+    epoch: string,
+    hasNewerPeer: () => boolean,
+  ) {
+    this.member = member;
+    this.#channel = channel;
+    this.epoch = epoch;
+    this.#hasNewerPeer = hasNewerPeer;
+  }
+
+  get assigns(): object {
+    return this.#channel.context.assigns;
+  }
+
+  get isBehind(): boolean {
+    return this.#channel.writer.isBehind;
+  }
+
+  send(event: string, payload: object): void {
+    if (this.#channel.alive) sendRoomEvent(this.#channel, event, payload);
+  }
+
+  /** Through the mailbox, because the pushes that run or wait are meant for the room before. */
+  changeEpoch(epoch: string, isNewLife: boolean): void {
+    // Only `simurgh/client` holds pushes back while it is joined.
+    if (isNewLife && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});
+
+    this.#channel.post(() => {
+      this.epoch = epoch;
+    });
+  }
+
+  crash(cause: unknown): void {
+    this.#channel.post(() => {
+      throw cause;
+    });
+  }
+
+  refuse(cause: unknown): void {
+    this.#channel.closeAfterCallbacks(VIEW_CRASHED_CLOSE, { kind: "crashed", error: cause });
+  }
+
+  dismiss(reason: Dismissal): void {
+    // `simurgh/client` must get no reply without its state. It moves at once, and retries its pushes on a newer node.
+    const lacksState = reason === "outdated" || reason === "ended by newer code";
+    const movesAtOnce = lacksState && this.#channel.session.clientName !== undefined && this.#hasNewerPeer();
+
+    if (movesAtOnce) moveToAnotherNode(this.#channel);
+    else if (reason === "ended" || reason === "ended by newer code")
+      this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
+    else if (reason === "removed") this.#channel.closeAfterCallbacks(REMOVED_CLOSE);
+    else if (reason === "lost") this.#channel.post(() => stop("room changed"));
+    else this.#move();
+  }
+
+  #move(): void {
+    this.#channel.post(() => {
+      if (!this.#hasNewerPeer()) return stop("room needs a newer release");
+
+      moveToAnotherNode(this.#channel);
+      return undefined;
+    });
+  }
+}
+
+/** `simurgh/client` must have the server's state, also where a text ends inside an emoji. Clients in other languages would fail on that. */
+export function sendRoomEvent(channel: AttachedChannel, event: string, payload: object): void {
+  const { writer, session } = channel;
+
+  if (session.clientName === undefined) writer.push(channel, event, payload);
+  else writer.send(encodeExactPush(channel, event, payload));
+}
+
+/** As in a drain: the client connects again, and the load balancer chooses its node. */
+export function moveToAnotherNode({ session }: AttachedChannel): void {
+  session.close(closeCodes.draining, "room needs a newer release");
+}

@@ -1,0 +1,285 @@
+import { ActionRunner } from "../../channels/action-runner.js";
+import type { AttachedChannel, ChannelAttachment } from "../../channels/attachment.js";
+import type { Payload } from "../../channels/delivery/broadcast.js";
+import { Refusal } from "../../channels/delivery/refusal.js";
+import { HistoryAccess } from "../../channels/history-access.js";
+import type { Message } from "../../channels/protocol/message.js";
+import { OPTIMISTIC_SUFFIX, roomEvents } from "../../channels/protocol/room.js";
+import { OK, Reply, stop } from "../../shared/result.js";
+import { failures } from "../failures.js";
+import { isAlive } from "../lives.js";
+import type { ActionRequest, EncodedAction, NodeRooms } from "../node-rooms.js";
+import { idOfPushedCall } from "../operations.js";
+import { ChannelClient } from "./channel-client.js";
+import { PushGatherer } from "./push-gatherer.js";
+import { RoomEntry } from "./room-entry.js";
+import { WaitingPushes } from "./waiting-pushes.js";
+
+/**
+ * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Clients of 0.4 retry
+ * those only then.
+ */
+const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
+
+/** A push with an id, which its client may also have sent to another node. */
+interface Repeatable {
+  readonly id: string;
+  readonly arrivedAtMs: number;
+  readonly isRepetition: boolean;
+}
+
+/** An action that a client has pushed, until its reply. */
+interface PushedAction {
+  readonly push: Repeatable | undefined;
+  readonly action: EncodedAction;
+  readonly resolve: (reply: Reply) => void;
+}
+
+/** Connects a channel with state to its room. */
+export class ChannelRoom extends ActionRunner implements ChannelAttachment {
+  readonly #rooms: NodeRooms;
+  readonly #waiting: WaitingPushes;
+  readonly #gatherer: PushGatherer | undefined;
+  readonly #entry: RoomEntry;
+  readonly #createdAtMs: number;
+  /** When the push arrived that is being handled. */
+  #arrivedAtMs = 0;
+  #client: ChannelClient | undefined = undefined;
+  /** Defined while `callInOrder` collects actions. */
+  #collected: PushedAction[] | undefined = undefined;
+
+  constructor(rooms: NodeRooms) {
+    super();
+    this.#rooms = rooms;
+    this.#waiting = new WaitingPushes(rooms.memory);
+    this.#gatherer = rooms.hasCostlyCommits
+      ? new PushGatherer(rooms.context.clock, this.#waiting)
+      : undefined;
+    this.#entry = new RoomEntry(rooms);
+    this.#createdAtMs = rooms.staleCalls.now();
+  }
+
+  takeParams(_channel: AttachedChannel, params: Payload): Payload {
+    return this.#entry.takeParams(params);
+  }
+
+  prepareJoin(channel: AttachedChannel): Promise<Reply | undefined> {
+    if (channel.session.clientName !== undefined) channel.writer.push(channel, roomEvents.joining, {});
+
+    return this.#entry.prepare(channel);
+  }
+
+  onJoined(channel: AttachedChannel): void {
+    const { room, epoch } = this.#entry;
+    const member = this.#entry.memberOf(channel);
+
+    if (room === undefined || channel.session.ended) {
+      // The join has not waited for `enter`, which might have refused it. So the client's pushes must not run.
+      if (member !== undefined) channel.end({ kind: "stopped", reason: "not a member" });
+      return;
+    }
+
+    const { record } = room.clients;
+    if (record === undefined || !isAlive(record, epoch ?? record.epoch)) {
+      // The room has ended or changed since the join has read it. The client joins again.
+      channel.post(() => stop("room changed"));
+      return;
+    }
+
+    channel.session.watchLag();
+    this.#client = new ChannelClient(channel, member, record.epoch, () => this.#rooms.hasNewerPeer(room));
+    // If the history has lost messages, the client may get a broadcast twice.
+    room.clients.add(this.#client, channel.attachment(HistoryAccess)?.hasGap === true);
+  }
+
+  consume(channel: AttachedChannel, { event, ref }: Message): boolean {
+    if (event !== roomEvents.wantDiffs || this.#client === undefined) return false;
+
+    this.#client.takesDiffs = true;
+    if (ref !== null) channel.writer.reply(channel, ref, OK);
+    return true;
+  }
+
+  holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
+    if (!this.#waiting.add(push, frame, this.#rooms.staleCalls.now())) return failures.busy;
+
+    this.#gatherer?.arrived();
+    return undefined;
+  }
+
+  gatherPushes(): Promise<void> | undefined {
+    return this.#gatherer?.pause();
+  }
+
+  releasePush(push: Message): void {
+    this.#arrivedAtMs = this.#waiting.delete(push) ?? this.#arrivedAtMs;
+  }
+
+  releasePushes(): void {
+    this.#waiting.clear();
+  }
+
+  callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
+    const collected = this.#collected;
+    // Before the request, whose id may depend on the whole payload.
+    const refusal = collected && this.#rooms.clientLimits.admitPayload(payload);
+    if (refusal !== undefined) return Promise.resolve(refusal);
+
+    const request = this.#requestOf(channel, name, payload);
+    const reply =
+      collected === undefined
+        ? this.#callAlone(channel, request)
+        : this.#collect(channel, request, collected);
+
+    this.#reportWhenCounted(channel, request, reply);
+    return reply;
+  }
+
+  callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined> {
+    const collected: PushedAction[] = [];
+
+    this.#collected = collected;
+    callActions();
+    this.#collected = undefined;
+
+    return this.#sendInGroups(channel, collected);
+  }
+
+  onEnd(): void {
+    if (this.#client !== undefined) this.#entry.room?.clients.remove(this.#client);
+    this.#entry.close();
+  }
+
+  /** The new state precedes the reply. Without this event, the client would apply its optimistic change to a state that has it already. */
+  #reportWhenCounted(channel: AttachedChannel, { id }: ActionRequest, reply: Promise<Reply>): void {
+    const { room } = this.#entry;
+    const pushId = channel.call?.pushId;
+    const isOptimistic = channel.session.clientName !== undefined && pushId?.endsWith(OPTIMISTIC_SUFFIX);
+    if (!isOptimistic || id === undefined || room === undefined) return;
+
+    const unwatch = room.clients.watch(id, () => this.#client?.send(roomEvents.counted, { id: pushId }));
+    void reply.then(unwatch, unwatch);
+  }
+
+  #collect(channel: AttachedChannel, request: ActionRequest, collected: PushedAction[]): Promise<Reply> {
+    const action = this.#admitAction(channel) ?? this.#rooms.encode(request);
+    if (action instanceof Reply) return Promise.resolve(action);
+    return new Promise((resolve) => collected.push({ push: this.#runningPush(channel), action, resolve }));
+  }
+
+  async #callAlone(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
+    const push = this.#runningPush(channel);
+    const reply = this.#refuseIfStale(channel, push) ? failures.timeout : await this.#send(channel, request);
+
+    if (reply === failures.timeout) channel.awaitRetry(push?.id);
+    return reply;
+  }
+
+  async #send(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
+    const refusal =
+      this.#admitAction(channel) ??
+      (this.#client === undefined ? await this.#entry.admitCall(channel) : undefined);
+    if (refusal !== undefined) return refusal;
+
+    // The join may have found out meanwhile that the client goes on in another room.
+    const reply = await this.#rooms.call(channel.topic, { ...request, epoch: this.#epoch });
+    return this.#forClient(channel, reply);
+  }
+
+  #admitAction({ session, topic }: AttachedChannel): Reply | undefined {
+    const { clientLimits } = this.#rooms;
+    return clientLimits.admitAction(session) ?? clientLimits.admitToRoom(session, topic);
+  }
+
+  #runningPush({ call }: AttachedChannel): Repeatable | undefined {
+    return call?.pushId === undefined
+      ? undefined
+      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
+  }
+
+  /** Returns true if the push must not run. After a freeze of the node, it also ends the channel. */
+  #refuseIfStale(channel: AttachedChannel, push: Repeatable | undefined): boolean {
+    const { staleCalls } = this.#rooms;
+    if (push === undefined) return false;
+    if (!staleCalls.mayPredateFreeze(this.#createdAtMs))
+      return staleCalls.isTooOld(push.arrivedAtMs, push.isRepetition, channel.alive);
+
+    // Old pushes may still be on their way. After a new join, their join_ref is outdated.
+    channel.end({ kind: "stopped", reason: "node was frozen" });
+    return true;
+  }
+
+  get #epoch(): string | undefined {
+    return (this.#client ?? this.#entry).epoch;
+  }
+
+  /** Counts a reply for the client's limit, and brings the client up to date first. */
+  #forClient(channel: AttachedChannel, reply: Reply): Reply {
+    this.#rooms.clientLimits.countReply(channel.session, reply);
+    if (this.#client !== undefined) this.#entry.room?.clients.catchUpWith(this.#client);
+
+    return withResponse(channel, reply);
+  }
+
+  /** Only one group is under way at a time, because a message between nodes can be lost while the next one arrives. */
+  async #sendInGroups(channel: AttachedChannel, unanswered: PushedAction[]): Promise<Reply | undefined> {
+    const count = unanswered.length;
+    const beganAtMs = this.#rooms.context.clock.monotonic();
+    // Set from the first `store unavailable` on.
+    let laterReply: Reply | undefined;
+
+    while (unanswered.length > 0 && laterReply === undefined) {
+      const actions = unanswered.map(({ action }) => action);
+      const oldest = unanswered.find(({ push }) => push !== undefined)?.push;
+      const replies = this.#refuseIfStale(channel, oldest)
+        ? [failures.timeout]
+        : this.#rooms.callGroup(channel.topic, actions);
+
+      for (const replied of replies) {
+        const reply = await replied;
+        const isUnavailable = reply === failures.timeout;
+        const answered = unanswered.shift();
+
+        answered?.resolve(isUnavailable ? (laterReply ?? reply) : this.#forClient(channel, reply));
+        if (!isUnavailable) continue;
+
+        channel.awaitRetry(answered?.push?.id);
+        laterReply = channel.session.clientName === undefined ? reply : UNAVAILABLE_IN_ORDER;
+      }
+    }
+
+    if (laterReply === undefined) this.#gatherer?.answered(count, beganAtMs);
+    else for (const { resolve } of unanswered) resolve(laterReply);
+    return laterReply;
+  }
+
+  #requestOf(channel: AttachedChannel, name: string, payload: unknown): ActionRequest {
+    // `join` comes before the enter, and `terminate` may come after the leave.
+    const isInRoom = channel.call !== undefined || (this.#client !== undefined && channel.alive);
+
+    return {
+      id: this.#idOf(channel, name),
+      name,
+      payload,
+      assigns: channel.context.assigns,
+      epoch: this.#epoch,
+      member: isInRoom ? this.#entry.memberOf(channel) : undefined,
+    };
+  }
+
+  /** A handler that runs again for a repeated push gives its calls the same ids. */
+  #idOf({ call, pushKey }: AttachedChannel, name: string): string | undefined {
+    if (call === undefined || pushKey === undefined) return undefined;
+
+    call.actions ??= [];
+    const earlierCalls = call.actions.filter((called) => called === name).length;
+    call.actions.push(name);
+    return idOfPushedCall(pushKey, name, earlierCalls);
+  }
+}
+
+/** Phoenix clients expect a response in each reply. */
+function withResponse({ session }: AttachedChannel, reply: Reply): Reply {
+  const lacksResponse = reply.status === "ok" && reply.response === undefined;
+  return lacksResponse && session.clientName === undefined ? OK : reply;
+}

@@ -1,0 +1,62 @@
+/**
+ * A payload is parsed, run and stored in steps that cannot pause. Their time depends less on its bytes than on its objects, and on their
+ * shapes: V8 makes a hidden class for each new sequence of keys.
+ */
+
+import { bytesOf } from "../../channels/delivery/payload.js";
+import { isPart } from "../state/plain-json.js";
+
+/** For objects, lists and keys together. If objects have the same keys in the same order, those keys count once. */
+export const PAYLOAD_PIECES_MAX = 30_000;
+
+/** A node in a trie of the sequences of keys. Most have one child, for which a map would take ten times the memory. */
+interface Shape {
+  readonly key: string;
+  firstChild: Shape | undefined;
+  otherChildren: Map<string, Shape> | undefined;
+}
+
+function shapeOf(key: string): Shape {
+  return { key, firstChild: undefined, otherChildren: undefined };
+}
+
+/** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
+export function hasTooManyPieces(payload: unknown): boolean {
+  if (!isPart(payload) || bytesOf(payload) !== undefined) return false;
+
+  const parts = [payload];
+  const emptyShape = shapeOf("");
+  let keyCount = 0;
+
+  for (const part of parts) {
+    const keys = Array.isArray(part) ? [] : Object.keys(part);
+    if (keys.length > PAYLOAD_PIECES_MAX) return true;
+    keyCount += addShape(emptyShape, keys);
+
+    // `Object.values` would sort the keys of a large object again.
+    for (const value of Array.isArray(part) ? part : keys.map((key) => Reflect.get(part, key))) {
+      if (isPart(value)) parts.push(value);
+      if (parts.length + keyCount > PAYLOAD_PIECES_MAX) return true;
+    }
+  }
+  return false;
+}
+
+/** Returns the number of nodes that it has added to the trie. */
+function addShape(emptyShape: Shape, keys: readonly string[]): number {
+  let shape = emptyShape;
+  let added = 0;
+
+  for (const key of keys) {
+    let next = shape.firstChild?.key === key ? shape.firstChild : shape.otherChildren?.get(key);
+    if (next === undefined) {
+      next = shapeOf(key);
+      added++;
+
+      if (shape.firstChild === undefined) shape.firstChild = next;
+      else shape.otherChildren = (shape.otherChildren ?? new Map()).set(key, next);
+    }
+    shape = next;
+  }
+  return added;
+}

@@ -1,0 +1,141 @@
+import { Broadcast } from "../../channels/delivery/broadcast.js";
+import { placeOf } from "../commit/history-id.js";
+import { isLastRecord } from "../lives.js";
+import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
+import type { RoomHost } from "../room-host.js";
+import type { Clients } from "./clients.js";
+import { type Audience, Output, type Step } from "./output.js";
+import type { KnownDiff } from "./snapshot.js";
+
+/** A step from one known record to a later one. */
+export interface Advance {
+  /** Undefined: the store has no record. */
+  readonly record: RoomRecord | undefined;
+  /** The commits that lead to it, the oldest first. */
+  readonly commits: readonly Commit[];
+  /** True: they do not follow the record before. The log has dropped some, or the store has lost what it had answered. */
+  readonly hasGap: boolean;
+  /** Set if the room of the record before has ended on the way. */
+  readonly missedEnd?: { readonly last?: RoomRecord } | undefined;
+  readonly diff?: KnownDiff | undefined;
+}
+
+/** Tells this node's clients of the commits of a room: first the broadcasts, then the state, then the replies. */
+export class Announcer implements Audience {
+  readonly #topic: string;
+  readonly #clients: Clients;
+  readonly #host: RoomHost;
+  readonly #output: Output;
+  /** The version of the newest record that was announced. */
+  #version = 0;
+
+  constructor(topic: string, clients: Clients, host: RoomHost) {
+    this.#topic = topic;
+    this.#clients = clients;
+    this.#host = host;
+    this.#output = new Output(host.context.clock, this);
+
+    host.pubsub.history?.gates.set(topic, this.#output);
+  }
+
+  get isIdle(): boolean {
+    return this.#output.isEmpty;
+  }
+
+  get hasClients(): boolean {
+    return this.#clients.size > 0;
+  }
+
+  get isFollowed(): boolean {
+    return this.#clients.isFollowed;
+  }
+
+  announce(advance: Advance, reply: () => void): void {
+    const { record, hasGap, diff } = advance;
+    const steps = hasGap ? this.#gapSteps(advance) : this.#broadcastSteps(advance);
+    steps.push(() => this.#showState(record, diff), reply);
+
+    this.#version = record?.version ?? 0;
+    this.#output.add(steps, this.#version);
+  }
+
+  /** Calls `done` when all that was announced so far is sent. */
+  whenSent(done: () => void): void {
+    this.#output.add([done], this.#version);
+  }
+
+  misordered(): void {
+    this.#reportGap("the history has not delivered a broadcast of the room in time");
+  }
+
+  repeated(): void {
+    const { record } = this.#clients;
+
+    this.#reportGap("the history has forgotten a broadcast of the room, and has delivered it again");
+    this.#showState(record, undefined);
+  }
+
+  close(): void {
+    this.#output.flush();
+    this.#host.pubsub.history?.gates.delete(this.#topic);
+  }
+
+  #gapSteps({ missedEnd }: Advance): Step[] {
+    const report = () =>
+      this.#reportGap("the store has lost data, or this node could not reach it for minutes");
+    return missedEnd === undefined ? [report] : [report, () => this.#showEnd(missedEnd.last)];
+  }
+
+  #broadcastSteps({ commits, missedEnd }: Advance): Step[] {
+    const steps: Step[] = [];
+
+    for (const commit of commits) {
+      for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
+      steps.push(() => this.#clients.reportCounted(commit));
+
+      const { removed } = commit;
+      if (removed !== undefined) steps.push(() => this.#clients.dismissMembers(removed));
+
+      if (commit.erasesRoom) steps.push(() => this.#showEnd(undefined));
+      // After the newest commit, `#showState` does this.
+      if (commit.endsRoom && commit !== commits.at(-1)) steps.push(() => this.#showEnd(missedEnd?.last));
+    }
+    return steps;
+  }
+
+  #stepsOf({ event, payload, historyId }: RoomBroadcast): Step[] {
+    const topic = this.#topic;
+    const { pubsub } = this.#host;
+    if (historyId === undefined) return [() => pubsub.dispatch(Broadcast.of(topic, event, payload))];
+
+    // During a deploy, this node may have no history for the topic. The engine then delivers the broadcast, without an id.
+    const place = pubsub.history?.has(topic) ? placeOf(historyId) : undefined;
+    return place === undefined ? [] : [place];
+  }
+
+  #reportGap(cause: string): void {
+    const { counters, logger } = this.#host.context;
+    this.#clients.reportGap();
+    if (!this.hasClients) return;
+
+    counters.losses_total++;
+    logger.warn("clients of a room have missed commits", { topic: this.#topic, cause });
+  }
+
+  #showState(record: RoomRecord | undefined, diff: KnownDiff | undefined): void {
+    const clients = this.#clients;
+
+    if (record !== undefined && isLastRecord(record)) this.#showEnd(record, diff);
+    else if (record?.status !== "open") clients.reportGap();
+    else if (record.stateVersion > clients.definition.stateVersion) clients.dismiss("outdated");
+    else clients.show(record, diff);
+  }
+
+  #showEnd(last: RoomRecord | undefined, diff?: KnownDiff): void {
+    const clients = this.#clients;
+    const isNewer = last !== undefined && last.stateVersion > clients.definition.stateVersion;
+
+    if (last !== undefined && !isNewer) clients.show(last, diff);
+    clients.dismiss(isNewer ? "ended by newer code" : "ended");
+  }
+}

@@ -1,0 +1,101 @@
+import { shared } from "../../channels/delivery/payload.js";
+import type { RoomDiffPayload, RoomStatePayload } from "../../channels/protocol/room.js";
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Json } from "../../shared/json.js";
+import { isMemberJob, visibleOf } from "../members/members.js";
+import type { RoomRecord } from "../record.js";
+import type { Viewer } from "../room-types.js";
+import type { Change } from "../state/changes.js";
+import { type CommonParts, diff } from "../state/diff.js";
+import { migratedStateOf } from "../state/state.js";
+import { isConstant } from "./view-json.js";
+import { Views } from "./views.js";
+
+/** The changes of a commit. They serve the clients that have the state before it, and no view. */
+export interface KnownDiff {
+  readonly from: Json | undefined;
+  readonly changes: readonly Change[];
+}
+
+interface SharedWork {
+  /** By the state that the clients see. */
+  readonly wholes: Map<Json, object>;
+  /** By the state that the clients see, then by the one that they had before. */
+  readonly changes: Map<Json, Map<Json, object | undefined>>;
+  readonly commonParts: CommonParts;
+}
+
+/** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
+export class Snapshot {
+  readonly record: RoomRecord;
+  readonly #definition: RoomDefinition;
+  readonly #knownDiff: KnownDiff | undefined;
+  #views: Views | undefined = undefined;
+  #viewers: ReadonlyMap<string, Viewer> | undefined = undefined;
+  #sharedWork: SharedWork | undefined = undefined;
+
+  constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
+    this.#definition = definition;
+    this.record = record;
+    this.#knownDiff = knownDiff;
+  }
+
+  #shared(): SharedWork {
+    this.#sharedWork ??= {
+      wholes: new Map(),
+      changes: new Map(),
+      commonParts: { has: isConstant, compared: new Map() },
+    };
+    return this.#sharedWork;
+  }
+
+  /** Throws what `migrate` throws. */
+  views(): Views {
+    this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
+    return this.#views;
+  }
+
+  /** Undefined if this state is not for the member. */
+  viewerOf(member: string): Viewer | undefined {
+    this.#viewers ??= viewersOf(this.record);
+    return this.#viewers.get(member);
+  }
+
+  whole(state: Json, recovered: boolean): object {
+    const { revision: version, epoch } = this.record;
+    const payload: RoomStatePayload = { state, version, epoch, recovered };
+    if (!this.#views?.isShared(state) || !recovered) return payload;
+
+    const whole = this.#shared().wholes.get(state) ?? shared(payload);
+    this.#shared().wholes.set(state, whole);
+    return whole;
+  }
+
+  /** Like `changes`, for one of several clients. */
+  sharedChanges(before: Json, after: Json): object | undefined {
+    if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonParts);
+
+    const byOldState = this.#shared().changes.get(after) ?? new Map<Json, object | undefined>();
+    this.#shared().changes.set(after, byOldState);
+
+    if (!byOldState.has(before)) {
+      const payload = this.changes(before, after);
+      byOldState.set(before, payload && shared(payload));
+    }
+    return byOldState.get(before);
+  }
+
+  /** Undefined if the states are equal. */
+  changes(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
+    const known = after === this.record.state ? this.#knownDiff : undefined;
+    const changes = known?.from === before ? known.changes : diff(before, after, common);
+    return changes.length === 0 ? undefined : { changes, version: this.record.revision };
+  }
+}
+
+function viewersOf({ jobs, lastMembers }: RoomRecord): Map<string, Viewer> {
+  const members = Object.freeze((lastMembers?.stayed ?? jobs).filter(isMemberJob).map(visibleOf));
+  const left = lastMembers?.left.filter(isMemberJob).map(visibleOf) ?? [];
+
+  return new Map([...left, ...members].map((member) => [member.id, { member, members }]));
+}

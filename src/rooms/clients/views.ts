@@ -1,0 +1,99 @@
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Json } from "../../shared/json.js";
+import { requireSync } from "../../shared/result.js";
+import type { Viewer } from "../room-types.js";
+import { isFailedCall, isTypeError } from "../state/state.js";
+import { BARE_STATES, hasInheritedName } from "./bare-state.js";
+import { isConstant, viewToJson } from "./view-json.js";
+
+/** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
+const ASSIGNS_LEVELS = 3;
+
+type View = NonNullable<RoomDefinition["view"]>;
+
+type Sight =
+  | { readonly kind: "untried"; readonly view: View }
+  | { readonly kind: "personal"; readonly view: View }
+  | { readonly kind: "common"; readonly result: Json };
+
+/** What the clients see of one frozen state. A view that reads only the state runs once for all of them. */
+export class Views {
+  readonly #state: Json;
+  #sight: Sight;
+
+  constructor(view: View | undefined, state: Json) {
+    this.#state = state;
+
+    if (view === undefined) this.#sight = { kind: "common", result: state };
+    else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
+  }
+
+  /** Throws what the view throws. */
+  of(assigns: object, viewer?: Viewer): Json {
+    if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns, viewer);
+
+    if (this.#sight.kind === "common") return this.#sight.result;
+
+    const { view } = this.#sight;
+    const runView = (state: Json): unknown => view(state, assigns, viewer);
+
+    // Otherwise a user named `constructor` would pass `name in state.admins`, and see what only those may see.
+    const hasSuchName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
+    return hasSuchName ? this.#runHidingNames(runView) : this.#run(runView);
+  }
+
+  /** Whether other clients may get the same result from `of`. */
+  isShared(result: Json): boolean {
+    return this.#sight.kind === "common" || isConstant(result);
+  }
+
+  /**
+   * `length` counts neither default nor rest parameters, so the view gets a proxy that notices every use. A view that uses the proxy, or
+   * throws, runs again with the real assigns: a proxy cannot be cloned, for example.
+   */
+  #tryOut(view: View, assigns: object, viewer: Viewer | undefined): Sight {
+    let wasRead = false;
+    // Each operation on a proxy looks up its trap. It finds none here, and goes on to the assigns.
+    const traps = new Proxy(
+      {},
+      {
+        get() {
+          wasRead = true;
+        },
+      },
+    );
+
+    try {
+      const result = this.#run((state) =>
+        view(state, new Proxy(assigns, traps), viewer && new Proxy<Viewer>(viewer, traps)),
+      );
+      return wasRead ? { kind: "personal", view } : { kind: "common", result };
+    } catch {
+      return { kind: "personal", view };
+    }
+  }
+
+  /** The view runs as plain JavaScript, unless it then fails or returns an inherited value: `hands[name] ?? []`. */
+  #run(view: (state: Json) => unknown): Json {
+    try {
+      return viewToJson(requireSync("view", view(this.#state)) ?? null, { refusesInherited: true });
+    } catch (cause) {
+      if (!isTypeError(cause)) throw cause;
+    }
+    return this.#runHidingNames(view);
+  }
+
+  #runHidingNames(view: (state: Json) => unknown): Json {
+    const runOn = (state: Json): Json => viewToJson(requireSync("view", view(state)) ?? null);
+
+    for (const bareStates of BARE_STATES) {
+      try {
+        return runOn(bareStates.of(this.#state));
+      } catch (cause) {
+        // The view may have called a method that this state lacks.
+        if (!isFailedCall(cause)) throw cause;
+      }
+    }
+    return runOn(this.#state);
+  }
+}

@@ -1,0 +1,21 @@
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import { runsInCommit } from "../jobs/due-work.js";
+import type { RoomRecord } from "../record.js";
+
+/** A guest leaves a due timer to the first cluster for this time. After that, its own clients would wait in vain. */
+const TIMER_WAIT_MS = 3_000;
+
+/** Meanwhile it reads the room this often, because it hears no commits of that cluster. */
+export const GUEST_LOOK_MS = 20;
+
+/** Whether a guest in the store must not write a room yet. No action may overtake a due timer, so the commit would fire it. */
+export function awaitsTimer(
+  record: RoomRecord | undefined,
+  definition: RoomDefinition,
+  nowMs: number,
+): boolean {
+  if (record?.status !== "open") return false;
+
+  const due = record.jobs.filter((job) => job.dueAtMs <= nowMs && runsInCommit(job, definition));
+  return due.length > 0 && due.every(({ dueAtMs }) => nowMs - dueAtMs < TIMER_WAIT_MS);
+}

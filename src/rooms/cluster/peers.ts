@@ -1,0 +1,425 @@
+import type { PubSub } from "../../channels/delivery/pubsub.js";
+import type { RoomDefinition, RoomRoute } from "../../channels/room-definition.js";
+import { logOutdatedPeer } from "../../cluster/status-message.js";
+import type { Cancel } from "../../shared/clock.js";
+import type { Operation } from "../operations.js";
+import type { Job } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { Silence } from "./calls.js";
+import { ClusterMarks } from "./cluster-marks.js";
+import { type Candidate, rankNodes } from "./ranking.js";
+import { type StoreAges, StoreConflict } from "./store-conflict.js";
+import type { Uptime } from "./uptime.js";
+
+const TOPIC = "phx_rooms";
+
+/** Announcements are repeated, because an engine may drop one. */
+const ANNOUNCE_MS = 5_000;
+
+/** A node that has been silent for this time is forgotten, in case the engine does not report that it is gone. */
+const FORGET_MS = 3 * ANNOUNCE_MS;
+
+/** The longest time that a starting node waits for the announcements of the others. Nodes without rooms send none. */
+const INTRODUCTION_MS = 500;
+
+/** A node that has made a commit within this time works, although it may be slow. */
+const WORKING_MS = 400;
+
+/** Among the names of its actions, a node announces that a channel has members, and that it knows the option `only` of a call. */
+export const MEMBERS_CODE = "phx_members";
+const ONLY_CODE = "phx_only";
+
+export function codeOf({ actions, members }: RoomDefinition): string[] {
+  return [...actions.keys(), ONLY_CODE, ...(members === undefined ? [] : [MEMBERS_CODE])];
+}
+
+/** The names that the writer of these operations must have announced. */
+export function codeFor(operations: readonly Operation[]): string[] {
+  const names: string[] = [];
+
+  for (const operation of operations) {
+    if (operation.kind === "enter" || operation.kind === "connection") names.push(MEMBERS_CODE);
+    if (operation.kind !== "action") continue;
+
+    names.push(operation.name);
+    if (operation.member !== undefined) names.push(MEMBERS_CODE);
+    if (operation.only !== undefined) names.push(ONLY_CODE);
+  }
+  return names;
+}
+
+/** What a node with rooms tells the others. */
+interface Announcement {
+  readonly node: string;
+  /** Tells a node that has restarted from the one before. */
+  readonly process: string;
+  readonly store: string;
+  readonly stage: "starting" | "ready" | "draining" | "stopped";
+  /** The code that the node has, by the pattern of the route. `names` are those of `codeOf`. */
+  readonly code: Readonly<
+    Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
+  >;
+  /** Nodes of 0.3.0 do not send it, and are ignored. Nodes of 0.4.0 recognize a current peer by it. */
+  readonly protocol?: 2;
+  /** Undefined while the node starts. */
+  readonly startedAtMs?: number;
+}
+
+/** With what the sender adds each time. */
+interface SentAnnouncement extends Announcement {
+  /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
+  readonly sentAtMs: number;
+  readonly uptimeMs: number;
+  readonly marks?: readonly string[];
+  readonly storeAges: StoreAges;
+  /** The node runs, but has another store than an older one. Its stage then says `stopped`, so that no node sends it operations. */
+  readonly standsBack: boolean;
+}
+
+interface Peer {
+  readonly announcement: Announcement;
+  readonly heardAtMs: number;
+  /** Whether the state of one of its channels has another version than on this node. */
+  readonly hasOtherVersion: boolean;
+  /** It has not answered an operation in time, and has not been heard of since. */
+  isSuspect: boolean;
+}
+
+/** What a node must have to write a room. */
+export interface Need {
+  readonly topic: string;
+  readonly pattern: string;
+  /** The version of the stored state, or 0. */
+  readonly stateVersion: number;
+  /** The names of `codeFor`. */
+  readonly actions?: readonly string[] | undefined;
+  readonly jobs?: readonly Job[] | undefined;
+}
+
+/** The other nodes that serve rooms from the same store, and the code that they have. */
+export class Peers {
+  readonly marks: ClusterMarks | undefined;
+  readonly #pubsub: PubSub;
+  readonly #context: RoomContext;
+  readonly #uptime: Uptime;
+  readonly #conflict: StoreConflict;
+  readonly #peers = new Map<string, Peer>();
+  /** Nodes with another version that have vanished without a drain. They count until the store shows that they are dead. */
+  readonly #unlinked = new Map<string, Peer>();
+  /** When this node has last learnt of a commit of each node, itself included. Times are monotonic. */
+  readonly #committedAtMs = new Map<string, number>();
+  readonly #cancels: Cancel[] = [];
+  /** For `awaitsAnnouncements`. Monotonic. */
+  #awaitsUntilMs: number;
+  #own: Announcement;
+  #sinceRepeatedMs = 0;
+  #onAnnouncement: (() => void) | undefined = undefined;
+
+  constructor(
+    pubsub: PubSub,
+    context: RoomContext,
+    store: string,
+    routes: readonly RoomRoute[],
+    uptime: Uptime,
+  ) {
+    this.#pubsub = pubsub;
+    this.#context = context;
+    this.#uptime = uptime;
+    this.marks = context.clusterMark && new ClusterMarks(context.clusterMark(store));
+    this.#conflict = new StoreConflict(store, context);
+    this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
+
+    const code = routes.map(({ pattern, definition }) => [
+      pattern,
+      { stateVersion: definition.stateVersion, names: codeOf(definition) },
+    ]);
+    const process = context.ids.process;
+    this.#own = {
+      node: pubsub.nodeName,
+      process,
+      store,
+      stage: "starting",
+      code: Object.fromEntries(code),
+      protocol: 2,
+    };
+  }
+
+  /** Resolves when the linked nodes have answered, so that this node serves no room from a store that they do not share. */
+  async start(): Promise<void> {
+    const pubsub = this.#pubsub;
+    const subscriber = {
+      // Only nodes can publish on this topic.
+      receive: ({ payload }: { payload: unknown }) => this.#hear(payload as SentAnnouncement),
+    };
+    this.#cancels.push(
+      () => pubsub.unsubscribe(TOPIC, subscriber),
+      pubsub.watch((event) => (event.type === "node_down" ? this.#unlink(event.node) : this.#announce())),
+      this.#context.clock.every(ANNOUNCE_MS, () => this.#repeat()),
+    );
+
+    await pubsub.subscribe(TOPIC, subscriber);
+    await this.#introduce();
+
+    this.#own = { ...this.#own, startedAtMs: this.#context.clock.now() };
+    if (this.#own.stage === "starting") this.setStage("ready");
+  }
+
+  close(): void {
+    for (const cancel of this.#cancels.splice(0)) cancel();
+  }
+
+  setStage(stage: Announcement["stage"]): void {
+    this.#own = { ...this.#own, stage };
+    this.#announce();
+  }
+
+  /** False if an older node uses another store. This node then serves no rooms. */
+  get haveCommonStore(): boolean {
+    return !this.#conflict.standsBack;
+  }
+
+  hasOtherStore(node: string): boolean {
+    return this.#conflict.hasOtherStore(node);
+  }
+
+  get isAlone(): boolean {
+    return this.#peers.size === 0 && this.#pubsub.nodes().length === 0;
+  }
+
+  /** Whether this node or a linked one takes new clients. */
+  get haveReadyNode(): boolean {
+    if (this.#own.stage === "ready") return true;
+    return [...this.#peers.values()].some(({ announcement }) => announcement.stage === "ready");
+  }
+
+  /** The name of the linked node that runs a process. */
+  nodeOf(process: string): string | undefined {
+    for (const [node, { announcement }] of this.#peers) if (announcement.process === process) return node;
+    return undefined;
+  }
+
+  /** Whether a deploy that changes the version of a state is under way. */
+  get haveOtherVersions(): boolean {
+    for (const { hasOtherVersion } of this.#peers.values()) if (hasOtherVersion) return true;
+    return this.#unlinked.size > 0;
+  }
+
+  /** Whether this node has just started, and a linked node may have older code without having said so. */
+  get awaitsAnnouncements(): boolean {
+    return this.#context.clock.monotonic() < this.#awaitsUntilMs;
+  }
+
+  get unlinkedProcesses(): string[] {
+    return [...this.#unlinked.values()].map(({ announcement }) => announcement.process);
+  }
+
+  forgetDead(process: string): void {
+    for (const [node, { announcement }] of this.#unlinked) {
+      if (announcement.process === process) this.#unlinked.delete(node);
+    }
+  }
+
+  hasOlderCode(process: string, pattern: string): boolean {
+    return [...this.#peers.values(), ...this.#unlinked.values()].some(
+      ({ announcement }) => announcement.process === process && this.#isOlder(announcement, pattern),
+    );
+  }
+
+  #isOlder({ code }: Announcement, pattern: string): boolean {
+    const [other, own] = [code[pattern], this.#own.code[pattern]];
+    return other !== undefined && own !== undefined && other.stateVersion < own.stateVersion;
+  }
+
+  /** The nodes that may write a room, its owner first. */
+  rank(need: Need): string[] {
+    if (this.#peers.size + this.#unlinked.size === 0)
+      return versionFor(need, this.#own) === undefined ? [] : [this.#own.node];
+
+    const { topic, pattern, jobs = [] } = need;
+
+    const nodes = [{ announcement: this.#own, isSuspect: false }, ...this.#peers.values()];
+    for (const peer of this.#unlinked.values())
+      if (this.#isOlder(peer.announcement, pattern)) nodes.push(peer);
+
+    const candidates: Candidate[] = [];
+    for (const { announcement, isSuspect } of nodes) {
+      const stateVersion = versionFor(need, announcement);
+      if (stateVersion === undefined) continue;
+
+      const { node, process, stage } = announcement;
+      const hasTask = () => jobs.some(({ lease, heir }) => lease?.holder === process || heir === node);
+      const isLeaving = stage === "draining" || stage === "stopped";
+      candidates.push({
+        node,
+        stateVersion,
+        isLeaving,
+        isSuspect: isSuspect || stage === "starting",
+        hasTask,
+      });
+    }
+
+    return rankNodes(topic, candidates);
+  }
+
+  /** The ready node that has started last, if that was after this one. In a deploy, it is a new node. */
+  youngest(need: Need): string | undefined {
+    let youngest = this.#own;
+
+    for (const { announcement } of this.#peers.values()) {
+      const isFit = announcement.stage === "ready" && versionFor(need, announcement) !== undefined;
+      if (isFit && (announcement.startedAtMs ?? 0) > (youngest.startedAtMs ?? 0)) youngest = announcement;
+    }
+    return youngest === this.#own ? undefined : youngest.node;
+  }
+
+  /** A node has made a commit. That shows that it reaches both this node and the store. */
+  sawCommit(node: string): void {
+    this.#committedAtMs.set(node, this.#context.clock.monotonic());
+
+    const peer = this.#peers.get(node);
+    if (peer !== undefined) peer.isSuspect = false;
+  }
+
+  /** The node that should commit an operation. Undefined: no node has the code for it. */
+  chooseWriter(need: Need, silence: Silence | undefined): string | undefined {
+    if (silence === undefined) return this.rank(need)[0];
+
+    // A silent node owns no room, as far as this node is concerned, until it commits or announces itself again.
+    const isWorking = this.#isWorking(silence.node);
+    const silent = this.#peers.get(silence.node);
+    if (silent !== undefined && !isWorking) silent.isSuspect = true;
+
+    // Under load, a second writer would cause conflicts, and make further nodes slow.
+    const writers = this.rank(need);
+    const silences = isWorking ? silence.count - 1 : silence.count;
+    if (silences === 0 && writers.includes(silence.node)) return silence.node;
+
+    // The next node in line comes first: it is the standby of a busy room, and all callers choose the same one.
+    const next = writers.find((node) => node !== silence.node) ?? silence.node;
+
+    // If that one is silent too, as in a split, this node commits the operation itself, unless its code is too old.
+    // While it is still reading the replies for that, another node gets a further chance.
+    const own = this.#own.node;
+    return silences > 1 && silence.node !== own && writers.includes(own) ? own : next;
+  }
+
+  #isWorking(node: string): boolean {
+    const committedAtMs = this.#committedAtMs.get(node) ?? Number.NEGATIVE_INFINITY;
+    return this.#context.clock.monotonic() - committedAtMs < WORKING_MS;
+  }
+
+  #introduce(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#context.clock.after(INTRODUCTION_MS, resolve);
+
+      this.#onAnnouncement = () => {
+        if (!this.#pubsub.nodes().every((node) => this.#conflict.processOf(node) !== undefined)) return;
+
+        this.#awaitsUntilMs = Number.NEGATIVE_INFINITY;
+        cancel();
+        resolve();
+      };
+      this.#announce();
+      this.#onAnnouncement();
+    });
+  }
+
+  #announce(): void {
+    const times = { sentAtMs: this.#context.clusterClock.ownNow(), uptimeMs: this.#uptime.ms };
+    const standsBack = this.#conflict.standsBack && this.#own.stage !== "stopped";
+    const stage = standsBack ? "stopped" : this.#own.stage;
+
+    this.#pubsub.broadcast(TOPIC, "node", {
+      ...this.#own,
+      ...times,
+      stage,
+      standsBack,
+      storeAges: this.#conflict.ages,
+      marks: this.marks?.announced,
+    });
+  }
+
+  #repeat(): void {
+    const oldestMs = this.#context.clock.monotonic() - FORGET_MS;
+    const linked = this.#pubsub.nodes();
+
+    for (const [node, { heardAtMs }] of this.#peers) {
+      if (heardAtMs < oldestMs && !linked.includes(node)) this.#unlink(node);
+    }
+
+    for (const node of this.#committedAtMs.keys())
+      if (!this.#isWorking(node)) this.#committedAtMs.delete(node);
+
+    const stoodBack = this.#conflict.standsBack;
+    this.#conflict.forgetVanished(linked);
+
+    this.#sinceRepeatedMs += ANNOUNCE_MS;
+    if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs && !stoodBack) return;
+
+    this.#sinceRepeatedMs = 0;
+    this.#announce();
+  }
+
+  #unlink(node: string): void {
+    const peer = this.#peers.get(node);
+    this.#peers.delete(node);
+    this.#context.clusterClock.forget(node);
+
+    if (peer?.hasOtherVersion && peer.announcement.stage === "ready")
+      this.#unlinked.set(node, { ...peer, isSuspect: true });
+  }
+
+  #hear(announcement: SentAnnouncement): void {
+    const { node, process, store, stage, standsBack } = announcement;
+    if (process === this.#own.process) return;
+
+    if (announcement.protocol === undefined) {
+      logOutdatedPeer(this.#context.logger, node);
+      return;
+    }
+
+    const hasStopped = stage === "stopped" && !standsBack;
+    const isPeer = stage !== "stopped" && store === this.#own.store;
+    const knownProcess = isPeer
+      ? this.#peers.get(node)?.announcement.process
+      : this.#conflict.processOf(node);
+    const stoodBack = this.#conflict.standsBack;
+
+    if (hasStopped) this.#conflict.forget(node);
+    else this.#conflict.hear(announcement);
+
+    this.#unlinked.delete(node);
+    if (isPeer) this.#keep(announcement);
+    else this.#peers.delete(node);
+
+    const isNew = !hasStopped && knownProcess !== process;
+    if (isNew || stoodBack !== this.#conflict.standsBack) this.#pubsub.afterDispatch(() => this.#announce());
+    this.#onAnnouncement?.();
+  }
+
+  #keep(announcement: SentAnnouncement): void {
+    const { node, process, sentAtMs, uptimeMs } = announcement;
+    const isNew = this.#peers.get(node)?.announcement.process !== process;
+    const heardAtMs = this.#context.clock.monotonic();
+    const hasOtherVersion = Object.entries(announcement.code).some(
+      ([pattern, { stateVersion }]) =>
+        stateVersion !== (this.#own.code[pattern]?.stateVersion ?? stateVersion),
+    );
+    this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
+    this.marks?.hear(announcement.marks ?? []);
+
+    if (isNew) this.#context.clusterClock.report(node, sentAtMs);
+    if (isNew) this.#uptime.inherit(uptimeMs);
+  }
+}
+
+/** The version of the state that a node would write. Undefined: it lacks the code. */
+function versionFor(
+  { pattern, stateVersion, actions = [] }: Need,
+  { code }: Announcement,
+): number | undefined {
+  const own = code[pattern];
+  if (own === undefined || own.stateVersion < stateVersion) return undefined;
+
+  return actions.every((action) => own.names.includes(action)) ? own.stateVersion : undefined;
+}

@@ -1,0 +1,50 @@
+import { REPEAT_WINDOW_MS } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+
+/** `simurgh/client` repeats a push for this time. A repetition can wait for the rest of the window. */
+const REPEATING_MS = 60_000;
+const WAIT_MS_MAX = REPEAT_WINDOW_MS - REPEATING_MS;
+
+/** Within this time after a freeze, the node reads what has waited in its sockets. */
+const WAKING_MS = 2_000;
+
+/**
+ * A room forgets the id of an action after some minutes. A call that has waited on this node for so long may have been repeated on
+ * another one meanwhile, and would count again. This class detects such calls. Its times are those of `now`.
+ */
+export class StaleCalls {
+  readonly #context: RoomContext;
+  /** Undefined until the first look at the clock. */
+  #lookedAtMs: number | undefined = undefined;
+  #wokeAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: RoomContext) {
+    this.#context = context;
+  }
+
+  /** Notices a freeze since the call before, so it MUST be called every few seconds. */
+  now(): number {
+    const { clock, logger, restMs } = this.#context;
+    const nowMs = clock.elapsed();
+    const frozenMs = Math.round(nowMs - (this.#lookedAtMs ?? nowMs));
+    this.#lookedAtMs = nowMs;
+
+    if (frozenMs > WAIT_MS_MAX + restMs()) {
+      this.#wokeAtMs = nowMs;
+      logger.warn("node was frozen, so rooms refuse the calls that have waited in it", { frozenMs });
+    }
+    return nowMs;
+  }
+
+  /** Whether a caller that the node has known since this time may have sent its call before or during a freeze. */
+  mayPredateFreeze(knownSinceMs: number): boolean {
+    this.now();
+    return knownSinceMs < this.#wokeAtMs + WAKING_MS;
+  }
+
+  /** Whether a push has waited for too long, as behind a slow handler. A client repeats no push while its channel lives. */
+  isTooOld(arrivedAtMs: number, isRepetition: boolean, hasClient: boolean): boolean {
+    if (hasClient && !isRepetition) return false;
+    return this.now() - arrivedAtMs > (isRepetition ? WAIT_MS_MAX : REPEAT_WINDOW_MS);
+  }
+}

@@ -1,0 +1,200 @@
+/** What nodes tell each other about rooms. All of it only saves time: a node that misses a message finds the same in the store. */
+
+import type { Broadcast } from "../../channels/delivery/broadcast.js";
+import type { PubSub, Subscriber } from "../../channels/delivery/pubsub.js";
+import { stackOf } from "../../shared/errors.js";
+import { isDense } from "../../shared/json-in-steps.js";
+import type { Logger } from "../../shared/logger.js";
+import type { Forwardable } from "../operations.js";
+import {
+  type Commit,
+  headOf,
+  type RoomHead,
+  type RoomRecord,
+  type SnapshotName,
+  type StoredReply,
+} from "../record.js";
+import type { Change } from "../state/changes.js";
+import type { Claim } from "./claims.js";
+
+/** A dense notice of this length would take too long to parse. The node reads the store instead, which it does with pauses. */
+const HEAVY_FROM_LENGTH = 300_000;
+
+const commitsTopic = (room: string): string => `phx_room:${room}`;
+const inboxTopic = (node: string): string => `phx_rooms:${node}`;
+
+/** What a writer tells the other nodes about its commit. */
+export interface Notice {
+  readonly head: RoomHead;
+  /** From the state of the record before. */
+  readonly changes: readonly Change[];
+  /** Set if the store holds the record in format 2. */
+  readonly snapshot?: SnapshotName | undefined;
+  readonly commit: Commit;
+  /** The node that has made the commit. */
+  readonly from: string;
+}
+
+/** There is a commit that only the store can tell. */
+export type BareNotice = Partial<Pick<Notice, "from">>;
+
+interface CommitListener {
+  onNotice(notice: Notice | BareNotice): void;
+  onClaim(node: string, claim: Claim): void;
+  /** A writer has given replies without a commit. */
+  onReplies(replies: readonly StoredReply[]): void;
+}
+
+type SentClaim = Claim & { readonly from: string };
+type SentReplies = { readonly replies: readonly StoredReply[] };
+
+/** The commits of one room, between the nodes that have it open. */
+export class CommitLink implements Subscriber {
+  /** Settles when the other nodes know that this one listens. */
+  readonly announced: Promise<void> | undefined;
+  isAnnounced: boolean;
+  readonly #pubsub: PubSub;
+  readonly #topic: string;
+  readonly #listener: CommitListener;
+
+  constructor(pubsub: PubSub, room: string, listener: CommitListener) {
+    this.#pubsub = pubsub;
+    this.#topic = commitsTopic(room);
+    this.#listener = listener;
+
+    this.announced = pubsub.subscribe(this.#topic, this)?.then(() => {
+      this.isAnnounced = true;
+    });
+    this.isAnnounced = this.announced === undefined;
+  }
+
+  publish(record: RoomRecord, commit: Commit, changes: readonly Change[]): void {
+    const snapshot = record.derivation?.snapshot;
+    const from = this.#pubsub.nodeName;
+
+    try {
+      this.#send("changes", { head: headOf(record), changes, snapshot, commit, from });
+    } catch {
+      // The notice is too large for the engine.
+      this.#send("changed");
+    }
+  }
+
+  claim(claim: Claim): void {
+    this.#send("claim", { ...claim, from: this.#pubsub.nodeName });
+  }
+
+  reply(replies: readonly StoredReply[]): void {
+    this.#send("replies", { replies });
+  }
+
+  #send(event: string, notice?: Notice | SentClaim | SentReplies): void {
+    this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
+  }
+
+  receive(broadcast: Broadcast): void {
+    const { event, content } = broadcast;
+    const isHeavy = typeof content === "string" && content.length >= HEAVY_FROM_LENGTH && isDense(content);
+    if (isHeavy && event === "changes") {
+      // `publish` writes this field last.
+      this.#listener.onNotice(JSON.parse(`{${content.slice(content.lastIndexOf('"from":'))}`));
+      return;
+    }
+
+    // Only nodes can publish on this topic. A later format of notices gets another event.
+    const notice = broadcast.payload as unknown as Notice & SentClaim & SentReplies;
+
+    if (event === "changes") this.#listener.onNotice(notice);
+    else if (event === "claim") this.#listener.onClaim(notice.from, notice);
+    else if (event === "replies") this.#listener.onReplies(notice.replies);
+    else this.#listener.onNotice({});
+  }
+
+  close(): void {
+    this.#pubsub.unsubscribe(this.#topic, this);
+  }
+}
+
+/** Tells all nodes that have a room open, also this one, of a commit that only the store has. */
+export function announceCommit(pubsub: PubSub, room: string): void {
+  pubsub.broadcast(commitsTopic(room), "changed", {});
+}
+
+export interface InboxListener {
+  /** Returns false if this node has no memory for them. */
+  onOperations(room: string, operations: readonly Forwardable[]): boolean;
+  /** Another node has no memory for operations of this one. */
+  onRefused(room: string, ids: readonly string[]): void;
+  /** This node is next in line for a busy room, inherits its tasks, or should check its members. */
+  onStandby(room: string): void;
+}
+
+interface InboxPayload {
+  readonly room: string;
+  /** Only in the events `action` and `use`. */
+  readonly operation: Forwardable;
+  /** Only in the event `group`. */
+  readonly operations: readonly Forwardable[];
+  /** The node that has sent the operations. */
+  readonly from: string;
+  /** Only in the event `refused`. */
+  readonly ids: readonly string[];
+}
+
+/** What nodes ask of one other node: to commit operations, or to stand by. */
+export class Inbox implements Subscriber {
+  readonly #pubsub: PubSub;
+  readonly #logger: Logger;
+  readonly #listener: InboxListener;
+
+  constructor(pubsub: PubSub, logger: Logger, listener: InboxListener) {
+    this.#pubsub = pubsub;
+    this.#logger = logger;
+    this.#listener = listener;
+  }
+
+  async open(): Promise<void> {
+    await this.#pubsub.subscribe(inboxTopic(this.#pubsub.nodeName), this);
+  }
+
+  /** The operations arrive in order, and all or none. If they do not arrive, their node sends them elsewhere after a while. */
+  send(node: string, room: string, operations: readonly Forwardable[]): void {
+    const from = this.#pubsub.nodeName;
+    const [operation] = operations;
+    const isAlone = operations.length === 1 && (operation?.kind === "action" || operation?.kind === "use");
+
+    try {
+      if (isAlone) this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation, from });
+      else this.#pubsub.broadcast(inboxTopic(node), "group", { room, operations, from });
+    } catch (cause) {
+      this.#logger.warn("action not sent to the owner of its room", { topic: room, error: stackOf(cause) });
+    }
+  }
+
+  askToStandBy(node: string, room: string): void {
+    this.#pubsub.broadcast(inboxTopic(node), "standby", { room });
+  }
+
+  receive({ event, payload }: Broadcast): void {
+    // Only nodes can publish on this topic. A later kind of request gets another event.
+    const { room, operation, operations, from, ids } = payload as unknown as InboxPayload;
+
+    if (event === "action" || event === "use") this.#passOn(room, [operation], from);
+    else if (event === "group") this.#passOn(room, operations, from);
+    else if (event === "refused") this.#pubsub.afterDispatch(() => this.#listener.onRefused(room, ids));
+    else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onStandby(room));
+  }
+
+  #passOn(room: string, operations: readonly Forwardable[], from: string): void {
+    this.#pubsub.afterDispatch(() => {
+      const isTaken = this.#listener.onOperations(room, operations);
+      if (isTaken) return;
+
+      this.#pubsub.broadcast(inboxTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
+    });
+  }
+
+  close(): void {
+    this.#pubsub.unsubscribe(inboxTopic(this.#pubsub.nodeName), this);
+  }
+}

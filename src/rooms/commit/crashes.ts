@@ -1,0 +1,60 @@
+import { stackOf } from "../../shared/errors.js";
+import type { LogFields } from "../../shared/logger.js";
+import type { RoomHead } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import { isChangeOfFrozen, isTypeError } from "../state/state.js";
+
+export type CallbackKind =
+  | "state"
+  | "action"
+  | "timer"
+  | "task"
+  | "view"
+  | "enter"
+  | "leave"
+  | "idle"
+  | "givenUp";
+
+interface Crash {
+  readonly kind: CallbackKind;
+  readonly cause: unknown;
+  /** The record whose state the callback has got. */
+  readonly record?: RoomHead | undefined;
+}
+
+const OLD_STATE = {
+  likelyCause: "the stored state may be from earlier code, and lack a field that you have added since",
+  fix: "raise the version of the state and add migrate, or begin without stored rooms: simurgh dev --fresh",
+};
+
+const FROZEN_STATE = {
+  likelyCause: "the state that a view gets is frozen",
+  fix: "return new objects, and copy a list before you sort it",
+};
+
+/** Errors are stored with every commit. */
+const ERROR_LENGTH_MAX = 200;
+
+/** What a job keeps of an error: the beginning of its message. */
+export function summaryOf(cause: unknown): string {
+  const [message = ""] = stackOf(cause).split(/\n +at /, 1);
+  // A copy, because a slice would keep the whole stack in memory.
+  return Buffer.from(message.slice(0, ERROR_LENGTH_MAX)).toString();
+}
+
+/** A callback of a room has thrown. */
+export function reportCrash(context: RoomContext, crash: Crash, fields: LogFields): void {
+  const { counters, ids, logger } = context;
+  const { kind, cause } = crash;
+
+  counters.crashes_total++;
+  context.crashes?.push(cause);
+  logger.error(`${kind} crashed`, { ...fields, ...hintFor(crash, ids.process), error: stackOf(cause) });
+}
+
+function hintFor({ kind, cause, record }: Crash, ownProcess: string): LogFields {
+  if (isChangeOfFrozen(cause)) return kind === "view" ? FROZEN_STATE : {};
+
+  const beganElsewhere = record?.status === "open" && !record.epoch.startsWith(ownProcess);
+  return beganElsewhere && isTypeError(cause) ? OLD_STATE : {};
+}

@@ -1,0 +1,248 @@
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Reply } from "../../shared/result.js";
+import { failures } from "../failures.js";
+import { givenUpJob, nameOf } from "../jobs/given-up.js";
+import { endedTopicOf } from "../jobs/last-task-names.js";
+import type { TaskEnd, TaskUpdate } from "../operations.js";
+import type { Job } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import {
+  INHERITANCE_MS,
+  idOf,
+  LOST_ATTEMPTS_MAX,
+  lostPauseMs,
+  ROOM_LEASE_MS,
+  renewalAtMs,
+  retriedMs,
+  retryDelayMs,
+  waitingJob,
+} from "./jobs.js";
+import type { WorkingCopy } from "./working-copy.js";
+
+/** Maximum tasks that one commit starts. The others follow with the next commits. */
+const NEW_TASKS_MAX = 100;
+
+const LOST_NODE = "its node has died or frozen";
+
+export interface JobWriter {
+  readonly topic: string;
+  readonly definition: RoomDefinition;
+  /** Other nodes may then have been unable to renew a lease, or to say that they have clients in the room. */
+  readonly hasStoreFailedLately: boolean;
+  /** How many more tasks the node can start. */
+  readonly freeTasks: number;
+  /** Earlier than the job says, if the process that runs it is lost. */
+  dueAtMsOf(job: Job): number;
+  inherits(job: Job): boolean;
+  /** The node that should continue a task which this one gives up. Undefined: any. */
+  chooseHeir(): string | undefined;
+  hasOlderCode(process: string): boolean;
+  holdsLease(id: string): boolean;
+}
+
+/** What one commit does to the attempts of its room's tasks and timers: it leases them, retries them, and gives them up. */
+export class JobChanges {
+  /** Jobs that `leaseTasks` has changed. */
+  steps = 0;
+  /** See `Proposal`. */
+  newTasks = 0;
+  givenUp = 0;
+  hasLeases = false;
+
+  readonly #room: WorkingCopy;
+  readonly #writer: JobWriter;
+  readonly #context: RoomContext;
+  readonly #nowMs: number;
+
+  constructor(room: WorkingCopy, writer: JobWriter, context: RoomContext, nowMs: number) {
+    this.#room = room;
+    this.#writer = writer;
+    this.#context = context;
+    this.#nowMs = nowMs;
+  }
+
+  /** As the application and its operators know it. */
+  get #topic(): string {
+    const { topic } = this.#writer;
+    return endedTopicOf(topic) ?? topic;
+  }
+
+  #jobWithLease(lease: string): Job | undefined {
+    for (const job of this.#room.jobs.values()) if (job.lease?.id === lease) return job;
+    return undefined;
+  }
+
+  updateByTask({ lease, signal, change, needsCopy }: TaskUpdate): Reply {
+    const job = this.#jobWithLease(lease);
+    if (job === undefined || signal.aborted) return failures.taskAborted;
+
+    const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
+    if (reply.status === "ok") return reply;
+
+    // A task need not await its updates. Those that follow must not continue as if this one had counted.
+    const { reason } = Object(reply.response);
+    this.#context.logger.warn("update of a task failed", {
+      topic: this.#writer.topic,
+      name: job.name,
+      reason,
+    });
+    this.endTask({ lease, outcome: "failed", error: this.#room.explain(reply) });
+    return reply;
+  }
+
+  endTask({ lease, outcome, error }: Pick<TaskEnd, "lease" | "outcome" | "error">): void {
+    const job = this.#jobWithLease(lease);
+    if (job === undefined) return;
+
+    this.#room.jobs.delete(idOf(job));
+
+    if (outcome === "failed") this.retryLater({ ...job, lastError: error });
+    if (outcome === "released") this.#releaseTask(job, this.#writer.chooseHeir());
+  }
+
+  #releaseTask(job: Job, heir: string | undefined): void {
+    const dueAtMs = this.#nowMs + (heir === undefined ? 0 : INHERITANCE_MS);
+    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir });
+  }
+
+  /** Older code aborts its tasks when the state is migrated, and can no longer say so in the room. */
+  releaseOutdatedTasks(storedVersion: number | undefined): void {
+    const migrates = this.#room.state !== undefined && storedVersion !== this.#writer.definition.stateVersion;
+    if (!migrates) return;
+
+    for (const job of this.#room.jobs.values()) {
+      if (job.lease !== undefined && this.#writer.hasOlderCode(job.lease.holder))
+        this.#releaseTask(job, undefined);
+    }
+  }
+
+  retryLater(job: Job): void {
+    const { name, key, attempts } = job;
+    const failedAttempts = (job.failedAttempts ?? 0) + 1;
+
+    if (retriedMs(failedAttempts) >= (this.#writer.definition.retryMs.get(name) ?? 0)) {
+      this.#context.logger.error("timer or task dropped", {
+        topic: this.#topic,
+        name,
+        key,
+        attempts,
+        fix: "mend the cause, and run simurgh rooms retry within 7 days",
+      });
+      this.#giveUp(job);
+      return;
+    }
+
+    const dueAtMs = this.#nowMs + retryDelayMs(failedAttempts);
+    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), failedAttempts });
+  }
+
+  /** The same commit gives the job up and tells the room, so the room is told once. */
+  #giveUp(job: Job): void {
+    const { name, key } = job;
+    const { givenUp } = this.#writer.definition;
+
+    this.#room.jobs.delete(idOf(job));
+    this.#room.givenUp.set(idOf(job), givenUpJob(job, this.#nowMs));
+    this.givenUp++;
+
+    if (givenUp !== undefined)
+      this.#room.change({ kind: "givenUp", name, input: [key] }, (room) => givenUp(room, { name, key }));
+  }
+
+  /** Keeps what fits into the record: first the newest given-up jobs, and then the errors. */
+  limitFailures(): void {
+    const { jobs, givenUp } = this.#room;
+    if (givenUp.size === 0 && ![...jobs.values()].some(({ lastError }) => lastError !== undefined)) return;
+
+    let { spareBytes } = this.#room;
+    const fits = (value: object): boolean => {
+      spareBytes -= Buffer.byteLength(JSON.stringify(value)) + ",".length;
+      return spareBytes >= 0;
+    };
+
+    for (const [id, job] of [...givenUp].reverse()) {
+      if (fits({ ...job, lastError: undefined })) continue;
+
+      givenUp.delete(id);
+      const fields = { topic: this.#topic, name: nameOf(job), key: job.key };
+      this.#context.logger.error("room has no space to keep a given-up timer or task", fields);
+    }
+
+    const limitErrors = <Kept extends Job>(kept: Map<string, Kept>): void => {
+      for (const [id, job] of kept) {
+        const { lastError } = job;
+        if (lastError !== undefined && !fits({ lastError })) kept.set(id, { ...job, lastError: undefined });
+      }
+    };
+    limitErrors(givenUp);
+    limitErrors(jobs);
+  }
+
+  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
+  leaseTasks(freeTasks: number): void {
+    const nowMs = this.#nowMs;
+
+    for (const job of [...this.#room.jobs.values()]) {
+      // The `givenUp` of an earlier task may have cancelled this one.
+      const isStillSet = this.#room.jobs.get(idOf(job)) === job;
+      if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
+
+      if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
+        if (renewalAtMs(job) <= nowMs) this.#lease(job);
+        continue;
+      }
+
+      const hasCapacity = this.newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
+      const isDue = this.#writer.inherits(job) || this.#writer.dueAtMsOf(job) <= nowMs;
+      if (!hasCapacity || !isDue) continue;
+
+      // A lease also runs out while the store is away, which says nothing about the task.
+      const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;
+      if (hasLostNode) this.#recoverTask(job);
+      else this.#takeTask(job);
+    }
+  }
+
+  /** The node of an attempt has died or frozen. That may be the fault of the task, which must not bring down one node after another. */
+  #recoverTask(job: Job): void {
+    const { logger, random } = this.#context;
+    const { name, key } = job;
+    const lostAttempts = (job.lostAttempts ?? 0) + 1;
+    const fields = { topic: this.#topic, name, key, lostAttempts };
+
+    if (lostAttempts >= LOST_ATTEMPTS_MAX) {
+      logger.error("task dropped, because its node has failed in each of its last attempts", {
+        ...fields,
+        fix: "check whether the task ends the process, exhausts its memory or blocks it",
+      });
+      this.steps++;
+      this.#giveUp({ ...job, lastError: LOST_NODE });
+      return;
+    }
+
+    logger.warn("task has lost its node, and starts again", fields);
+
+    const pauseMs = lostPauseMs(lostAttempts, random.fraction());
+    const waiting = { ...waitingJob(job, this.#nowMs + pauseMs), lostAttempts, lastError: LOST_NODE };
+    if (pauseMs === 0) this.#takeTask(waiting);
+    else this.#setTask(waiting);
+  }
+
+  #takeTask(job: Job): void {
+    const { ids } = this.#context;
+    const lease = { id: ids.next(), holder: ids.process };
+
+    this.newTasks++;
+    this.#lease({ ...job, attempts: job.attempts + 1, lease, heir: undefined });
+  }
+
+  #lease(job: Job): void {
+    this.hasLeases = true;
+    this.#setTask({ ...job, dueAtMs: this.#nowMs + ROOM_LEASE_MS });
+  }
+
+  #setTask(job: Job): void {
+    this.steps++;
+    this.#room.jobs.set(idOf(job), job);
+  }
+}

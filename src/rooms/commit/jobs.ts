@@ -1,0 +1,61 @@
+import type { Job } from "../record.js";
+
+/** A task starts again elsewhere if its process has not renewed its own lease for this time. */
+export const PROCESS_LEASE_MS = 5_000;
+
+/** The lease of a task in its room. It decides only if no node has noticed the loss of the process. */
+export const ROOM_LEASE_MS = 60_000;
+
+/** When a task's lease should be renewed. */
+export function renewalAtMs({ dueAtMs }: Job): number {
+  return dueAtMs - ROOM_LEASE_MS / 2;
+}
+
+/** The heir of a task has this time to take it. Then any node may. */
+export const INHERITANCE_MS = 5_000;
+
+/** A task is dropped when this many attempts in a row have lost their node: the task may be what kills the nodes. */
+export const LOST_ATTEMPTS_MAX = 5;
+
+/** Keys are stored with every commit. */
+export const KEY_LENGTH_MAX = 200;
+
+export class KeyTooLong extends RangeError {}
+
+const FIRST_RETRY_MS = 1_000;
+const RETRY_MS_MAX = 60_000;
+const LOST_PAUSE_MS = 20_000;
+
+/** The pause after a number of failed attempts. */
+export function retryDelayMs(failedAttempts: number): number {
+  return Math.min(FIRST_RETRY_MS * 2 ** (failedAttempts - 1), RETRY_MS_MAX);
+}
+
+/** The sum of the pauses between a number of failed attempts. */
+export function retriedMs(failedAttempts: number): number {
+  let sumMs = 0;
+  for (let failed = 1; failed < failedAttempts; failed++) sumMs += retryDelayMs(failed);
+  return sumMs;
+}
+
+/**
+ * The pause after a number of lost attempts. One is an ordinary failure of a node, and has none. After more, the dead nodes get time to
+ * restart. `fraction` is random, so that other tasks of the dead node do not follow the guilty one from node to node.
+ */
+export function lostPauseMs(lostAttempts: number, fraction: number): number {
+  const longestMs = (lostAttempts - 1) * LOST_PAUSE_MS;
+  return Math.ceil((longestMs * (1 + fraction)) / 2);
+}
+
+/** A job that waits for its next attempt. It has no lease, and no lost attempts. */
+export function waitingJob(
+  { name, key, attempts, failedAttempts = 0, lastError }: Job,
+  dueAtMs: number,
+): Job {
+  return { name, key, attempts, failedAttempts, lastError, dueAtMs };
+}
+
+/** Identifies a job within its room. */
+export function idOf({ name, key }: Pick<Job, "name" | "key">): string {
+  return `${name.length} ${name}${key}`;
+}

@@ -1,0 +1,124 @@
+import { LEAVE_AFTER_MS, type RoomDefinition } from "../../channels/room-definition.js";
+import { type Reply, requireSync } from "../../shared/result.js";
+import { failures } from "../failures.js";
+import {
+  bytesOfMembers,
+  connectedMember,
+  type MemberJob,
+  visibleOf,
+  withConnection,
+  withoutConnection,
+} from "../members/members.js";
+import type { ConnectionChange, Enter } from "../operations.js";
+import type { RoomContext } from "../room-context.js";
+import { retryDelayMs } from "./jobs.js";
+import { DONE, type WorkingCopy } from "./working-copy.js";
+
+/** After a second outage, a member gets at most this time again. Otherwise a daily restart would put off a long wait for ever. */
+const FURTHER_WAIT_MS_MAX = 60_000;
+
+/** While an outage lasts, a leave is put off in steps of at least this time. */
+const POSTPONEMENT_MS_MIN = 500;
+
+export interface MemberWriter {
+  readonly definition: RoomDefinition;
+  /** For how long members have been able to connect without a break. */
+  uptimeMs(): number;
+}
+
+/** What one commit does to the members of its room. Whether a member enters or leaves depends only on the record, so the two alternate. */
+export class MemberChanges {
+  readonly #room: WorkingCopy;
+  readonly #writer: MemberWriter;
+  readonly #context: RoomContext;
+  readonly #nowMs: number;
+
+  constructor(room: WorkingCopy, writer: MemberWriter, context: RoomContext, nowMs: number) {
+    this.#room = room;
+    this.#writer = writer;
+    this.#context = context;
+    this.#nowMs = nowMs;
+  }
+
+  enter({ member: id, process, identity }: Enter): Reply {
+    const room = this.#room;
+    const known = room.members.get(id);
+    if (known !== undefined) {
+      room.members.set(id, withConnection(known, process));
+      return DONE;
+    }
+
+    const bytes = Buffer.byteLength(identity);
+    const newcomer = connectedMember(id, { ...JSON.parse(identity), bytes, processes: [process] });
+
+    room.members.set(id, newcomer);
+    const reply = this.#refuseIfFull() ?? this.#runEnter(newcomer);
+    if (reply.status === "ok") return DONE;
+
+    room.members.delete(id);
+    return reply;
+  }
+
+  changeConnection({ member: id, process, isConnected }: ConnectionChange): void {
+    const { members } = this.#room;
+    const leaveAtMs = Math.ceil(this.#nowMs + this.#context.clock.lagMsMax + this.#afterMs);
+
+    for (const job of id === undefined ? members.values() : [members.get(id)]) {
+      if (job === undefined) continue;
+
+      members.set(
+        job.key,
+        isConnected ? withConnection(job, process) : withoutConnection(job, process, leaveAtMs),
+      );
+    }
+  }
+
+  /** The waiting time of a member is over. */
+  leave(job: MemberJob): void {
+    const { members } = this.#room;
+
+    if (job.isImported) {
+      members.set(job.key, { ...job, isImported: false, dueAtMs: this.#nowMs + this.#afterMs });
+      return;
+    }
+
+    const owedMs = job.attempts === 0 ? this.#afterMs : Math.min(this.#afterMs, FURTHER_WAIT_MS_MAX);
+    const leftMs = Math.floor(owedMs - this.#writer.uptimeMs());
+    if (leftMs > 0) {
+      members.set(job.key, this.#postponed(job, Math.max(leftMs, POSTPONEMENT_MS_MIN)));
+      return;
+    }
+
+    const member = visibleOf(job);
+    const reply = this.#room.change({ kind: "leave", member }, (room) => room.remove(member));
+    if (reply.status === "ok") return;
+
+    // A leave is never given up: the next enter of the member would follow an enter.
+    const failedAttempts = (job.failedAttempts ?? 0) + 1;
+    members.set(job.key, { ...this.#postponed(job, retryDelayMs(failedAttempts)), failedAttempts });
+  }
+
+  get #afterMs(): number {
+    return this.#writer.definition.members?.afterMs ?? LEAVE_AFTER_MS;
+  }
+
+  #postponed(job: MemberJob, delayMs: number): MemberJob {
+    return { ...job, attempts: job.attempts + 1, dueAtMs: this.#nowMs + delayMs };
+  }
+
+  #refuseIfFull(): Reply | undefined {
+    const { stateBytesMax } = this.#context.options;
+    if (bytesOfMembers(this.#room.members.values()) <= stateBytesMax) return undefined;
+
+    return this.#room.refuse(failures.tooManyMembers, "rooms.stateBytesMax", stateBytesMax);
+  }
+
+  #runEnter(newcomer: MemberJob): Reply {
+    const enter = this.#writer.definition.members?.enter;
+    const member = visibleOf(newcomer);
+
+    return this.#room.change({ kind: "enter", member }, (room) =>
+      requireSync("enter", enter?.(room, member)),
+    );
+  }
+}

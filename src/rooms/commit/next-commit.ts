@@ -1,0 +1,476 @@
+import { Refusal } from "../../channels/delivery/refusal.js";
+import type { UntypedRoom } from "../../channels/room-definition.js";
+import { check } from "../../channels/schema.js";
+import type { Json } from "../../shared/json.js";
+import { LARGE_FROM_LENGTH, SLICE_MS } from "../../shared/pacer.js";
+import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../shared/result.js";
+import { failures } from "../failures.js";
+import { keptUntilMs, nameOf } from "../jobs/given-up.js";
+import { endedTopicOf } from "../jobs/last-task-names.js";
+import { epochAfter, inStoreEpoch, isAlive } from "../lives.js";
+import { isMemberJob, membersOf, visibleOf } from "../members/members.js";
+import type { ActionCall, Operation } from "../operations.js";
+import {
+  type Commit,
+  hasLastTasks,
+  type Job,
+  LOG_MS,
+  ROOM_FORMAT,
+  type RoomRecord,
+  type StoredReply,
+} from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { Change } from "../state/changes.js";
+import { diff } from "../state/diff.js";
+import { sizeOf } from "../state/state-size.js";
+import { JobChanges, type JobWriter } from "./job-changes.js";
+import { idOf } from "./jobs.js";
+import { MemberChanges, type MemberWriter } from "./member-changes.js";
+import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
+import {
+  type ChangeOptions,
+  COPIED_STATE_SHARE,
+  type CommitHead,
+  DONE,
+  type StateLimits,
+  WorkingCopy,
+} from "./working-copy.js";
+
+/** Maximum timers of one commit, and maximum operations. It has fewer of each if they take a whole slice of time. */
+const STEPS_MAX = 200;
+
+/** The time of a commit is rounded down by up to this much. */
+const ROUNDING_MS = 1;
+
+/** A timer that fires later than this counts as late. */
+const LATE_MS = 1_000;
+
+/** A room stays this much longer than `idleMs`, so that a node with clients in it needs to say so only now and then. */
+const IDLE_MARGIN = 1.25;
+
+/** What a commit must know about the node that writes it. */
+export interface Writer extends StateLimits, JobWriter, MemberWriter {
+  /** A store with format 1 can be rolled back to 0.3.0, so a node of that release may write the room next. */
+  readonly writesFormat1: boolean;
+  /** See `FirstState.get`. */
+  firstState(): Json | Reply;
+  readonly hasClients: boolean;
+  /** Whether another cluster does the due work of the room. */
+  readonly isGuest: boolean;
+  hasHistory(event: string): boolean;
+  isInHistory(historyId: string): boolean;
+  /** How long the history recognises a repeated broadcast. */
+  readonly historyMs: number;
+}
+
+/** What the store is asked to write. */
+export interface Proposal {
+  readonly record: RoomRecord;
+  readonly commit: Commit;
+  /** From the state of the record before. */
+  readonly changes: readonly Change[];
+  readonly lateTimers: number;
+  /** Timers and tasks that it gives up. */
+  readonly givenUp: number;
+  /** Tasks that this node starts if the commit counts. */
+  readonly newTasks: number;
+  /** Whether it gives this process a lease, or renews one. */
+  readonly hasLeases: boolean;
+}
+
+/**
+ * The next commit of a room. It runs the application's callbacks on a copy of the record, and has no other effect. If the store refuses
+ * the result, it is thrown away, and a new one runs the same operations on the newer record.
+ *
+ * Call `fireDueTimers` first: a bid that arrives after the end of an auction must find it closed. Then call `run` for each operation
+ * that it `takes`, and `finish`.
+ */
+export class NextCommit {
+  /** The replies to joins that could not begin the room. They are not stored, so that such a join leaves no record. */
+  readonly refusedJoins: StoredReply[] = [];
+  /** Set if the last action takes pauses. Wait for it before `finish`. */
+  slowAction: Promise<void> | undefined = undefined;
+  readonly #writer: Writer;
+  readonly #context: RoomContext;
+  readonly #base: RoomRecord | undefined;
+  readonly #next: CommitHead;
+  readonly #room: WorkingCopy;
+  readonly #jobs: JobChanges;
+  readonly #members: MemberChanges;
+  readonly #replies: StoredReply[] = [];
+  readonly #repeated: string[] = [];
+  /** Operations, timers and leases that this commit has handled. */
+  #steps = 0;
+  #lateTimers = 0;
+  /** Monotonic, like the two times below. */
+  readonly #beganAtMs: number;
+  /** The timers have one turn, and the operations another. So timers that are always due do not shut the clients out. */
+  #turn: { readonly beganAtMs: number; readonly firstStep: number };
+  /** When the oldest timer was due that is left for the next commit. */
+  #unfiredSinceMs = Number.POSITIVE_INFINITY;
+
+  constructor(writer: Writer, context: RoomContext, base: RoomRecord | undefined) {
+    this.#writer = writer;
+    this.#context = context;
+    this.#base = base;
+    this.#beganAtMs = context.clock.monotonic();
+    this.#turn = { beganAtMs: this.#beganAtMs, firstStep: 0 };
+
+    this.#next = {
+      topic: writer.topic,
+      definition: writer.definition,
+      version: (base?.version ?? 0) + 1,
+      tag: context.ids.next(),
+      nowMs: Math.floor(context.clock.now()),
+      limits: writer,
+      hasHistory: (event) => writer.hasHistory(event),
+      firstState: () => writer.firstState(),
+    };
+    const outbox = base?.outbox.filter(({ historyId }) => !writer.isInHistory(historyId)) ?? [];
+    this.#room = new WorkingCopy(this.#next, context, base, outbox);
+    this.#jobs = new JobChanges(this.#room, writer, context, this.#next.nowMs);
+    this.#members = new MemberChanges(this.#room, writer, context, this.#next.nowMs);
+  }
+
+  /** Whether an operation that has waited since this monotonic time can run in this commit. */
+  takes(queuedAtMs: number): boolean {
+    return this.slowAction === undefined && queuedAtMs < this.#unfiredSinceMs && !this.#isFull;
+  }
+
+  get #isFull(): boolean {
+    const { status, outputBytes, removed } = this.#room;
+    const isLarge = outputBytes > this.#room.outputBytesMax;
+    const steps = this.#steps - this.#turn.firstStep;
+    const isSlow = steps > 0 && this.#isSliceOver();
+    // Clients get all broadcasts of the commit that closes their channels, so later actions must not share it.
+    const closesChannels = status === "ending" || removed.length > 0;
+    return closesChannels || isLarge || isSlow || steps >= STEPS_MAX;
+  }
+
+  #isSliceOver(): boolean {
+    return this.#context.clock.monotonic() - this.#turn.beganAtMs >= SLICE_MS;
+  }
+
+  fireDueTimers(): void {
+    const { jobs, members } = this.#room;
+    if (jobs.size + members.size === 0) return;
+
+    const leaves = this.#writer.definition.members === undefined ? [] : members.values();
+    const due = [...jobs.values(), ...leaves].filter((job) => job.dueAtMs <= this.#next.nowMs);
+
+    for (const job of due.sort((a, b) => a.dueAtMs - b.dueAtMs)) {
+      if (this.#isFull) {
+        this.#unfiredSinceMs = this.#beganAtMs - (this.#next.nowMs - job.dueAtMs) - ROUNDING_MS;
+        break;
+      }
+
+      if (isMemberJob(job)) {
+        this.#steps++;
+        this.#members.leave(job);
+        continue;
+      }
+
+      // A timer that this release does not know is left for one that does.
+      const callback = this.#writer.definition.timers.get(job.name);
+      // An earlier timer may have cancelled or moved this one.
+      const isStillSet = jobs.get(idOf(job)) === job;
+      if (callback !== undefined && isStillSet) this.#fire(job, (room) => callback(room, job.key));
+    }
+
+    this.#turn = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
+  }
+
+  run(operation: Operation): void {
+    const reply = this.#replyTo(operation);
+
+    if (reply instanceof Reply) this.#answer(operation, reply);
+    else this.slowAction = reply.then((given) => this.#answer(operation, given));
+  }
+
+  #answer({ id, kind }: Operation, reply: Reply): void {
+    const stored = toStored(id, reply);
+
+    if (kind === "use" && reply.status !== "ok") this.refusedJoins.push(stored);
+    else this.#addReply(stored);
+  }
+
+  /** Gives a reply again that an earlier commit has given. */
+  repeat(reply: StoredReply): void {
+    this.#room.outputBytes += Buffer.byteLength(JSON.stringify(reply));
+    this.#repeated.push(reply[0]);
+    this.#addReply(reply);
+  }
+
+  #addReply(reply: StoredReply): void {
+    this.#steps++;
+    this.#replies.push(reply);
+  }
+
+  /** Both arguments tell how things are now, perhaps after a pause. Returns undefined if there is nothing to write. */
+  finish(storeEpoch: string, freeTasks: number): Proposal | undefined {
+    this.#jobs.releaseOutdatedTasks(this.#base?.stateVersion);
+    this.#jobs.leaseTasks(freeTasks);
+    this.#steps += this.#jobs.steps;
+    if (!this.#writer.isGuest) this.#endIfIdle();
+    this.#jobs.limitFailures();
+
+    const base = this.#base;
+    const { version, tag } = this.#next;
+    const { status, broadcasts, outbox, removed } = this.#room;
+    const dropsLastTasks = base !== undefined && hasLastTasks(base);
+    if (this.#steps === 0 && !dropsLastTasks && outbox.length === (base?.outbox.length ?? 0))
+      return undefined;
+
+    const commit: Commit = {
+      format: ROOM_FORMAT,
+      version,
+      tag,
+      parent: base?.tag ?? null,
+      broadcasts,
+      replies: this.#replies,
+      repeated: this.#repeated.length > 0 ? this.#repeated : undefined,
+      // If the room ends too, removed members get the last state like the others.
+      removed: removed.length > 0 && status === "open" ? removed : undefined,
+      endsRoom: status === "ending",
+    };
+    const { state, changes } = this.#stateAndChanges();
+    return {
+      record: this.#record(storeEpoch, state, changes.length > 0 || this.#haveMembersChanged),
+      commit,
+      changes,
+      lateTimers: this.#lateTimers,
+      givenUp: this.#jobs.givenUp,
+      newTasks: this.#jobs.newTasks,
+      hasLeases: this.#jobs.hasLeases,
+    };
+  }
+
+  #fire(job: Job, callback: (room: UntypedRoom) => unknown): void {
+    this.#steps++;
+    if (job.attempts === 0 && this.#next.nowMs - job.dueAtMs > LATE_MS) this.#lateTimers++;
+
+    // Removed first, because the callback may set it again.
+    this.#room.jobs.delete(idOf(job));
+    // This timer has waited for the lag of the clock already. A game loop must not wait for it in each round.
+    const reply = this.#room.change({ kind: "timer", name: job.name, input: [job.key], lagMs: 0 }, callback);
+
+    // An `error(…)` of the timer itself is no refusal.
+    if (reply instanceof Refusal)
+      this.#jobs.retryLater({ ...job, attempts: job.attempts + 1, lastError: this.#room.explain(reply) });
+  }
+
+  #replyTo(operation: Operation): MaybePromise<Reply> {
+    switch (operation.kind) {
+      case "action":
+        return this.#refusalOf(operation) ?? this.#tryAction(operation);
+
+      case "use":
+        if (this.#room.status === "open" || operation.epoch !== undefined) return DONE;
+        if (this.#writer.definition.onlyExisting) return failures.notFound;
+        return this.#room.change({ kind: "state" }, () => {});
+
+      case "enter":
+        return isAlive(this.#base, operation.epoch) ? this.#members.enter(operation) : failures.ended;
+
+      case "connection":
+        this.#members.changeConnection(operation);
+        return DONE;
+
+      case "task-update":
+        return this.#jobs.updateByTask(operation);
+
+      case "task-end":
+        this.#jobs.endTask(operation);
+        return DONE;
+    }
+  }
+
+  /** Undefined if the room is the one that the action is meant for. */
+  #refusalOf({ epoch, from, member, only }: ActionCall): Reply | undefined {
+    const isOpen = this.#room.status === "open";
+    if (epoch !== undefined && !isAlive(this.#base, epoch)) return failures.ended;
+    if (from === "channel" && !isOpen) return failures.ended;
+    if (member !== undefined && !this.#room.members.has(member)) return failures.notMember;
+
+    if (only === "new") return isOpen ? failures.exists : undefined;
+    const needsRoom = only === "existing" || this.#writer.definition.onlyExisting;
+    return needsRoom && !isOpen ? failures.notFound : undefined;
+  }
+
+  #tryAction(call: ActionCall): MaybePromise<Reply> {
+    try {
+      return this.#runAction(call);
+    } catch (cause) {
+      return this.#room.crash({ kind: "action", name: call.name }, cause);
+    }
+  }
+
+  /** Throws what the schema throws. */
+  #runAction({ name, payload, assigns, member: memberId }: ActionCall): MaybePromise<Reply> {
+    const action = this.#writer.definition.actions.get(name);
+    if (action === undefined) return failures.unknownAction;
+
+    // Checked here, and not where the push arrived: the output of a schema need not be JSON, and that node may run another release.
+    const checked = check(action.schema, JSON.parse(payload));
+    if (isPromise(checked)) {
+      // The error below says what is wrong. A rejection would add nothing to it.
+      onRejection(checked, () => {});
+      throw new TypeError(
+        "the schema of an action must be synchronous: check the rest in a handler, and use ch.call",
+      );
+    }
+
+    if ("refusal" in checked) {
+      this.#context.logger.warn("invalid payload", {
+        topic: this.#writer.topic,
+        event: name,
+        issue: checked.issue.slice(0, ISSUE_LENGTH_MAX),
+      });
+
+      const refusal = shortened(checked.refusal);
+      this.#room.outputBytes += Buffer.byteLength(JSON.stringify(refusal.response));
+      return refusal;
+    }
+
+    const caller = memberId === undefined ? undefined : this.#room.members.get(memberId);
+    const member = caller && visibleOf(caller);
+
+    let runs = 0;
+    const callback = (room: UntypedRoom): unknown => {
+      // An earlier run may have changed its payload.
+      const fresh = runs++ === 0 ? checked : check(action.schema, JSON.parse(payload));
+      const value = "value" in fresh ? fresh.value : checked.value;
+
+      return action.run(room, value, JSON.parse(assigns));
+    };
+
+    const change = () => this.#change({ kind: "action", name, input: [payload, assigns], member }, callback);
+
+    // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
+    const needsPause =
+      payload.length >= LARGE_FROM_LENGTH && this.#room.status === "open" && this.#isSliceOver();
+    return needsPause ? this.#context.pacer.later(change) : change();
+  }
+
+  /** After a slow callback, the node pauses before it measures the new state. */
+  #change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): MaybePromise<Reply> {
+    const room = this.#room;
+    const outcome = room.attempt(options, callback);
+    if (outcome instanceof Reply) return outcome;
+
+    return this.#isSliceOver() ? this.#context.pacer.later(() => room.accept(outcome)) : room.accept(outcome);
+  }
+
+  #endIfIdle(): void {
+    const expiresAtMs = this.#base?.expiresAtMs ?? Number.POSITIVE_INFINITY;
+    const { status, jobs, members } = this.#room;
+    const isUnused = status === "open" && this.#steps === 0 && jobs.size === 0 && members.size === 0;
+    if (!isUnused || expiresAtMs > this.#next.nowMs || this.#writer.hasStoreFailedLately) return;
+
+    // A step also postpones the end: this node has clients, or its release has no `idleMs`.
+    this.#steps++;
+    if (this.#writer.hasClients || this.#writer.definition.idleMs === undefined) return;
+
+    if (this.#runIdle()) this.#room.status = "absent";
+  }
+
+  /** Returns false if the callback has failed. The room then stays, because its result is not saved. */
+  #runIdle(): boolean {
+    const { idle } = this.#writer.definition;
+    if (idle === undefined) return true;
+
+    const reply = this.#room.change({ kind: "idle" }, (room) => {
+      requireSync("idle", idle(room));
+      room.end();
+    });
+    return reply.status === "ok";
+  }
+
+  /** Views can show the members, so their change counts as one of the state. */
+  get #haveMembersChanged(): boolean {
+    const { members } = this.#room;
+    const before = membersOf(this.#base);
+    return (
+      before.length !== members.size || before.some(({ key, member }) => members.get(key)?.member !== member)
+    );
+  }
+
+  /** The record before, if this commit belongs to the same room. An idle room leaves nothing behind. */
+  get #continued(): RoomRecord | undefined {
+    return this.#base?.status === "open" && this.#room.status !== "absent" ? this.#base : undefined;
+  }
+
+  #stateAndChanges(): { readonly state: Json; readonly changes: readonly Change[] } {
+    const before = this.#base?.state ?? null;
+    const kept = this.#continued?.state ?? null;
+    const state = this.#room.state === undefined || this.#room.status === "absent" ? kept : this.#room.state;
+
+    const changes = diff(before, state);
+    return { state: changes.length === 0 ? before : state, changes };
+  }
+
+  #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
+    const { version, tag, nowMs, definition } = this.#next;
+    const { status, jobs, givenUp, members, left, outbox } = this.#room;
+    const continued = this.#continued;
+    const isMigrated = continued === undefined || this.#room.state !== undefined;
+    const endsWithMembers = status === "ending" && definition.members !== undefined;
+
+    return {
+      format: ROOM_FORMAT,
+      version,
+      tag,
+      status: status === "open" ? "open" : "ended",
+      epoch: continued === undefined ? tag : this.#epochAfter(inStoreEpoch(continued, storeEpoch)),
+      storeEpoch,
+      state,
+      revision: continued === undefined || hasChanged ? version : continued.revision,
+      stateVersion: isMigrated ? definition.stateVersion : continued.stateVersion,
+      jobs:
+        status === "open" ? [...jobs.values(), ...givenUp.values(), ...members.values()] : this.#lastJobs(),
+      outbox,
+      committedAtMs: nowMs,
+      expiresAtMs: this.#expiresAtMs(),
+      lastMembers: endsWithMembers ? { stayed: [...members.values()], left } : undefined,
+    };
+  }
+
+  #lastJobs(): Job[] {
+    const { tag, nowMs, definition } = this.#next;
+    const { lastTasks, givenUp, status } = this.#room;
+    const { writesFormat1, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
+
+    const givenUpTasks = [...givenUp.values()].filter((job) => definition.tasks.has(nameOf(job)));
+    const tasks = [...lastTasks, ...givenUpTasks];
+    if (tasks.length === 0) return [];
+
+    // An idle room can end without a callback, which would have migrated its state.
+    const changed = { state: this.#room.state ?? null, stateVersion: definition.stateVersion };
+    const { state, stateVersion } = this.#room.state === undefined ? (this.#base ?? changed) : changed;
+
+    // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
+    const fitsTwice = sizeOf(state).jsonBytes <= recordBytesMax * COPIED_STATE_SHARE;
+    const needsState = status === "absent" || (writesFormat1 && fitsTwice);
+
+    const last = { tasks, state: needsState ? state : undefined, stateVersion };
+    return [{ name: "phx_last", key: tag, dueAtMs: nowMs, attempts: 0, last }];
+  }
+
+  /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are away. */
+  #epochAfter({ epoch, tag, outbox, committedAtMs }: RoomRecord): string {
+    const isLeftBehind = outbox.length > 0 && !tag.startsWith(this.#context.ids.process);
+    const isForgotten = isLeftBehind && this.#next.nowMs - committedAtMs >= this.#writer.historyMs;
+    return isForgotten ? epochAfter(epoch, tag) : epoch;
+  }
+
+  #expiresAtMs(): number | null {
+    const { topic, nowMs, definition } = this.#next;
+    const { status, givenUp } = this.#room;
+    if (status !== "open") return nowMs + LOG_MS;
+
+    // Other rooms pass their given-up tasks on to such a room when they end.
+    if (givenUp.size > 0 && endedTopicOf(topic) !== undefined) return keptUntilMs(givenUp.values());
+
+    return definition.idleMs === undefined ? null : nowMs + Math.ceil(definition.idleMs * IDLE_MARGIN);
+  }
+}

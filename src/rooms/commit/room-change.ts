@@ -1,0 +1,152 @@
+import { bytesOf, toObjectJson } from "../../channels/delivery/payload.js";
+import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
+import { roomEvents } from "../../channels/protocol/room.js";
+import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
+import { SimurghError } from "../../shared/errors.js";
+import { requireSync } from "../../shared/result.js";
+import { type MemberJob, visibleOf } from "../members/members.js";
+import type { Job } from "../record.js";
+import type { Member } from "../room-types.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
+
+/** What a callback has asked for, besides the new state. */
+export interface Effects {
+  /** The payloads are JSON text. */
+  readonly broadcasts: { readonly event: string; readonly payload: string }[];
+  /** By the id of the job. Undefined cancels it. */
+  readonly jobs: Map<string, Job | undefined>;
+  /** The members that have left. */
+  readonly left: MemberJob[];
+  endsRoom: boolean;
+}
+
+/** All that a callback can read, besides the state. */
+export interface Scene {
+  readonly definition: RoomDefinition;
+  readonly topic: string;
+  readonly nowMs: number;
+  /** How far `nowMs` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
+  readonly lagMs: number;
+  readonly members: ReadonlyMap<string, MemberJob>;
+  readonly member: Member | undefined;
+}
+
+/** The `room` that one callback gets. It only takes notes: the working copy decides whether they count. */
+export class RoomChange implements UntypedRoom {
+  readonly topic: string;
+  readonly now: number;
+  state: unknown;
+  readonly #definition: RoomDefinition;
+  readonly #scene: Scene;
+  /** Undefined after the callback has returned. */
+  #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), left: [], endsRoom: false };
+  /** Undefined until the callback reads them. */
+  #members: readonly Member[] | undefined = undefined;
+
+  constructor(scene: Scene, state: unknown) {
+    this.#scene = scene;
+    this.#definition = scene.definition;
+    this.topic = scene.topic;
+    this.state = state;
+    this.now = scene.nowMs;
+  }
+
+  get members(): readonly Member[] {
+    this.#requireMembers("members");
+    this.#members ??= Object.freeze([...this.#scene.members.values()].map(visibleOf));
+    return this.#members;
+  }
+
+  get member(): Member | undefined {
+    this.#requireMembers("member");
+    return this.#scene.member;
+  }
+
+  remove(member: Pick<Member, "id">): void {
+    const { leave } = this.#requireMembers("remove");
+    const { left } = this.#open("remove");
+    if (typeof member?.id !== "string") throw new TypeError("room.remove takes one of room.members");
+
+    const job = this.#scene.members.get(member.id);
+    if (job === undefined || left.includes(job)) return;
+
+    left.push(job);
+    this.#members = Object.freeze(this.members.filter(({ id }) => id !== member.id));
+    requireSync("leave", leave?.(this, visibleOf(job)));
+  }
+
+  broadcast(event: string, payload: object): void {
+    checkRoomEvent(event);
+    if (event.startsWith("phx_")) throw new TypeError(`a room cannot broadcast ${event}: phx_ is reserved`);
+    if (event === roomEvents.state || event === roomEvents.diff) {
+      throw new TypeError(`a room cannot broadcast ${event}: clients would take it for the state`);
+    }
+    if (bytesOf(payload) !== undefined) {
+      throw new SimurghError("payload_not_object", "room.broadcast takes a JSON object, not bytes");
+    }
+
+    this.#open("broadcast").broadcasts.push({ event, payload: toObjectJson(payload) });
+  }
+
+  after(delayMs: number, timer: string, key = ""): void {
+    if (!this.#definition.timers.has(timer)) throw notDefined("timer", timer);
+
+    const dueAtMs = delayMs <= 0 ? this.now : Math.ceil(this.now + this.#scene.lagMs + delayMs);
+    if (typeof delayMs !== "number" || !Number.isSafeInteger(dueAtMs)) {
+      throw new TypeError(`room.after takes a number of milliseconds first, not ${delayMs}`);
+    }
+
+    this.#add("after", { name: timer, key, dueAtMs, attempts: 0 });
+  }
+
+  start(task: string, key = ""): void {
+    if (!this.#definition.tasks.has(task)) throw notDefined("task", task);
+
+    this.#add("start", { name: task, key, dueAtMs: this.now, attempts: 0 });
+  }
+
+  cancel(name: string, key = ""): void {
+    const { timers, tasks } = this.#definition;
+    if (!timers.has(name) && !tasks.has(name)) throw notDefined("timer", name);
+
+    this.#open("cancel").jobs.set(idOf({ name, key }), undefined);
+  }
+
+  end(): void {
+    this.#open("end").endsRoom = true;
+  }
+
+  /** Otherwise an action that returns `room` would send the whole state to the client, past `view`. */
+  toJSON(): never {
+    throw new TypeError("a room cannot be sent: return the values that the client needs");
+  }
+
+  /** Ends the change. Later calls of the application throw, because they could not count. */
+  finish(): Effects {
+    const effects = this.#open("finish");
+    this.#effects = undefined;
+    return effects;
+  }
+
+  #add(call: string, job: Job): void {
+    const rule = `the key of room.${call} must be a string of up to ${KEY_LENGTH_MAX} characters`;
+    if (typeof job.key !== "string") throw new TypeError(rule);
+    if (job.key.length > KEY_LENGTH_MAX) throw new KeyTooLong(rule);
+
+    this.#open(call).jobs.set(idOf(job), job);
+  }
+
+  #requireMembers(property: string): MembersDefinition {
+    if (this.#definition.members !== undefined) return this.#definition.members;
+    throw new TypeError(`room.${property} needs a channel with members: add .enter(…) or .leave(…)`);
+  }
+
+  #open(call: string): Effects {
+    if (this.#effects !== undefined) return this.#effects;
+    throw new TypeError(`room.${call} was called after the action had returned: use a timer or a task`);
+  }
+}
+
+function notDefined(kind: "timer" | "task", name: string): TypeError {
+  return new TypeError(`the channel has no ${kind} ${JSON.stringify(name)}: add it with .${kind}(…)`);
+}

@@ -1,0 +1,410 @@
+import { Buffer } from "node:buffer";
+import { bytesOf, toJson } from "../../channels/delivery/payload.js";
+import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
+import type { Json } from "../../shared/json.js";
+import { Reply, requireSync, Stop, toReply } from "../../shared/result.js";
+import { failures } from "../failures.js";
+import { type GivenUpJob, isExpired, isGivenUp, nameOf } from "../jobs/given-up.js";
+import { bytesOfMembers, isMemberJob, type MemberJob } from "../members/members.js";
+import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { Member } from "../room-types.js";
+import { CopyChoice } from "../state/copy-choice.js";
+import { type Edit, edit, migratedStateOf } from "../state/state.js";
+import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
+import { sizeAfter, sizeOf } from "../state/state-size.js";
+import { SMALL_STATE_BYTES } from "../storage/snapshots.js";
+import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
+import { historyIdOf } from "./history-id.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
+import { type Effects, RoomChange } from "./room-change.js";
+
+/** The reply of a callback without a result. */
+export const DONE = new Reply("ok", undefined);
+
+/** A record needs this much for its other fields, and each timer or task for its own beside its name and key. */
+const RECORD_BYTES = 1_000;
+const JOB_BYTES = 200;
+
+/** For the errors and the given-up jobs of a room together. */
+const FAILURES_BYTES_MAX = 256_000;
+
+/** A state fits into a record twice if it takes up to this share of it. */
+export const COPIED_STATE_SHARE = 0.25;
+
+/** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
+const OUTPUT_SHARE_OF_ENTRY = 0.3;
+
+/** Each action that uses an object copies it, which takes about 100 ms with this many keys. */
+const KEYS_MAX = 50_000;
+
+/** An action that reads this many objects and lists, as `find` may, takes about as long. */
+const PARTS_MAX = 50_000;
+
+export interface StateLimits {
+  readonly stateBytesMax: number;
+  /** That of the store, if it has one. */
+  readonly recordBytesMax: number | undefined;
+  /** False: the node has little memory left, so a large state must not grow. */
+  readonly hasMemoryToGrow: boolean;
+  /** True: the store keeps its records in this process, and no record must grow. */
+  readonly isStoreFull: boolean;
+}
+
+/** The commit that a working copy becomes. */
+export interface CommitHead {
+  readonly topic: string;
+  readonly definition: RoomDefinition;
+  readonly version: number;
+  readonly tag: string;
+  readonly nowMs: number;
+  readonly limits: StateLimits;
+  hasHistory(event: string): boolean;
+  firstState(): Json | Reply;
+}
+
+export interface ChangeOptions {
+  readonly kind: CallbackKind;
+  /** Of the action, timer or task. */
+  readonly name?: string;
+  /** That of `edit`. */
+  readonly input?: readonly string[];
+  /** `room.member`. */
+  readonly member?: Member | undefined;
+  /** Gives the callback a plain copy, even of a large state. Default: false. */
+  readonly needsCopy?: boolean | undefined;
+  /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
+  readonly lagMs?: number;
+}
+
+/** What a callback has done, before the limits are checked. */
+interface Outcome
+  extends Edit<{ readonly effects: Effects; readonly reply: Reply; readonly replyBytes: number }, Json> {
+  readonly options: ChangeOptions;
+  readonly before: Json;
+}
+
+/** A room while callbacks change it. Each change is applied as a whole, or not at all. */
+export class WorkingCopy {
+  /** The timers and tasks. */
+  readonly jobs = new Map<string, Job>();
+  /** By the id that each had as a timer or task, the oldest first. */
+  readonly givenUp = new Map<string, GivenUpJob>();
+  /** By id, in the order of their entry. */
+  readonly members = new Map<string, MemberJob>();
+  /** The members that have left in this commit. */
+  readonly left: MemberJob[] = [];
+  /** The ids of the members that a callback has removed with `room.remove`. */
+  readonly removed: string[] = [];
+  /** The tasks that the ending callback has started. */
+  lastTasks: readonly Job[] = [];
+  readonly broadcasts: RoomBroadcast[] = [];
+  readonly outbox: HistoryBroadcast[];
+  /** Bytes of all broadcasts and replies. */
+  outputBytes = 0;
+  /** For one action. */
+  readonly outputBytesMax: number;
+  /** `absent`: the room does not exist, has ended before, or is idle. `ending`: a callback of this commit ends it. */
+  status: "absent" | "open" | "ending";
+  /** Undefined until a change has been applied. */
+  state: Json | undefined = undefined;
+
+  readonly #next: CommitHead;
+  readonly #context: RoomContext;
+  readonly #base: RoomRecord | undefined;
+  /** The broadcasts of earlier commits pile up while the history is unavailable. */
+  readonly #isOutboxFull: boolean;
+  #lastThrown: unknown = undefined;
+
+  constructor(
+    next: CommitHead,
+    context: RoomContext,
+    base: RoomRecord | undefined,
+    outbox: HistoryBroadcast[],
+  ) {
+    this.#next = next;
+    this.#context = context;
+    this.#base = base;
+    this.status = base?.status === "open" ? "open" : "absent";
+    this.outbox = outbox;
+
+    // The job with an earlier room's last tasks is dropped, because the writer has just handed them over.
+    for (const job of base?.jobs ?? []) {
+      if (isExpired(job, next.nowMs)) continue;
+
+      if (isMemberJob(job)) this.members.set(job.key, job);
+      else if (isGivenUp(job)) this.givenUp.set(idOf({ name: nameOf(job), key: job.key }), job);
+      else if (job.last === undefined) this.jobs.set(idOf(job), job);
+    }
+
+    const { recordBytesMax = Number.POSITIVE_INFINITY } = next.limits;
+    this.outputBytesMax = Math.min(
+      context.options.stateBytesMax,
+      Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
+    );
+    this.#isOutboxFull = outbox.length > 0 && JSON.stringify(outbox).length > this.outputBytesMax;
+  }
+
+  /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
+  change(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Reply {
+    const outcome = this.attempt(options, callback);
+    return outcome instanceof Reply ? outcome : this.accept(outcome);
+  }
+
+  /** The first half of `change`, which only runs the callback. Returns the reply if that has failed. */
+  attempt(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Outcome | Reply {
+    try {
+      return this.#run(options, callback);
+    } catch (cause) {
+      if (cause instanceof TooDeep) return this.refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
+      if (cause instanceof TooManyKeys)
+        return this.refuse(failures.stateTooLarge, "keys of an object", KEYS_MAX);
+      if (cause instanceof KeyTooLong)
+        return this.refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
+      return this.crash(options, cause);
+    }
+  }
+
+  crash({ kind, name }: ChangeOptions, cause: unknown): Reply {
+    reportCrash(this.#context, { kind, cause, record: this.#base }, { topic: this.#next.topic, name });
+    this.#lastThrown = cause;
+    return failures.crashed;
+  }
+
+  /** Why the latest change has failed with this reply. */
+  explain(reply: Reply): string {
+    return summaryOf(
+      reply === failures.crashed ? this.#lastThrown : (Object(reply.response).reason ?? reply.status),
+    );
+  }
+
+  /** What the record can take of errors and given-up jobs. They never keep the room from growing. */
+  get spareBytes(): number {
+    const { recordBytesMax = Number.POSITIVE_INFINITY } = this.#next.limits;
+    const stateBytes = sizeOf(this.state ?? this.#base?.state ?? null).jsonBytes;
+    // The record of an ended room can have its state twice.
+    const copies = this.status === "ending" && stateBytes <= recordBytesMax * COPIED_STATE_SHARE ? 2 : 1;
+    const usedBytes = copies * stateBytes + this.#bytesBesideState({ jobs: new Map(), broadcasts: [] });
+
+    return Math.min(FAILURES_BYTES_MAX, recordBytesMax - usedBytes);
+  }
+
+  #run(options: ChangeOptions, callback: (room: UntypedRoom) => unknown): Outcome | Reply {
+    const {
+      kind,
+      name,
+      input = [],
+      member,
+      needsCopy = false,
+      lagMs = this.#context.clock.lagMsMax,
+    } = options;
+    const { definition, topic, nowMs } = this.#next;
+    const scene = { definition, topic, nowMs, lagMs, members: this.members, member };
+
+    const before = this.state === undefined ? this.#firstState() : this.state;
+    if (before === failures.loadCrashed && kind !== "state") return failures.crashed;
+    if (before instanceof Reply) return before;
+
+    const { result, change } = edit({
+      state: before,
+      input: [topic, ...input, member === undefined ? "" : JSON.stringify(member)],
+      keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
+      choice: CopyChoice.of(definition, name ?? kind),
+      needsCopy,
+      callback(state) {
+        const room = new RoomChange(scene, state);
+        const returned = requireSync("an action or timer", callback(room));
+        const effects = room.finish();
+        const { reply, bytes: replyBytes } = storableReply(returned);
+
+        return { result: { effects, reply, replyBytes }, change: reply.status === "ok" ? room : undefined };
+      },
+    });
+    return { options, before, result, change };
+  }
+
+  /** The second half of `change`. Nothing else may have changed this copy since the first. */
+  accept(outcome: Outcome): Reply {
+    try {
+      return this.#checkAndApply(outcome);
+    } catch (cause) {
+      return this.crash(outcome.options, cause);
+    }
+  }
+
+  #checkAndApply({ options, before, result, change }: Outcome): Reply {
+    const { kind, member } = options;
+    const { effects, reply, replyBytes } = result;
+
+    const outputBytes = effects.broadcasts.reduce(
+      (sum, { payload }) => sum + Buffer.byteLength(payload),
+      replyBytes,
+    );
+    if (outputBytes > this.outputBytesMax)
+      return this.refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
+
+    // The size of an output is unknown when its action is admitted, and the log keeps it for minutes.
+    if (outputBytes > SMALL_STATE_BYTES && !this.#next.limits.hasMemoryToGrow) {
+      this.#context.memory.reportRefusal();
+      return failures.busy;
+    }
+
+    if (change === undefined) {
+      this.outputBytes += replyBytes;
+      return reply;
+    }
+
+    const refusal =
+      this.#exceededByState(before, change.state, effects, kind === "enter") ??
+      this.#exceededByEffects(effects);
+    if (refusal !== undefined) return refusal;
+
+    this.#apply(change.state, effects);
+
+    // A member whose waiting time has run out may rejoin by itself, so it does not count as removed.
+    const timedOutId = kind === "leave" ? member?.id : undefined;
+    for (const { key } of effects.left) if (key !== timedOutId) this.removed.push(key);
+
+    this.outputBytes += outputBytes;
+    return reply;
+  }
+
+  #end({ jobs }: Effects): void {
+    const { tasks } = this.#next.definition;
+
+    this.status = "ending";
+    this.lastTasks = [...jobs.values()].flatMap((job) =>
+      job !== undefined && tasks.has(job.name) ? [job] : [],
+    );
+    this.jobs.clear();
+  }
+
+  #firstState(): Json | Reply {
+    if (this.#base?.status === "open") return migratedStateOf(this.#next.definition, this.#base);
+    return this.#next.firstState();
+  }
+
+  #exceededByState(before: Json, after: Json, effects: Effects, addsMember: boolean): Reply | undefined {
+    const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
+    const old = sizeOf(before);
+    const { jsonBytes: bytes, parts } = sizeAfter(before, after);
+    // After a limit was lowered, a room that is above it can still shrink.
+    const hasGrown = this.status === "absent" || bytes > old.jsonBytes;
+
+    if (hasGrown && bytes > stateBytesMax)
+      return this.refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
+
+    if (!this.#context.hasOwnStateLimit && parts > Math.max(PARTS_MAX, old.parts))
+      return this.refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
+
+    // The end of a room frees its record, even if that grows by a result first.
+    const freesRecord = effects.endsRoom && this.status === "open" && bytes - old.jsonBytes <= RECORD_BYTES;
+    if (isStoreFull && !freesRecord && (hasGrown || addsMember || this.#countAddedJobs(effects) > 0)) {
+      this.#context.memory.reportFullStore();
+      return failures.storeFull;
+    }
+
+    const growsLargeState = hasGrown && bytes > SMALL_STATE_BYTES;
+    const growsCrowd = addsMember && bytesOfMembers(this.members.values()) > SMALL_STATE_BYTES;
+    if ((growsLargeState || growsCrowd) && !hasMemoryToGrow) {
+      this.#context.memory.reportRefusal();
+      return failures.busy;
+    }
+
+    const mayGrowRecord = hasGrown || addsMember || effects.jobs.size > 0 || effects.broadcasts.length > 0;
+    if (
+      recordBytesMax === undefined ||
+      !mayGrowRecord ||
+      bytes + this.#bytesBesideState(effects) <= recordBytesMax
+    )
+      return undefined;
+    return this.refuse(failures.stateTooLarge, "size of a record in the store", recordBytesMax);
+  }
+
+  #bytesBesideState({ jobs, broadcasts }: Pick<Effects, "jobs" | "broadcasts">): number {
+    let bytes =
+      RECORD_BYTES + Buffer.byteLength(JSON.stringify(this.outbox)) + bytesOfMembers(this.members.values());
+
+    for (const [id, job] of new Map([...this.jobs, ...jobs])) {
+      if (job !== undefined) bytes += JOB_BYTES + Buffer.byteLength(JSON.stringify(id));
+    }
+    for (const { event, payload } of broadcasts) {
+      if (this.#next.hasHistory(event)) bytes += JOB_BYTES + Buffer.byteLength(event + payload);
+    }
+    return bytes;
+  }
+
+  /** Negative if more are cancelled. */
+  #countAddedJobs({ jobs }: Effects): number {
+    let added = 0;
+
+    for (const [id, job] of jobs) {
+      if (job !== undefined && !this.jobs.has(id)) added++;
+      if (job === undefined && this.jobs.has(id)) added--;
+    }
+    return added;
+  }
+
+  #exceededByEffects(effects: Effects): Reply | undefined {
+    const { timersMax } = this.#context.options;
+
+    const addedJobs = this.#countAddedJobs(effects);
+    if (addedJobs > 0 && this.jobs.size + addedJobs > timersMax)
+      return this.refuse(failures.tooManyTimers, "rooms.timersMax", timersMax);
+
+    const addsToOutbox = effects.broadcasts.some(({ event }) => this.#next.hasHistory(event));
+    if (addsToOutbox && this.#isOutboxFull) return failures.historyUnavailable;
+
+    return undefined;
+  }
+
+  refuse(failure: Reply, limit: string, max: number): Reply {
+    this.#context.logger.warn("room refused a change", { topic: this.#next.topic, limit, max });
+    return failure;
+  }
+
+  #apply(state: Json, effects: Effects): void {
+    this.status = "open";
+    this.state = state;
+
+    for (const [id, job] of effects.jobs) {
+      this.givenUp.delete(id);
+      if (job === undefined) this.jobs.delete(id);
+      else this.jobs.set(id, job);
+    }
+
+    for (const { event, payload } of effects.broadcasts)
+      this.#addBroadcast({ event, payload: JSON.parse(payload) });
+
+    for (const job of effects.left) {
+      this.members.delete(job.key);
+      this.left.push(job);
+    }
+
+    if (effects.endsRoom) this.#end(effects);
+  }
+
+  #addBroadcast(broadcast: RoomBroadcast): void {
+    const { version, tag } = this.#next;
+    if (!this.#next.hasHistory(broadcast.event)) {
+      this.broadcasts.push(broadcast);
+      return;
+    }
+
+    const withId = { ...broadcast, historyId: historyIdOf({ version, index: this.broadcasts.length }, tag) };
+    this.broadcasts.push(withId);
+    this.outbox.push(withId);
+  }
+}
+
+/** The reply that a result stands for, as every node will read it from the store. */
+function storableReply(result: unknown): { readonly reply: Reply; readonly bytes: number } {
+  if (result instanceof Stop) throw new TypeError("an action cannot return stop(…): call room.end()");
+
+  const reply = toReply(result) ?? DONE;
+  if (reply.response === undefined) return { reply, bytes: 0 };
+  if (bytesOf(reply.response) !== undefined) throw new TypeError("an action must reply with JSON, not bytes");
+
+  const text = toJson(reply.response);
+  return { reply: new Reply(reply.status, JSON.parse(text)), bytes: Buffer.byteLength(text) };
+}

@@ -1,0 +1,29 @@
+import { Refusal } from "../channels/delivery/refusal.js";
+
+/** The replies of a room that do not come from the application. docs/room-limits.md lists them. */
+export const failures = {
+  /** The only failure after which the action may still count. */
+  timeout: new Refusal("store unavailable"),
+  noCommonStore: new Refusal("nodes have no common store"),
+  outdatedNode: new Refusal("room needs a newer release"),
+  busy: new Refusal("room busy"),
+  storeFull: new Refusal("store full"),
+  ended: new Refusal("room ended"),
+  notFound: new Refusal("room not found"),
+  exists: new Refusal("room exists"),
+  notMember: new Refusal("not a member"),
+  tooManyMembers: new Refusal("too many members"),
+  assignsTooLarge: new Refusal("assigns too large"),
+  /** Clients of all releases join again after this reason. */
+  loadCrashed: new Refusal("join crashed"),
+  crashed: new Refusal("action crashed"),
+  unknownAction: new Refusal("unmatched event"),
+  payloadTooLarge: new Refusal("payload too large"),
+  stateTooLarge: new Refusal("state too large"),
+  stateTooDeep: new Refusal("state too deep"),
+  keyTooLong: new Refusal("key too long"),
+  outputTooLarge: new Refusal("broadcasts too large"),
+  tooManyTimers: new Refusal("too many timers"),
+  historyUnavailable: new Refusal("history not available"),
+  taskAborted: new Refusal("task aborted"),
+} as const;

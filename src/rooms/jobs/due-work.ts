@@ -1,0 +1,90 @@
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Need } from "../cluster/peers.js";
+import { renewalAtMs } from "../commit/jobs.js";
+import type { Writer } from "../commit/next-commit.js";
+import { dueAtOf, type Job, type RoomRecord } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { RoomHost } from "../room-host.js";
+import { isNewerThanCode } from "../state/state.js";
+import { isGivenUp } from "./given-up.js";
+
+/** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
+export const TICK_MS = 500;
+
+/** A node prepares for work that is due within this time, so that timers fire on time although a tick is late. */
+export const LOOK_AHEAD_MS = 2 * TICK_MS;
+
+/** Each node leaves due work to the node before it in the ranking for this time. */
+const TURN_MS = 1_000;
+
+/** Nodes further back in the ranking wait no longer than this many turns. */
+const TURNS_MAX = 5;
+
+/** So many nodes, in the order of the owners, look for what a lost process has left in a room. The first one may be that process. */
+export const SEARCHING_NODES = 3;
+
+/** A node prepares for the work that is due until this time. */
+export function horizonMsOf({ clock, restMs }: RoomContext): number {
+  return clock.now() + LOOK_AHEAD_MS + restMs();
+}
+
+/** When a node has work in a room, although no operation waits. `Infinity`: never. */
+export interface DueWork {
+  /** The node must renew the lease of a task that it runs, or take a task that it inherits. */
+  readonly ownAtMs: number;
+  /** A timer, a task, the outbox or the end of the room is due. Any node with the code can do this. */
+  readonly sharedAtMs: number;
+}
+
+export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWork {
+  let ownAtMs = Number.POSITIVE_INFINITY;
+  let sharedAtMs = Number.POSITIVE_INFINITY;
+  if (record === undefined || isNewerThanCode(record, writer.definition)) return { ownAtMs, sharedAtMs };
+
+  const { tasks } = writer.definition;
+  for (const job of record.jobs) {
+    const { name, lease } = job;
+    const canStart = tasks.has(name) && writer.freeTasks > 0;
+
+    if (lease !== undefined && writer.holdsLease(lease.id)) ownAtMs = Math.min(ownAtMs, renewalAtMs(job));
+    else if (canStart && writer.inherits(job)) ownAtMs = 0;
+    else if (canStart || runsInCommit(job, writer.definition))
+      sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
+  }
+
+  const hasOtherWork = record.outbox.length > 0 || record.jobs.every(isGivenUp);
+  const otherAtMs = hasOtherWork ? dueAtOf({ ...record, jobs: [] }) : undefined;
+  return { ownAtMs, sharedAtMs: Math.min(sharedAtMs, otherAtMs ?? sharedAtMs) };
+}
+
+/** Whether a job is no task, and this node has its code. */
+export function runsInCommit({ name, member, last }: Job, { timers, members }: RoomDefinition): boolean {
+  if (member !== undefined) return members !== undefined;
+  return last !== undefined || timers.has(name);
+}
+
+/** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
+export function turnAtMs(host: RoomHost, need: Need, dueAtMs: number): number {
+  const { clusterLease, peers, pubsub, storeHealth } = host;
+  if (clusterLease.isGuestIn(need.pattern)) return Number.POSITIVE_INFINITY;
+
+  const turns = Math.min(peers.rank(need).indexOf(pubsub.nodeName), TURNS_MAX);
+  if (turns === 0) return dueAtMs;
+
+  const { upSinceMs } = storeHealth;
+  const lacksCode = turns < 0;
+  if (lacksCode || upSinceMs === undefined) return Number.POSITIVE_INFINITY;
+
+  // The turns begin again when the node starts or the store returns. Otherwise all nodes would rush at all overdue rooms.
+  return Math.max(dueAtMs, upSinceMs) + turns * TURN_MS;
+}
+
+/** The name of an overdue timer or task for which this node has no code. */
+export function findUnknownJob(
+  record: RoomRecord,
+  definition: RoomDefinition,
+  beforeMs: number,
+): string | undefined {
+  const isUnknown = (job: Job): boolean => !runsInCommit(job, definition) && !definition.tasks.has(job.name);
+  return record.jobs.find((job) => job.dueAtMs < beforeMs && isUnknown(job))?.name;
+}

@@ -1,0 +1,85 @@
+/**
+ * Tasks that outlive their room. The commit that ends the room holds them as one job. Before the next commit drops that job, they move
+ * into a room of their own, with the last state. There they have the leases and retries of all tasks, and no successor can reach them.
+ */
+
+import type { RoomDefinition, UntypedTask } from "../../channels/room-definition.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Logger } from "../../shared/logger.js";
+import { type RoomRecord, silentCommit } from "../record.js";
+import type { RoomHost } from "../room-host.js";
+import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { StoredRoom } from "../storage/stored-room.js";
+import { endedTopicOf } from "./last-task-names.js";
+
+/** The room of last tasks ends this long after its tasks have finished. */
+const IDLE_MS = 1_000;
+
+/** Stores the rooms of the last tasks that a record holds, and starts them. It can run again. */
+export async function handOverLastTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
+  const { context, store } = host;
+
+  for (const { name, record: first } of lastTaskRoomsOf(topic, record, context.ids)) {
+    if (first === undefined) {
+      context.logger.error("last tasks dropped, because a node of 0.3.0 has replaced their state", { topic });
+      continue;
+    }
+
+    // A conflict means that another writer has stored the same.
+    await new StoredRoom(store, name, context).write(undefined, first, silentCommit(first));
+    host.runDueWork(name);
+  }
+}
+
+/** The code of the rooms that run a channel's last tasks. */
+export function lastTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
+  const tasks = [...definition.tasks].map(
+    ([name, run]) => [name, (task: UntypedTask) => runLast(name, run, task, logger)] as const,
+  );
+
+  return {
+    ...definition,
+    tasks: new Map(tasks),
+    idleMs: IDLE_MS,
+    members: undefined,
+    idle: undefined,
+    givenUp: undefined,
+  };
+}
+
+async function runLast(
+  name: string,
+  run: (task: UntypedTask) => unknown,
+  task: UntypedTask,
+  logger: Logger,
+): Promise<void> {
+  const { key, attempt, signal } = task;
+  const topic = endedTopicOf(task.topic) ?? task.topic;
+
+  const hasEnded = new SimurghError("room_unavailable", "task.update failed: room ended");
+  const rejection = Promise.reject(hasEnded);
+  // A task need not await its updates.
+  rejection.catch(() => {});
+
+  try {
+    await run({
+      topic,
+      key,
+      attempt,
+      get state() {
+        return task.state;
+      },
+      signal,
+      update: () => rejection,
+    });
+  } catch (cause) {
+    if (cause !== hasEnded) throw cause;
+
+    // Each further attempt would repeat the work, and stop at the same place.
+    logger.warn("task stopped at task.update, because its room has ended", {
+      topic,
+      name,
+      fix: "catch the error if the task has work to do after this update",
+    });
+  }
+}

@@ -1,0 +1,227 @@
+import type { PubSub } from "../../channels/delivery/pubsub.js";
+import { isStoreRefusal } from "../../shared/errors.js";
+import { Notes } from "../admin/notes.js";
+import type { Backlog } from "../backlog.js";
+import type { Peers } from "../cluster/peers.js";
+import { ROOM_LEASE_MS } from "../commit/jobs.js";
+import { dueAtOf } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { RoomHost } from "../room-host.js";
+import type { EndedRooms } from "../storage/ended-rooms.js";
+import type { ProcessLeases } from "../storage/process-leases.js";
+import type { StoreFormat } from "../storage/store-format.js";
+import type { StoreHealth } from "../storage/store-health.js";
+import type { DueRoom, RoomStore } from "../store.js";
+import type { Upkeep } from "../upkeep.js";
+import { horizonMsOf } from "./due-work.js";
+
+/** Rooms of one request for due rooms, and the requests of one round. */
+const DUE_PAGE = 1_000;
+const DUE_PAGES = 10;
+
+/** A room is compared with the store when this node has heard nothing of it for this time. */
+const QUIET_MS = 1_000;
+
+/** Rooms that are compared in one round. With more quiet rooms, each is compared less often. */
+const COMPARED_MAX = 250;
+
+/** After the store has returned, the other processes get this time to renew their leases. */
+const RENEWAL_GRACE_MS = 1_500;
+
+/** How often the store is asked for its time. Where requests cost money, only the drift of the node's clock is corrected. */
+const CLOCK_MS = 1_000;
+const RESTING_CLOCK_MS = 600_000;
+
+/** What the watch needs of its node. */
+export interface Watched {
+  openRooms(): Iterable<Upkeep>;
+  /** Returns false if the node cannot take more work now. */
+  onDue(room: string, dueAtMs: number): boolean;
+  /** The same for a room that may have a task of a lost process. */
+  onSuspected(room: string, dueAtMs: number): boolean;
+}
+
+/**
+ * Asks the store for what no message has told this node: rooms that are due, lost processes, and commits whose notices were lost.
+ *
+ * If the engine has an idle period, requests cost money. The watch then rests for that period, unless a room is due or the cluster
+ * changes. A node knows the due times of its own commits, so only the timers of a node that has died can be late.
+ */
+export class StoreWatch {
+  readonly #store: RoomStore;
+  readonly #health: StoreHealth;
+  readonly #context: RoomContext;
+  readonly #pubsub: PubSub;
+  readonly #peers: Peers;
+  readonly #node: Watched;
+  readonly #format: StoreFormat;
+  readonly #leases: ProcessLeases;
+  readonly #endedRooms: EndedRooms;
+  readonly #notes: Notes;
+  readonly #backlog: Backlog;
+  /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
+  #searchFromMs: number | undefined = undefined;
+  #commitsAtRefresh: number | undefined = undefined;
+  #isAsking = false;
+  /** Where the next round continues a list that was too long. Otherwise rooms that no node can run would hide the others. */
+  #dueFromMs = 0;
+  /** The earliest time at which a room is known to be due, by the wall clock. */
+  #firstDueAtMs = 0;
+  /** The watch may rest between these two times. Monotonic. */
+  #restFromMs = 0;
+  #restUntilMs = 0;
+
+  constructor(host: RoomHost, node: Watched, backlog: Backlog) {
+    const { store, storeHealth, context, pubsub, peers, format, leases, endedRooms } = host;
+
+    this.#notes = new Notes(host);
+    this.#store = store;
+    this.#health = storeHealth;
+    this.#context = context;
+    this.#pubsub = pubsub;
+    this.#peers = peers;
+    this.#format = format;
+    this.#leases = leases;
+    this.#endedRooms = endedRooms;
+    this.#node = node;
+    this.#backlog = backlog;
+  }
+
+  /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
+  wake(): void {
+    this.#restFromMs = this.#context.clock.monotonic() + 2 * QUIET_MS;
+    if (this.#leases.lost.size > 0) this.#searchFromMs = 0;
+  }
+
+  /** Does nothing while the round before runs, or the watch rests. Never rejects. */
+  async round(): Promise<void> {
+    const { idlePeriodMs } = this.#pubsub;
+    const { clock } = this.#context;
+    const needsTime = clock.needsRefresh(idlePeriodMs > 0 ? RESTING_CLOCK_MS : CLOCK_MS);
+    if (this.#isAsking || (idlePeriodMs > 0 && !needsTime && this.#mayRest())) return;
+
+    this.#isAsking = true;
+    this.#restUntilMs = clock.monotonic() + idlePeriodMs;
+    try {
+      if (needsTime) await this.#refreshClock();
+      const fromMs = this.#dueFromMs;
+      const due = await this.#findDueRooms(idlePeriodMs);
+      this.#notes.actOn(due);
+      await this.#findLostTasks(due);
+      await this.#forgetDeadPeers();
+      await this.#compareQuietRooms();
+      await this.#refreshFormat();
+      this.#health.answered();
+      await this.#backlog.review({ rooms: due, fromMs, nextMs: this.#dueFromMs });
+      await this.#endedRooms.removeExpired(due);
+    } catch (cause) {
+      this.#health.failed(cause);
+    } finally {
+      this.#isAsking = false;
+    }
+  }
+
+  /** A full store may refuse to tell its time, and still answer the rest. */
+  async #refreshClock(): Promise<void> {
+    try {
+      await this.#context.clock.refresh();
+    } catch (cause) {
+      if (!isStoreRefusal(cause)) throw cause;
+      this.#health.failed(cause);
+    }
+  }
+
+  /** Where requests cost money, a node that writes nothing need not know of a switch. */
+  async #refreshFormat(): Promise<void> {
+    const commits = this.#context.counters.commits_total;
+    if (this.#pubsub.idlePeriodMs > 0 && commits === this.#commitsAtRefresh) return;
+
+    await this.#format.refresh();
+    this.#commitsAtRefresh = commits;
+  }
+
+  #mayRest(): boolean {
+    const { clock } = this.#context;
+
+    // Open rooms have the commits since the last round.
+    for (const { room } of this.#node.openRooms()) this.#noteDueTime(room.record && dueAtOf(room.record));
+
+    const nowMs = clock.monotonic();
+    const isTimeToRest = nowMs >= this.#restFromMs && nowMs < this.#restUntilMs;
+    const isConnected = this.#pubsub.healthy && this.#health.upSinceMs !== undefined;
+    return isTimeToRest && isConnected && this.#firstDueAtMs > horizonMsOf(this.#context);
+  }
+
+  #noteDueTime(dueAtMs: number | undefined): void {
+    if (dueAtMs !== undefined && dueAtMs < this.#firstDueAtMs) this.#firstDueAtMs = dueAtMs;
+  }
+
+  /** Resolves with all that the store has listed. */
+  async #findDueRooms(idlePeriodMs: number): Promise<DueRoom[]> {
+    const listed: DueRoom[] = [];
+    const untilMs = Math.ceil(horizonMsOf(this.#context) + idlePeriodMs);
+    // A round that continues a list does not see its first room.
+    this.#firstDueAtMs = this.#dueFromMs === 0 ? Number.POSITIVE_INFINITY : 0;
+
+    for (let page = 0; page < DUE_PAGES; page++) {
+      const due = await this.#store.due(this.#dueFromMs, untilMs, DUE_PAGE);
+      const last = due.at(-1);
+      listed.push(...due);
+      this.#noteDueTime(due[0]?.dueAtMs);
+
+      for (const { room, dueAtMs } of due) {
+        if (this.#node.onDue(room, dueAtMs)) continue;
+
+        this.#dueFromMs = dueAtMs;
+        return listed;
+      }
+
+      if (last === undefined || due.length < DUE_PAGE) {
+        this.#dueFromMs = 0;
+        return listed;
+      }
+      // Further rooms that are due in the same millisecond are found when the list begins again.
+      this.#dueFromMs = last.dueAtMs + 1;
+    }
+    return listed;
+  }
+
+  /** The store does not know whose tasks a room has. But each room with a task is due by the end of its lease. */
+  async #findLostTasks(due: readonly DueRoom[]): Promise<void> {
+    const nowMs = this.#context.clock.now();
+    if (nowMs < (this.#health.upSinceMs ?? nowMs) + RENEWAL_GRACE_MS) return;
+    if (await this.#leases.review(due)) this.#searchFromMs = 0;
+
+    for (let page = 0; page < DUE_PAGES && this.#searchFromMs !== undefined; page++) {
+      const fromMs = this.#searchFromMs;
+      const rooms = await this.#store.due(fromMs, Math.ceil(nowMs) + ROOM_LEASE_MS, DUE_PAGE);
+      const postponed = rooms.find(({ room, dueAtMs }) => !this.#node.onSuspected(room, dueAtMs));
+      const last = rooms.length < DUE_PAGE ? undefined : rooms.at(-1);
+
+      this.#searchFromMs = postponed?.dueAtMs ?? (last && Math.max(last.dueAtMs, fromMs + 1));
+      if (postponed !== undefined) return;
+    }
+  }
+
+  async #forgetDeadPeers(): Promise<void> {
+    const unlinked = this.#peers.unlinkedProcesses;
+    if (unlinked.length > 0) this.wake();
+
+    // After an outage, the other processes may need longer than this one to connect again.
+    const watched = this.#health.upSinceMs === undefined ? [] : unlinked;
+    for (const process of await this.#leases.findDead(watched)) this.#peers.forgetDead(process);
+  }
+
+  async #compareQuietRooms(): Promise<void> {
+    const quietSinceMs = this.#context.clock.monotonic() - QUIET_MS;
+    const quiet = [...this.#node.openRooms()].filter(
+      (room) => room.isWatched && room.checkedAtMs <= quietSinceMs,
+    );
+    if (quiet.length === 0) return;
+    if (quiet.length > COMPARED_MAX) this.wake();
+
+    const rooms = quiet.sort((a, b) => a.checkedAtMs - b.checkedAtMs).slice(0, COMPARED_MAX);
+    const tags = await this.#store.tags(rooms.map(({ room }) => room.topic));
+    for (const [index, room] of rooms.entries()) room.compareTag(tags[index]);
+  }
+}

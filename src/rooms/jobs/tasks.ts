@@ -1,0 +1,261 @@
+import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../channels/room-definition.js";
+import { SimurghError } from "../../shared/errors.js";
+import type { Reply } from "../../shared/result.js";
+import { reportCrash, summaryOf } from "../commit/crashes.js";
+import { failures } from "../failures.js";
+import type { TaskEnd, TaskUpdate } from "../operations.js";
+import type { Job, RoomRecord } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import { isFailedClone, isNewerThanCode } from "../state/state.js";
+import { HeldStates } from "./held-states.js";
+import { TaskState } from "./task-state.js";
+import { UpdateGatherer } from "./update-gatherer.js";
+
+/** How tasks reach their room. Both operations are committed on this node. */
+interface Requests {
+  update(operation: TaskUpdate): Promise<Reply>;
+  /** It waits for the store, however long that is away. */
+  end(operation: TaskEnd): void;
+}
+
+interface TaskHost extends Requests {
+  readonly topic: string;
+  readonly definition: RoomDefinition;
+}
+
+/** The tasks of a room that run on this node. The record decides which ones: those whose lease this process holds. */
+export class Tasks {
+  readonly #host: TaskHost;
+  readonly #context: RoomContext;
+  /** By the id of the lease. An attempt that has ended stays until the record says so, or it would start again. */
+  readonly #attempts = new Map<string, Attempt>();
+  readonly #heldStates: HeldStates;
+  #isStopping = false;
+
+  constructor(topic: string, definition: RoomDefinition, context: RoomContext, requests: Requests) {
+    this.#host = { topic, definition, ...requests };
+    this.#heldStates = new HeldStates(definition, context.memory);
+    this.#context = context;
+  }
+
+  /** How many more tasks this node can start. */
+  get free(): number {
+    const { options, taskBudget, memory } = this.#context;
+    return memory.takesTasks ? Math.max(options.tasksMax - taskBudget.count, 0) : 0;
+  }
+
+  get size(): number {
+    return this.#attempts.size;
+  }
+
+  holds(lease: string): boolean {
+    return this.#attempts.has(lease);
+  }
+
+  /** Starts and aborts attempts, so that they match the record. */
+  follow(record: RoomRecord | undefined): void {
+    const { taskBudget } = this.#context;
+    this.#heldStates.follow(record?.state ?? null);
+
+    const own = new Map<string, Job>();
+    if (record !== undefined && !isNewerThanCode(record, this.#host.definition)) {
+      for (const job of record.jobs) {
+        if (job.lease?.holder === this.#context.ids.process) own.set(job.lease.id, job);
+      }
+    }
+
+    for (const [lease, attempt] of this.#attempts) {
+      if (own.has(lease)) continue;
+
+      this.#attempts.delete(lease);
+      taskBudget.count--;
+      this.#heldStates.release(attempt.state.held);
+      attempt.state.release();
+      attempt.abort("the task was cancelled, or runs on another node");
+    }
+
+    for (const [lease, job] of own) {
+      if (record === undefined || this.#attempts.has(lease)) continue;
+
+      const state = new TaskState(this.#heldStates.hold(record), this.#context);
+      const attempt = new Attempt(this.#host, this.#context, lease, job, state);
+      this.#attempts.set(lease, attempt);
+      taskBudget.count++;
+
+      // The commit that took the lease may have been under way when the node began to stop.
+      if (this.#isStopping) attempt.release();
+      else void attempt.run();
+    }
+  }
+
+  /** Aborts all attempts, and offers their tasks to the other nodes. */
+  stop(): void {
+    this.#isStopping = true;
+    for (const attempt of this.#attempts.values()) attempt.release();
+  }
+}
+
+class Attempt {
+  readonly state: TaskState;
+  readonly #host: TaskHost;
+  readonly #context: RoomContext;
+  readonly #lease: string;
+  readonly #job: Job;
+  readonly #controller = new AbortController();
+  /** Updates are committed in order, so this one settles last. */
+  #lastUpdate: Promise<void> | undefined = undefined;
+  #isOver = false;
+  readonly #needsCopies: boolean;
+  readonly #gatherer: UpdateGatherer;
+
+  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: TaskState) {
+    this.#host = host;
+    this.#context = context;
+    this.#lease = lease;
+    this.#job = job;
+    this.state = state;
+    this.#gatherer = new UpdateGatherer(context.clock);
+
+    const callback = host.definition.tasks.get(job.name);
+    this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
+  }
+
+  /** Never rejects. */
+  async run(): Promise<void> {
+    const { topic, definition } = this.#host;
+    const { name, key, attempts } = this.#job;
+
+    // The clients hear of the commit that has started the task before they hear of the task.
+    await undefined;
+    const { state } = this;
+    const callback = definition.tasks.get(name);
+
+    try {
+      const task: UntypedTask = {
+        topic,
+        key,
+        attempt: attempts,
+        get state() {
+          return state.read();
+        },
+        signal: this.#controller.signal,
+        update: (change) => this.#update(change),
+      };
+      if (this.#needsCopies) await state.waitForCopy(task.signal);
+      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task)));
+      this.#gatherer.end();
+      await this.#lastUpdate;
+      this.#end("done");
+    } catch (cause) {
+      if (this.#noticeNeedForCopies(cause)) this.release("the task starts again");
+      else this.#fail(cause);
+    }
+  }
+
+  /** Returns true if the task has thrown because its state is frozen, or because it has kept a draft. Its next attempts get copies. */
+  #noticeNeedForCopies(cause: unknown): boolean {
+    const { logger, taskBudget } = this.#context;
+    const callback = this.#host.definition.tasks.get(this.#job.name);
+    if (callback === undefined || this.#needsCopies) return false;
+
+    const hasClonedDraft = this.#lastUpdate !== undefined && isFailedClone(cause);
+    if (!hasClonedDraft && !this.state.isRefusedChange(cause)) return false;
+
+    taskBudget.needCopies.add(callback);
+    logger.warn("task cannot use the state that it shares, and starts again with a copy", {
+      topic: this.#host.topic,
+      name: this.#job.name,
+      fix: hasClonedDraft
+        ? "to keep a part of room.state, call structuredClone within task.update"
+        : "copy a part of task.state before you change it, as toSorted does",
+    });
+    return true;
+  }
+
+  abort(why: string): void {
+    if (this.#isOver) return;
+
+    this.#isOver = true;
+    this.#controller.abort(new DOMException(why, "AbortError"));
+    this.#gatherer.end();
+  }
+
+  /** Ends the attempt without a failure. The task starts again at once, on any node. */
+  release(why = "the node stops"): void {
+    if (this.#isOver) return;
+
+    this.abort(why);
+    this.#submitEnd("released");
+  }
+
+  #update(change: (room: UntypedRoom) => unknown): Promise<void> {
+    const gathered = this.#gatherer.wait();
+    const update = gathered === undefined ? this.#commit(change) : gathered.then(() => this.#commit(change));
+
+    // A task need not await its updates. If one fails, later ones must not continue as if it had counted.
+    update.catch((cause: unknown) => this.#fail(cause));
+    this.#lastUpdate = update;
+    return gathered === undefined ? update : this.#gatherer.endWhenAwaited(update);
+  }
+
+  async #commit(change: (room: UntypedRoom) => unknown): Promise<void> {
+    const { signal } = this.#controller;
+    const { ids, clock, options } = this.#context;
+    signal.throwIfAborted();
+
+    const deadlineMs = clock.now() + options.timeoutMs;
+    const reply = await this.#host.update({
+      kind: "task-update",
+      id: ids.next(),
+      deadlineMs,
+      lease: this.#lease,
+      signal,
+      needsCopy: this.#needsCopies,
+      change: (room) => {
+        try {
+          return change(room);
+        } catch (cause) {
+          // `edit` deals with a clone that fails within the update.
+          if (!isFailedClone(cause)) this.#noticeNeedForCopies(cause);
+          throw cause;
+        }
+      },
+    });
+    if (reply.status === "ok") return;
+
+    // A failed update also aborts the attempt, but its reason says more.
+    const { reason } = Object(reply.response);
+    if (reason === failures.taskAborted.response.reason) signal.throwIfAborted();
+    throw new SimurghError("room_unavailable", `task.update failed: ${reason}`);
+  }
+
+  #fail(cause: unknown): void {
+    // An aborted task usually throws. That is how it ends, and no fault.
+    if (this.#isOver) return;
+
+    const { name, attempts } = this.#job;
+    reportCrash(this.#context, { kind: "task", cause }, { topic: this.#host.topic, name, attempt: attempts });
+
+    this.abort("the attempt has failed");
+    this.#submitEnd("failed", summaryOf(cause));
+  }
+
+  #end(outcome: TaskEnd["outcome"]): void {
+    if (this.#isOver) return;
+
+    this.#isOver = true;
+    this.#submitEnd(outcome);
+  }
+
+  #submitEnd(outcome: TaskEnd["outcome"], error?: string): void {
+    const id = this.#context.ids.next();
+    this.#host.end({
+      kind: "task-end",
+      id,
+      deadlineMs: Number.POSITIVE_INFINITY,
+      lease: this.#lease,
+      outcome,
+      error,
+    });
+  }
+}

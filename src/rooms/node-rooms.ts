@@ -1,0 +1,521 @@
+import { bytesOf, toJson } from "../channels/delivery/payload.js";
+import type { PubSub } from "../channels/delivery/pubsub.js";
+import { Refusal } from "../channels/delivery/refusal.js";
+import type { RoomRoute } from "../channels/room-definition.js";
+import type { NodeHistory } from "../history/node-history.js";
+import type { Cancel } from "../shared/clock.js";
+import { SimurghError } from "../shared/errors.js";
+import { pauseWhile } from "../shared/pause.js";
+import { Reply } from "../shared/result.js";
+import type { AdminHost } from "./admin/admin-host.js";
+import { nodesOf } from "./admin/notes.js";
+import { Backlog } from "./backlog.js";
+import { ClientLimits } from "./channel/client-limits.js";
+import { type Need, Peers } from "./cluster/peers.js";
+import { StaleCalls } from "./cluster/stale-calls.js";
+import { Uptime } from "./cluster/uptime.js";
+import { Inbox, type InboxListener } from "./cluster/wire.js";
+import { CommitGatherer } from "./commit/commit-gatherer.js";
+import { failures } from "./failures.js";
+import { horizonMsOf, SEARCHING_NODES, TICK_MS, turnAtMs } from "./jobs/due-work.js";
+import { StoreWatch, type Watched } from "./jobs/store-watch.js";
+import type { RoomMemory } from "./limits/memory.js";
+import { AttendedRooms } from "./members/attended-rooms.js";
+import { LostProcesses } from "./members/lost-processes.js";
+import type { OpenRoom } from "./open-room.js";
+import type { ActionCall, Forwardable } from "./operations.js";
+import type { RoomContext, RoomCounters } from "./room-context.js";
+import type { RoomHost } from "./room-host.js";
+import type { RoomRoutes } from "./room-routes.js";
+import { copyOf, isNewerThanCode, migratedStateOf } from "./state/state.js";
+import { ClusterLease } from "./storage/cluster-lease.js";
+import { EndedRooms } from "./storage/ended-rooms.js";
+import { openStore } from "./storage/open-store.js";
+import { ProcessLeases } from "./storage/process-leases.js";
+import { StoreFormat } from "./storage/store-format.js";
+import { StoreHealth } from "./storage/store-health.js";
+import type { RoomStore, Store } from "./store.js";
+import { Upkeep } from "./upkeep.js";
+
+/** No more due rooms are opened while this many are waiting for the store, as after an outage of all nodes. */
+const BUSY_ROOMS_MAX = 2_000;
+
+/** The longest time that a stopping node waits for its last commits. */
+const STOP_MS = 2_000;
+
+/** More steps of promises than the last commits take with a store in memory. */
+const STEPS_WITHOUT_TIME = 500;
+
+/** An action, as a channel or the server calls it. */
+export interface ActionRequest extends Pick<ActionCall, "name" | "epoch" | "member" | "only"> {
+  /** Undefined: the call is not repeated. */
+  readonly id: string | undefined;
+  readonly payload: unknown;
+  readonly assigns: object;
+}
+
+/** An action that is ready to be sent. Its time begins when it is sent. */
+export type EncodedAction = Omit<ActionCall, "deadlineMs" | "from">;
+
+/** The rooms in the `stats()` of a node. */
+export interface RoomStats extends Readonly<Omit<RoomCounters, "given_up_total">> {
+  /** Timers and tasks that were given up. An endpoint always sets it. */
+  readonly given_up_total?: number;
+  /** Rooms that this node has in memory. */
+  readonly open: number;
+  readonly tasks_running: number;
+}
+
+/** The rooms of one node. It opens a room when something needs it, and closes it afterwards. */
+export class NodeRooms implements Watched, InboxListener {
+  readonly context: RoomContext;
+  readonly routes: RoomRoutes;
+  readonly clientLimits: ClientLimits;
+  readonly staleCalls: StaleCalls;
+  readonly memory: RoomMemory;
+  readonly #store: Store;
+  readonly #pubsub: PubSub<NodeHistory>;
+  readonly #rooms = new Map<string, Upkeep>();
+  /** Subscriptions that began before the start, by a function that begins them for real. */
+  readonly #earlyFollowers = new Set<() => void>();
+
+  /** Undefined before the start, and after the stop. */
+  #host: RoomHost | undefined = undefined;
+  #backlog: Backlog | undefined = undefined;
+  #opening: Promise<RoomStore> | undefined = undefined;
+  #starting: Promise<void> | undefined = undefined;
+  #isStopping = false;
+  readonly #cancels: Cancel[] = [];
+  /** The rooms that were busy at the last tick, plus those that were opened since. */
+  #busyRooms = 0;
+
+  constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
+    this.routes = routes;
+    this.clientLimits = new ClientLimits(context, (topic) => this.#rooms.get(topic)?.bytes);
+    this.staleCalls = new StaleCalls(context);
+    this.memory = context.memory;
+    this.#store = store;
+    this.#pubsub = pubsub;
+    this.context = context;
+  }
+
+  /** Call it before `start`. Rejects if the store cannot be used. */
+  async openStore(): Promise<void> {
+    this.#opening = openStore(this.#store, this.context);
+    await this.#opening;
+  }
+
+  async closeStore(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+
+    // A store that could not be opened has told `openStore`.
+    const store = await opening?.catch(() => undefined);
+    await store?.close();
+  }
+
+  /** Call it after the PubSub engine and the history have started. */
+  start(): Promise<void> {
+    this.#starting = this.#start();
+    return this.#starting;
+  }
+
+  async #start(): Promise<void> {
+    const context = this.context;
+    const pubsub = this.#pubsub;
+    const store = await this.#opening;
+    if (store === undefined)
+      throw new SimurghError("endpoint_state", "start failed: the endpoint is stopped");
+
+    const storeHealth = new StoreHealth(this.#store.name, context);
+    const uptime = new Uptime(context, storeHealth);
+    const peers = new Peers(
+      pubsub,
+      context,
+      `${this.#store.name}: ${store.identity}`,
+      this.routes.all,
+      uptime,
+    );
+    const inbox = new Inbox(pubsub, context.logger, this);
+
+    const format = new StoreFormat(store, context);
+    const leases = new ProcessLeases(store, context);
+    const isStopping = (): boolean => this.#isStopping;
+    const gatherer = new CommitGatherer(context, this.hasCostlyCommits);
+    const host = {
+      context,
+      store,
+      gatherer,
+      storeHealth,
+      format,
+      leases,
+      clusterLease: new ClusterLease(store, context, {
+        node: pubsub.nodeName,
+        patterns: this.routes.all.map(({ pattern }) => pattern),
+        marks: peers.marks,
+        idlePeriodMs: () => pubsub.idlePeriodMs,
+      }),
+      endedRooms: new EndedRooms(store, context),
+      attendedRooms: new AttendedRooms(store, leases, context),
+      uptime,
+      pubsub,
+      peers,
+      inbox,
+      isStopping,
+      runDueWork: (room: string) => this.#openStored(room)?.runDueWork(),
+    };
+    this.#host = host;
+
+    context.clock.follow(store);
+    // Nothing is written until the store has told its time.
+    await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
+    this.staleCalls.now();
+
+    await inbox.open();
+    await peers.start();
+    await keepClusterLease(host);
+    for (const begin of this.#earlyFollowers) begin();
+    this.#earlyFollowers.clear();
+
+    this.#backlog = new Backlog(host, this.routes);
+    const watch = new StoreWatch(host, this, this.#backlog);
+    const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
+      if (host.clusterLease.isGuestIn(this.routes.require(topic).pattern)) return undefined;
+
+      const opened = this.open(topic);
+      return opened instanceof Reply ? undefined : opened.attendance;
+    });
+
+    this.#cancels.push(
+      context.clock.every(TICK_MS, () => this.#tick(host, watch, lostProcesses)),
+      pubsub.watch(() => watch.wake()),
+    );
+  }
+
+  /** A draining node leaves its rooms to the others. */
+  setDraining(isDraining: boolean): void {
+    this.#host?.peers.setStage(isDraining ? "draining" : "ready");
+  }
+
+  /** Call it before the history and the PubSub engine stop. */
+  async stop(): Promise<void> {
+    // A start that has failed has told its caller.
+    await this.#starting?.catch(() => {});
+    const host = this.#host;
+    if (host === undefined) return this.closeStore();
+
+    this.#isStopping = true;
+    for (const cancel of this.#cancels.splice(0)) cancel();
+    host.peers.setStage("stopped");
+    for (const { room } of this.#rooms.values()) room.tasks.stop();
+    await this.#lastCommits(host);
+
+    this.#host = undefined;
+    this.#backlog = undefined;
+    host.peers.close();
+    host.inbox.close();
+    host.storeHealth.close();
+    for (const room of this.#rooms.values()) room.close();
+    this.#rooms.clear();
+    await this.closeStore();
+  }
+
+  async #lastCommits(host: RoomHost): Promise<void> {
+    const { clock } = this.context;
+    const untilMs = clock.monotonic() + STOP_MS;
+    await this.#waitWhile(() => [...this.#rooms.values()].some(({ isBusy }) => isBusy), untilMs);
+
+    let isReleasing = true;
+    void Promise.all([releaseProcessLease(host), host.clusterLease.release(() => !host.peers.haveReadyNode)])
+      .catch((cause: unknown) => host.storeHealth.failed(cause))
+      .then(() => {
+        isReleasing = false;
+      });
+    await this.#waitWhile(() => isReleasing, untilMs);
+  }
+
+  async #waitWhile(isBusy: () => boolean, untilMs: number): Promise<void> {
+    const { clock } = this.context;
+
+    // A store in memory needs no time, and a test with fake timers would never let any pass.
+    for (let step = 0; step < STEPS_WITHOUT_TIME && isBusy(); step++) await undefined;
+
+    await pauseWhile(clock, untilMs - clock.monotonic(), isBusy);
+  }
+
+  /** Whether an older node has another store. */
+  get standsBack(): boolean {
+    return this.#host?.peers.haveCommonStore === false;
+  }
+
+  hasOtherStore(node: string): boolean {
+    return this.#host?.peers.hasOtherStore(node) === true;
+  }
+
+  /** Whether it pays to delay an action, so that it shares its commit. */
+  get hasCostlyCommits(): boolean {
+    return this.#store.name !== "memory";
+  }
+
+  get hasTasks(): boolean {
+    return this.context.taskBudget.count > 0;
+  }
+
+  stats(): Required<RoomStats> {
+    let tasks = 0;
+    for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
+
+    return { ...this.context.counters, open: this.#rooms.size, tasks_running: tasks };
+  }
+
+  /** The work that is due and has not begun. */
+  backlogStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
+    return {
+      tasks_waiting: this.#backlog?.countWaitingTasks(this.#rooms.values()) ?? 0,
+      overdue_seconds: Math.round(this.#backlog?.overdueMs ?? 0) / 1_000,
+    };
+  }
+
+  /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
+  open(topic: string): Upkeep | Reply {
+    const host = this.#host;
+    if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+
+    const route = this.routes.require(topic);
+    if (!host.peers.haveCommonStore) return failures.noCommonStore;
+
+    const { memory } = this.context;
+    if (this.#rooms.has(topic) || memory.takesStates) return this.#openAt(topic, route, host);
+
+    memory.reportRefusal();
+    return failures.busy;
+  }
+
+  #openAt(topic: string, route: RoomRoute, host: RoomHost): Upkeep {
+    const known = this.#rooms.get(topic);
+    known?.markUsed();
+    if (known !== undefined) return known;
+
+    const room = new Upkeep(topic, route, host);
+    this.#rooms.set(topic, room);
+    this.#busyRooms++;
+    return room;
+  }
+
+  /** Resolves with the reply of an action. Rejects if the payload or the assigns are not JSON. */
+  async call(topic: string, request: ActionRequest): Promise<Reply> {
+    const opened = this.open(topic);
+    if (opened instanceof Reply) return opened;
+
+    const { room } = opened;
+    if (!room.definition.actions.has(request.name)) return failures.unknownAction;
+
+    const { staleCalls } = this;
+    if (request.id !== undefined && staleCalls.mayPredateFreeze(staleCalls.now())) return failures.timeout;
+
+    // The writer may run earlier code, without this option.
+    const needsRoom = room.definition.onlyExisting && request.only === undefined;
+    const action = this.encode(needsRoom ? { ...request, only: "existing" } : request);
+    return action instanceof Reply ? action : room.call(withDeadline(action, this.#nextDeadlineMs()));
+  }
+
+  /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
+  callGroup(topic: string, actions: readonly EncodedAction[]): Promise<Reply>[] {
+    // The node may have stopped while these actions were waiting for earlier ones.
+    const opened = this.#host === undefined ? failures.timeout : this.open(topic);
+    if (opened instanceof Reply) return [Promise.resolve(opened)];
+
+    const deadlineMs = this.#nextDeadlineMs();
+    return opened.room.callGroup(actions.map((action) => withDeadline(action, deadlineMs)));
+  }
+
+  /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
+  encode({ id, name, payload, assigns, epoch, member, only }: ActionRequest): EncodedAction | Reply {
+    if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
+
+    return {
+      kind: "action",
+      id: id ?? this.context.ids.next(),
+      name,
+      // As from a client that sends no payload.
+      payload: toJson(payload ?? {}),
+      assigns: toJson(assigns),
+      epoch,
+      member,
+      only,
+    };
+  }
+
+  #nextDeadlineMs(): number {
+    const { clock, options } = this.context;
+    return clock.now() + options.timeoutMs;
+  }
+
+  /** The newest state of a room; undefined if the room does not exist. Rejects with `room_unavailable`. */
+  async state(topic: string): Promise<unknown> {
+    const opened = this.open(topic);
+    if (opened instanceof Reply) throw unreadable(topic, opened);
+
+    const failure = await opened.room.refresh();
+    if (failure !== undefined) throw unreadable(topic, failure);
+
+    const { record, definition } = opened.room;
+    if (isNewerThanCode(record, definition)) throw unreadable(topic, failures.outdatedNode);
+    return record?.status === "open" ? copyOf(migratedStateOf(definition, record)) : undefined;
+  }
+
+  /** What the commands of operators need of this node. */
+  adminHost(): AdminHost {
+    const host = this.#host;
+    if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+    if (this.standsBack) throw new SimurghError("room_unavailable", "an older node has another store");
+
+    const { clock, ids, pacer } = this.context;
+    return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };
+  }
+
+  /** Delivers the broadcasts of a topic's room on this node, also without clients, until the returned function is called. */
+  follow(topic: string): Cancel {
+    let cancel: Cancel | undefined;
+    const begin = (): void => {
+      const route = this.routes.find(topic);
+      if (route !== undefined && this.#host !== undefined)
+        cancel = this.#openAt(topic, route, this.#host).follow();
+    };
+
+    if (this.#host === undefined) this.#earlyFollowers.add(begin);
+    else begin();
+
+    return () => {
+      this.#earlyFollowers.delete(begin);
+      cancel?.();
+    };
+  }
+
+  /** Makes sure that the history of a topic delivers the broadcasts of all commits from now on. */
+  async openHistory(topic: string): Promise<void> {
+    const { history } = this.#pubsub;
+    if (history?.has(topic)) await history.open(topic).finally(() => history.close(topic));
+  }
+
+  /** Whether a linked node has code for a room that this node is too old for. */
+  hasNewerPeer(room: OpenRoom): boolean {
+    return (this.#host?.peers.rank(room.need()).length ?? 0) > 0;
+  }
+
+  #tick(host: RoomHost, watch: StoreWatch, lostProcesses: LostProcesses): void {
+    const { attendedRooms, leases, peers, storeHealth, uptime } = host;
+    if (peers.haveReadyNode) uptime.markServing();
+    this.#busyRooms = 0;
+    this.staleCalls.now();
+
+    for (const [topic, upkeep] of this.#rooms) {
+      if (upkeep.isUnused) {
+        upkeep.close();
+        this.#rooms.delete(topic);
+        this.clientLimits.roomClosed(topic);
+        continue;
+      }
+
+      upkeep.tick();
+      if (upkeep.room.isBusy) this.#busyRooms++;
+    }
+
+    const { memory, taskBudget } = this.context;
+    memory.forgetExpired();
+    this.clientLimits.forgetRested();
+
+    const onFailure = (cause: unknown): void => storeHealth.failed(cause);
+    leases.keep(taskBudget.count > 0 || attendedRooms.isStored || peers.haveOtherVersions).catch(onFailure);
+    attendedRooms.removeIfUnused().catch(onFailure);
+    void keepClusterLease(host);
+    lostProcesses.tick();
+    void watch.round();
+  }
+
+  // For the inbox.
+
+  onOperations(topic: string, operations: readonly Forwardable[]): boolean {
+    if (!this.#rooms.has(topic) && !this.context.memory.takesStates) return false;
+
+    // A node that serves no rooms stays silent, so that the caller tries the next one.
+    return this.#openStored(topic)?.submit(operations) ?? true;
+  }
+
+  onRefused(topic: string, ids: readonly string[]): void {
+    this.#rooms.get(topic)?.room.refused(ids);
+  }
+
+  onStandby(topic: string): void {
+    this.#openStored(topic)?.prepareToWrite();
+  }
+
+  #openStored(topic: string): OpenRoom | undefined {
+    const route = this.routes.findStored(topic);
+    const host = this.#host;
+    if (route === undefined || host === undefined || !host.peers.haveCommonStore) return undefined;
+
+    return this.#openAt(topic, route, host).room;
+  }
+
+  // For the watch of the store.
+
+  openRooms(): Iterable<Upkeep> {
+    return this.#rooms.values();
+  }
+
+  onDue(topic: string, dueAtMs: number): boolean {
+    const horizonMs = horizonMsOf(this.context);
+    return this.#check(topic, dueAtMs, (host, need) => turnAtMs(host, need, dueAtMs) <= horizonMs);
+  }
+
+  onSuspected(topic: string, dueAtMs: number): boolean {
+    return this.#check(topic, dueAtMs, ({ peers, pubsub }, need) =>
+      peers.rank(need).slice(0, SEARCHING_NODES).includes(pubsub.nodeName),
+    );
+  }
+
+  /** Opens a room that the store lists, if it is this node's turn. Returns false if the node is too busy for that. */
+  #check(topic: string, dueAtMs: number, isOwnTurn: (host: RoomHost, need: Need) => boolean): boolean {
+    const route = this.routes.findStored(topic);
+    const host = this.#host;
+    if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
+
+    // The list does not tell whether the room is migrated.
+    const { pattern, definition } = route;
+    if (!isOwnTurn(host, { topic, pattern, stateVersion: definition.stateVersion })) return true;
+    if (this.#busyRooms >= BUSY_ROOMS_MAX) return false;
+
+    this.#openAt(topic, route, host).compareDueTime(dueAtMs);
+    return true;
+  }
+}
+
+/** Never rejects. */
+async function keepClusterLease({ clusterLease, peers, storeHealth }: RoomHost): Promise<void> {
+  if (peers.haveCommonStore) await clusterLease.keep().catch((cause: unknown) => storeHealth.failed(cause));
+}
+
+/** If a task or a member could not be released, the lease must run out, so that another node finds it. */
+async function releaseProcessLease({ attendedRooms, context, leases }: RoomHost): Promise<void> {
+  if (context.taskBudget.count > 0) return;
+
+  await attendedRooms.removeIfUnused(0);
+  if (!attendedRooms.isStored) await leases.release();
+}
+
+/** Without a spread, which V8 is slow to extend. */
+function withDeadline(
+  { kind, id, name, payload, assigns, epoch, member, only }: EncodedAction,
+  deadlineMs: number,
+): ActionCall {
+  const from = epoch === undefined ? "server" : "channel";
+  return { kind, id, deadlineMs, name, payload, assigns, epoch, from, member, only };
+}
+
+function unreadable(topic: string, { response }: Reply): SimurghError {
+  return new SimurghError(
+    "room_unavailable",
+    `the state of ${topic} cannot be read: ${Object(response).reason}`,
+  );
+}

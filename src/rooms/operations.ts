@@ -1,0 +1,105 @@
+import type { UntypedRoom } from "../channels/room-definition.js";
+import { countPartsIn } from "../limits/message-memory.js";
+import type { CallOptions } from "./room-types.js";
+
+/** What a node asks of a room. Each operation gets one reply, which is stored under its id. */
+export type Operation = Forwardable | TaskUpdate | TaskEnd;
+
+/** Operations that are plain JSON, and can be sent to the owner of the room. */
+export type Forwardable = ActionCall | Use | Enter | ConnectionChange;
+
+export function isForwardable(operation: Operation): operation is Forwardable {
+  return operation.kind !== "task-update" && operation.kind !== "task-end";
+}
+
+/** Whether a node without memory may refuse an operation. The others finish what the node has accepted before. */
+export function isRefusable(operation: Operation): boolean {
+  return isForwardable(operation) && operation.kind !== "connection";
+}
+
+interface Identified {
+  readonly id: string;
+  /**
+   * When its caller gives up, by the wall clock. The operation is dropped after this time: a node that was frozen for minutes would
+   * otherwise run it when its first reply is no longer stored.
+   */
+  readonly deadlineMs: number;
+}
+
+export interface ActionCall extends Identified {
+  readonly kind: "action";
+  readonly name: string;
+  /** JSON text, so that an action that runs again gets a fresh copy. */
+  readonly payload: string;
+  readonly assigns: string;
+  /** The action counts only in the room that has had this epoch. Undefined: in any room of the topic, which it may begin. */
+  readonly epoch?: string | undefined;
+  /** An action of a channel begins no room, even if an action before it in the same commit has ended the room of its `epoch`. */
+  readonly from: "channel" | "server";
+  /** The id of the member that calls the action. It counts only while that member is in the room. */
+  readonly member?: string | undefined;
+  readonly only?: CallOptions["only"];
+}
+
+/** The id of an action that a push calls, after so many earlier calls of the same action. */
+export function idOfPushedCall(pushKey: string, name: string, earlierCalls: number): string {
+  return `push:${pushKey}/${earlierCalls}/${name}`;
+}
+
+/** A client is in the room. With `epoch`, it postpones the idle end. Without, it also creates the room. */
+export interface Use extends Identified {
+  readonly kind: "use";
+  readonly epoch?: string | undefined;
+}
+
+/** A client joins at a process. Its member enters, unless it is in the room already. */
+export interface Enter extends Identified {
+  readonly kind: "enter";
+  readonly epoch: string;
+  readonly process: string;
+  readonly member: string;
+  /** The user and the assigns, as JSON text. */
+  readonly identity: string;
+}
+
+/** Whether a member has a channel at a process. It does nothing for a member that is not in the room. */
+export interface ConnectionChange extends Identified {
+  readonly kind: "connection";
+  readonly process: string;
+  /** Undefined: all members. */
+  readonly member?: string;
+  readonly isConnected: boolean;
+}
+
+export interface TaskUpdate extends Identified {
+  readonly kind: "task-update";
+  readonly lease: string;
+  /** That of the attempt. */
+  readonly signal: AbortSignal;
+  /** See `TaskBudget.needCopies`. */
+  readonly needsCopy: boolean;
+  readonly change: (room: UntypedRoom) => unknown;
+}
+
+export interface TaskEnd extends Identified {
+  readonly kind: "task-end";
+  readonly lease: string;
+  /** `released`: the attempt has not failed, and a node should take the task again at once. */
+  readonly outcome: "done" | "failed" | "released";
+  /** Why it has failed. */
+  readonly error?: string | undefined;
+}
+
+/** The memory of an operation that waits. */
+export function heapBytesOf(operation: Operation): number {
+  if (operation.kind === "enter") return OPERATION_BYTES + 2 * operation.identity.length;
+  if (operation.kind !== "action") return OPERATION_BYTES;
+
+  const { payload, assigns } = operation;
+  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + PART_BYTES * countPartsIn(payload);
+}
+
+const OPERATION_BYTES = 500;
+
+/** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
+const PART_BYTES = 32;

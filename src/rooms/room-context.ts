@@ -1,0 +1,63 @@
+import type { ClusterClock } from "../cluster/cluster-clock.js";
+import type { RoomOptions } from "../options/room-options.js";
+import type { Logger } from "../shared/logger.js";
+import type { Pacer } from "../shared/pacer.js";
+import type { Random } from "../shared/random.js";
+import type { RoomMemory } from "./limits/memory.js";
+import type { TaskBudget } from "./limits/task-budget.js";
+import type { StoreClock } from "./storage/store-clock.js";
+
+/** What the rooms of one node have done since its start. */
+export class RoomCounters {
+  commits_total = 0;
+  /** Commits that the store refused, because another node had written the room. */
+  conflicts_total = 0;
+  /** Timers that fired more than a second late. */
+  late_timers_total = 0;
+  /** Timers and tasks that were given up. */
+  given_up_total = 0;
+  store_errors_total = 0;
+  /** Rooms whose clients were told that they have missed something. */
+  losses_total = 0;
+  /** Actions, timers, tasks and views that threw. */
+  crashes_total = 0;
+}
+
+/** What all rooms of a node share. */
+export interface RoomContext {
+  readonly clock: StoreClock;
+  /** What `clock` follows if the store tells no time. */
+  readonly clusterClock: ClusterClock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly options: Required<RoomOptions>;
+  readonly counters: RoomCounters;
+  readonly ids: Ids;
+  readonly pacer: Pacer;
+  readonly memory: RoomMemory;
+  readonly taskBudget: TaskBudget;
+  /** Whether the application has set `stateBytesMax`. Otherwise the limit follows the format of the store. */
+  readonly hasOwnStateLimit: boolean;
+  /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
+  readonly restMs: () => number;
+  /** What tells this cluster from others in a store. Undefined: no other cluster can reach the store. */
+  readonly clusterMark?: ((store: string) => string) | undefined;
+  /** What callbacks have thrown. Only a test sets it. */
+  crashes: unknown[] | undefined;
+}
+
+/** Makes ids that no other process makes. */
+export class Ids {
+  /** Identifies this process. A node that restarts keeps its name, but not its tasks. */
+  readonly process: string;
+  #count = 0;
+
+  constructor(random: Random) {
+    this.process = Buffer.from(random.bytes(8)).toString("hex");
+  }
+
+  next(): string {
+    this.#count++;
+    return `${this.process}-${this.#count.toString(36)}`;
+  }
+}

@@ -1,0 +1,34 @@
+import type { PubSub } from "../channels/delivery/pubsub.js";
+import type { NodeHistory } from "../history/node-history.js";
+import type { Peers } from "./cluster/peers.js";
+import type { Uptime } from "./cluster/uptime.js";
+import type { Inbox } from "./cluster/wire.js";
+import type { CommitGatherer } from "./commit/commit-gatherer.js";
+import type { AttendedRooms } from "./members/attended-rooms.js";
+import type { RoomContext } from "./room-context.js";
+import type { ClusterLease } from "./storage/cluster-lease.js";
+import type { EndedRooms } from "./storage/ended-rooms.js";
+import type { ProcessLeases } from "./storage/process-leases.js";
+import type { StoreFormat } from "./storage/store-format.js";
+import type { StoreHealth } from "./storage/store-health.js";
+import type { RoomStore } from "./store.js";
+
+/** What the open rooms of a started node share. */
+export interface RoomHost {
+  readonly context: RoomContext;
+  readonly store: RoomStore;
+  readonly gatherer: CommitGatherer;
+  readonly storeHealth: StoreHealth;
+  readonly format: StoreFormat;
+  readonly leases: ProcessLeases;
+  readonly clusterLease: ClusterLease;
+  readonly endedRooms: EndedRooms;
+  readonly attendedRooms: AttendedRooms;
+  readonly uptime: Uptime;
+  readonly pubsub: PubSub<NodeHistory>;
+  readonly peers: Peers;
+  readonly inbox: Inbox;
+  isStopping(): boolean;
+  /** Opens another room on this node, and commits what is due in it. */
+  runDueWork(room: string): void;
+}

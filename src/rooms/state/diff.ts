@@ -1,0 +1,293 @@
+import type { Json, JsonObject } from "../../shared/json.js";
+import { alignLists, type Stretch } from "./align-lists.js";
+import {
+  type Change,
+  type Container,
+  isContainer,
+  isList,
+  isObject,
+  ownValue,
+  type Path,
+} from "./changes.js";
+import { DiffWork } from "./diff-work.js";
+
+/** Appending to a shorter string saves nothing. */
+const APPEND_LENGTH_MIN = 16;
+
+const FIRST_HALF_OF_PAIR = /[\ud800-\udbff]/;
+
+/** A list or object with more changes is sent as a whole. Clients of 0.3.0 copy all of it for each change. */
+const CHANGES_MAX = 1_000;
+
+/** A state that differs in more values, counting the lists and objects around them, is sent as a whole without further comparing. */
+const DIFFERENCES_MAX = 30_000;
+
+/** Lets diffs whose states have parts in common, such as the views of one room, compare each pair of those parts once. */
+export interface CommonParts {
+  /** Whether other diffs may meet this part too. If so, it MUST never change. */
+  has(part: Container): boolean;
+  /** Filled by the diffs: by the new part, then by the old one. */
+  readonly compared: Map<Container, Map<Container, Comparison>>;
+}
+
+interface Comparison {
+  readonly changes: readonly Change[];
+  /** The new part has at least this size. */
+  readonly passedBytes: number;
+}
+
+/**
+ * The changes that give one state the JSON text of another, with its order of keys. Empty if the texts are equal. As JSON, the changes
+ * are never larger than one `set` of the new state. Parts that are the same object in both states are not read.
+ */
+export function diff(before: Json, after: Json, common?: CommonParts): Change[] {
+  return new Differ(new DiffWork(), common).run(before, after).changes;
+}
+
+/** A path as a chain, so that a step down copies nothing. Undefined is the state itself. */
+type Place = Step | undefined;
+
+interface Step {
+  readonly parent: Place;
+  readonly key: string | number;
+  /** The size of the whole path in JSON, without brackets. Undefined until a change needs it. */
+  bytes: number | undefined;
+}
+
+/** The path of a change is made last, because most changes of a large diff are replaced before that. */
+interface Found {
+  readonly place: Place;
+  /** Its path begins at `place`. */
+  readonly change: Change;
+}
+
+/** The counters of a `Differ` at some moment. */
+interface Mark {
+  readonly count: number;
+  readonly bytes: number;
+  readonly passedBytes: number;
+}
+
+const HERE: Path = [];
+
+class Differ {
+  readonly #work: DiffWork;
+  readonly #common: CommonParts | undefined;
+  readonly #found: Found[] = [];
+  /** The size of the changes in JSON. It is counted, because their text can be a thousand times larger than the state. */
+  #bytes = 0;
+  /** The new lists and objects that were compared have at least this size. Mostly that proves their changes to be smaller. */
+  #passedBytes = 0;
+  #differences = 0;
+
+  constructor(work: DiffWork, common?: CommonParts) {
+    this.#work = work;
+    this.#common = common;
+  }
+
+  run(before: Json, after: Json): { changes: Change[]; passedBytes: number } {
+    this.#compare(before, after, undefined);
+
+    const changes: Change[] = this.#hasGivenUp ? [["set", [], after]] : this.#found.map(withWholePath);
+    return { changes, passedBytes: this.#passedBytes };
+  }
+
+  get #hasGivenUp(): boolean {
+    return this.#differences > DIFFERENCES_MAX;
+  }
+
+  #compare(before: Json, after: Json, place: Place): void {
+    if (before === after) return;
+
+    if (!isContainer(before) || !isContainer(after)) {
+      const added = addedText(before, after);
+      this.#add(place, added === undefined ? ["set", HERE, after] : ["append", HERE, added]);
+      return;
+    }
+
+    const mark = this.#mark();
+    if (this.#common?.has(before) && this.#common.has(after))
+      this.#compareOnce(before, after, place, this.#common);
+    else if (isList(before) && isList(after)) this.#compareLists([...before], [...after], place, mark);
+    else if (isObject(before) && isObject(after)) this.#compareObjects(before, after, place, mark);
+    else this.#add(place, ["set", HERE, after]);
+
+    if (this.#found.length > mark.count) this.#replaceIfBetter(mark, place, ["set", HERE, after]);
+  }
+
+  #compareOnce(before: Container, after: Container, place: Place, { compared }: CommonParts): void {
+    const byOldPart = compared.get(after) ?? new Map<Container, Comparison>();
+    const comparison = byOldPart.get(before) ?? new Differ(this.#work).run(before, after);
+    compared.set(after, byOldPart.set(before, comparison));
+
+    this.#passedBytes += comparison.passedBytes;
+    for (const change of comparison.changes) this.#add(place, change);
+  }
+
+  /** A key that is set anew goes to the end. So from the first key that is out of order, each one is deleted and set again. */
+  #compareObjects(before: JsonObject, after: JsonObject, place: Place, mark: Mark): void {
+    const oldKeys = this.#work.keysOf(before);
+    const keys = this.#work.keysOf(after);
+    this.#passedBytes += keys.length * '"":,'.length;
+
+    const hasSameKeys = keys.length === oldKeys.length && keys.every((key, index) => key === oldKeys[index]);
+    for (const key of hasSameKeys ? [] : oldKeys) {
+      if (this.#hasTooMany(mark)) return;
+      if (!Object.hasOwn(after, key)) this.#add(stepTo(place, key), ["delete", HERE]);
+    }
+
+    const inOrderCount = hasSameKeys ? keys.length : countInOrder(oldKeys, keys);
+    for (let index = 0; index < keys.length && !this.#hasTooMany(mark); index++) {
+      const key = keys[index] ?? "";
+      const old = hasSameKeys ? before[key] : ownValue(before, key);
+      const value = after[key] ?? null;
+
+      if (old !== undefined && index < inOrderCount) {
+        if (old !== value) this.#compare(old, value, stepTo(place, key));
+        continue;
+      }
+
+      const step = stepTo(place, key);
+      if (old !== undefined) this.#add(step, ["delete", HERE]);
+      this.#add(step, ["set", HERE, value]);
+    }
+  }
+
+  /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read or slice it. */
+  #compareLists(before: readonly Json[], after: readonly Json[], place: Place, mark: Mark): void {
+    for (const stretch of alignLists(before, after, this.#work)) {
+      if (this.#hasTooMany(mark)) break;
+      this.#compareStretch(before, after, stretch, place);
+    }
+
+    this.#passedBytes += after.length * ",".length;
+  }
+
+  /** The earlier changes have made the list equal to `after` up to the stretch, so indexes are those of `after`. */
+  #compareStretch(before: readonly Json[], after: readonly Json[], stretch: Stretch, place: Place): void {
+    const { oldStart, oldEnd, start, end } = stretch;
+    const removed = oldEnd - oldStart;
+    const pairs = Math.min(removed, end - start);
+    const mark = this.#mark();
+
+    for (let index = 0; index < pairs && !this.#hasTooMany(mark); index++) {
+      const old = before[oldStart + index] ?? null;
+      const item = after[start + index] ?? null;
+      if (old !== item) this.#compare(old, item, stepTo(place, start + index));
+    }
+
+    if (removed !== end - start)
+      this.#add(place, ["splice", HERE, start + pairs, removed - pairs, after.slice(start + pairs, end)]);
+
+    const isWholeList = end - start === after.length;
+    if (this.#found.length > mark.count + 1 && !isWholeList)
+      this.#replaceIfBetter(mark, place, ["splice", HERE, start, removed, after.slice(start, end)]);
+  }
+
+  /** Replaces the changes since a mark by one that has the same effect, if they are too many or larger. */
+  #replaceIfBetter(mark: Mark, place: Place, change: Change): void {
+    this.#differences++;
+    if (this.#hasGivenUp) return;
+    if (!this.#hasTooMany(mark) && !this.#isSmaller(mark, place, change)) return;
+
+    this.#found.length = mark.count;
+    this.#bytes = mark.bytes;
+    this.#add(place, change);
+  }
+
+  #isSmaller(mark: Mark, place: Place, change: Change): boolean {
+    const bytes = this.#bytes - mark.bytes;
+    if (bytes <= this.#passedBytes - mark.passedBytes) return false;
+
+    // The state itself is measured in any case, so that no diff is larger.
+    if (this.#work.isSpent && place !== undefined) return false;
+    return this.#bytesOf(place, change, bytes) < bytes;
+  }
+
+  #hasTooMany(mark: Mark): boolean {
+    return this.#hasGivenUp || this.#found.length - mark.count > CHANGES_MAX;
+  }
+
+  #mark(): Mark {
+    return { count: this.#found.length, bytes: this.#bytes, passedBytes: this.#passedBytes };
+  }
+
+  #add(place: Place, change: Change): void {
+    this.#found.push({ place, change });
+    this.#differences++;
+
+    // No other change competes with a `set` of the state itself, so its size does not matter.
+    if (place === undefined && change[0] === "set" && change[1] === HERE) return;
+    this.#bytes += this.#bytesOf(place, change, Number.POSITIVE_INFINITY);
+  }
+
+  /** The size of a change with its whole path and the comma after it. As in `DiffWork`, it is exact up to `limit`. */
+  #bytesOf(place: Place, change: Change, limit: number): number {
+    const [kind, path] = change;
+    let bytes = '["",[]],'.length + kind.length + this.#pathBytes(path.reduce(stepTo, place));
+
+    if (change[0] === "splice") bytes += `,${change[2]},${change[3]}`.length;
+    if (change[0] === "delete") return bytes;
+
+    const value = change[0] === "splice" ? change[4] : change[2];
+    return bytes + ",".length + this.#work.bytesOf(value, limit - bytes);
+  }
+
+  #pathBytes(place: Place): number {
+    if (place === undefined) return 0;
+
+    const { parent, key } = place;
+    place.bytes ??=
+      this.#work.bytesOf(key) + (parent === undefined ? 0 : this.#pathBytes(parent) + ",".length);
+    return place.bytes;
+  }
+}
+
+function stepTo(parent: Place, key: string | number): Step {
+  return { parent, key, bytes: undefined };
+}
+
+function withWholePath({ place, change }: Found): Change {
+  const keys: (string | number)[] = [];
+  for (let step = place; step !== undefined; step = step.parent) keys.push(step.key);
+  const path = [...keys.reverse(), ...change[1]];
+
+  if (change[0] === "set") return ["set", path, change[2]];
+  if (change[0] === "append") return ["append", path, change[2]];
+  if (change[0] === "splice") return ["splice", path, change[2], change[3], change[4]];
+  return ["delete", path];
+}
+
+/** Undefined unless a text has grown at its end. */
+function addedText(before: Json, after: Json): string | undefined {
+  if (typeof before !== "string" || typeof after !== "string" || before.length < APPEND_LENGTH_MIN)
+    return undefined;
+
+  // Clients in other languages get half of an emoji as U+FFFD, which the other half would not complete.
+  if (FIRST_HALF_OF_PAIR.test(before.slice(-1))) return undefined;
+
+  // For a long text, this is much faster than `startsWith`.
+  return after.slice(0, before.length) === before ? after.slice(before.length) : undefined;
+}
+
+/** How many of the first `keys` need not be set anew to get their place. */
+function countInOrder(oldKeys: readonly string[], keys: readonly string[]): number {
+  let next = 0;
+
+  for (const [index, key] of keys.entries()) {
+    if (key === oldKeys[next]) {
+      next++;
+      continue;
+    }
+    if (sortsItself(key)) continue;
+
+    next = oldKeys.indexOf(key, next) + 1;
+    if (next === 0) return index;
+  }
+  return keys.length;
+}
+
+/** JavaScript puts keys that could be the index of a list first, in rising order. */
+function sortsItself(key: string): boolean {
+  return /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1;
+}

@@ -1,0 +1,252 @@
+/**
+ * A state is immutable, but an action changes it in place. So the action gets a plain copy if that is cheap. Otherwise it gets a draft:
+ * a proxy that copies only the parts that the action reads.
+ */
+
+import { type Json, type JsonObject, put } from "../../shared/json.js";
+import { isList } from "./changes.js";
+import { type HiddenNames, objectAsText } from "./inherited-names.js";
+import { keysOf, shallowCopy } from "./large-objects.js";
+import { isPart, type Part } from "./plain-json.js";
+
+/** Noting an item of a list costs as much as looking at ten. */
+const TOUCHED_SHARE_MAX = 0.1;
+
+const PLAIN_FROM_ITEMS = 16;
+
+/** The copies and drafts of one callback. */
+export class Drafts {
+  /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
+  readonly #seen = new Map<object, Draft | "added">();
+  /** The parts of the state, by their plain copies. */
+  readonly #origins = new Map<object, Json>();
+  readonly names: HiddenNames;
+  /** How often the callback has read, tested or set a property of a draft. */
+  uses = 0;
+
+  constructor(names: HiddenNames) {
+    this.names = names;
+  }
+
+  /** A plain copy, which shares only the texts. */
+  copy(state: Json): unknown {
+    if (!isPart(state)) return state;
+
+    const copy = isList(state) ? this.#copyList(state) : this.#copyObject(state);
+    this.#origins.set(copy, state);
+    return copy;
+  }
+
+  #copyList(list: readonly Json[]): Part {
+    const items = [...list];
+    return items.some(isPart) ? items.map((item) => this.copy(item)) : items;
+  }
+
+  #copyObject(object: JsonObject): Part {
+    const copy = shallowCopy(object);
+
+    for (const key of keysOf(object)) {
+      const value = object[key];
+      if (isPart(value)) put(copy, key, this.copy(value));
+    }
+    return copy;
+  }
+
+  originOf(copy: Part): Json | undefined {
+    return this.#origins.get(copy);
+  }
+
+  /** A draft, or a plain copy if a draft would save nothing. */
+  open(state: Json, depth = 0): unknown {
+    if (!isPart(state)) return state;
+
+    const items = isList(state) ? this.#plainItemsOf(state) : undefined;
+    if (items !== undefined) {
+      this.#seen.set(items, "added");
+      this.#origins.set(items, state);
+      return items;
+    }
+
+    const draft = new Draft(this, state, depth);
+    this.#seen.set(draft.proxy, draft);
+    return draft.proxy;
+  }
+
+  /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
+  #plainItemsOf(list: readonly Json[]): Json[] | undefined {
+    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || !this.names.isEmpty) return undefined;
+
+    const items = [...list];
+    for (let index = 0; index < items.length; index++) if (isPart(items[index])) return undefined;
+    return items;
+  }
+
+  /** The callback has put a value into a draft. */
+  add(value: unknown): void {
+    if (!isPart(value) || this.#seen.has(value)) return;
+
+    this.#seen.set(value, "added");
+    this.names.adopt(value, (part) => this.draftOf(part) === undefined);
+  }
+
+  isUntouched(value: unknown): value is Part & Json {
+    return isPart(value) && !this.#seen.has(value);
+  }
+
+  draftOf(value: unknown): Draft | undefined {
+    const seen = isPart(value) ? this.#seen.get(value) : undefined;
+    return seen === "added" ? undefined : seen;
+  }
+}
+
+/** Node's `console.log` takes a proxy for revoked if its target has `null` at index 0. It shows the items by their descriptors. */
+const forInspection: ProxyHandler<Part> = {
+  get(copy, key) {
+    const isNullAtZero =
+      key === "0" && Reflect.get(copy, key) === null && Reflect.getOwnPropertyDescriptor(copy, key)?.writable;
+    return isNullAtZero ? undefined : Reflect.get(copy, key);
+  },
+};
+
+/** Through the proxy, these methods would be slow: most of them would make a draft of each item that they move. */
+type Shortcut = "push" | "splice" | "shift" | "unshift";
+
+function isShortcut(key: string | symbol): key is Shortcut {
+  return key === "push" || key === "splice" || key === "shift" || key === "unshift";
+}
+
+/**
+ * One object or list of the state, as the handler of a proxy. The target is a shallow copy, so all that has no trap here behaves as it
+ * does for plain data, and `console.log` shows the right values.
+ */
+export class Draft implements ProxyHandler<Part> {
+  readonly base: Part & Json;
+  readonly copy: Part;
+  readonly proxy: Part;
+  readonly depth: number;
+  /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
+  touched: Set<string> | undefined = undefined;
+  /** Whether keys were added, removed or moved, or so many were used that looking at all is cheaper. */
+  needsFullPass = false;
+  readonly #drafts: Drafts;
+
+  constructor(drafts: Drafts, base: Part & Json, depth: number) {
+    this.#drafts = drafts;
+    this.base = base;
+    this.copy = shallowCopy(base);
+    this.proxy = new Proxy(
+      Array.isArray(base) || 0 in base ? new Proxy(this.copy, forInspection) : this.copy,
+      this,
+    );
+    this.depth = depth;
+  }
+
+  get(_target: Part, key: string | symbol): unknown {
+    if (Object.hasOwn(this.copy, key)) return this.#read(key);
+    if (this.#hides(key)) return undefined;
+
+    const isList = Array.isArray(this.copy);
+    if (isList && isShortcut(key)) return this.#shortcut(key);
+    if (!isList && key === Symbol.toPrimitive && this.#hides("toString")) return objectAsText;
+    return Reflect.get(this.copy, key);
+  }
+
+  has(_target: Part, key: string | symbol): boolean {
+    this.#drafts.uses++;
+    return Object.hasOwn(this.copy, key) || (key in this.copy && !this.#hides(key));
+  }
+
+  set(_target: Part, key: string | symbol, value: unknown): boolean {
+    const isNew = !Object.hasOwn(this.copy, key);
+    this.#drafts.uses++;
+    this.#drafts.add(value);
+
+    if (isNew || value === undefined || key === "length" || typeof key === "symbol")
+      this.needsFullPass = true;
+    else this.#touch(key);
+
+    if (!isNew) return Reflect.set(this.copy, key, value);
+
+    return Reflect.defineProperty(this.copy, key, {
+      value,
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    });
+  }
+
+  deleteProperty(_target: Part, key: string | symbol): boolean {
+    this.needsFullPass = true;
+    return Reflect.deleteProperty(this.copy, key);
+  }
+
+  getOwnPropertyDescriptor(_target: Part, key: string | symbol): PropertyDescriptor | undefined {
+    if (Object.hasOwn(this.copy, key)) this.#read(key);
+    return Reflect.getOwnPropertyDescriptor(this.copy, key);
+  }
+
+  defineProperty(_target: Part, key: string | symbol, descriptor: PropertyDescriptor): boolean {
+    // A property that is frozen cannot be given a draft later.
+    if (Object.hasOwn(this.copy, key)) this.#read(key);
+
+    this.needsFullPass = true;
+    this.#drafts.add(descriptor.value);
+    return Reflect.defineProperty(this.copy, key, descriptor);
+  }
+
+  setPrototypeOf(_target: Part, prototype: object | null): boolean {
+    this.needsFullPass = true;
+    return Reflect.setPrototypeOf(this.copy, prototype);
+  }
+
+  #touch(key: string): void {
+    if (this.needsFullPass) return;
+
+    this.touched ??= new Set();
+    this.touched.add(key);
+    if (Array.isArray(this.copy) && this.touched.size > this.copy.length * TOUCHED_SHARE_MAX)
+      this.needsFullPass = true;
+  }
+
+  #hides(key: string | symbol): boolean {
+    if (Array.isArray(this.copy)) return key === "__proto__";
+    return typeof key === "string" && this.#drafts.names.hides(key);
+  }
+
+  #read(key: string | symbol): unknown {
+    const value = Reflect.get(this.copy, key);
+    this.#drafts.uses++;
+    if (!this.#drafts.isUntouched(value)) return value;
+
+    const draft = this.#drafts.open(value, this.depth + 1);
+    if (Reflect.set(this.copy, key, draft)) {
+      this.#touch(String(key));
+      return draft;
+    }
+
+    // A getter of the application has made the value.
+    this.#drafts.add(value);
+    return value;
+  }
+
+  #shortcut(name: Shortcut): (...values: unknown[]) => unknown {
+    const method = Array.prototype[name];
+    const draft = this;
+
+    return function (this: unknown, ...values) {
+      return this === draft.proxy ? draft.#callOnCopy(method, values) : Reflect.apply(method, this, values);
+    };
+  }
+
+  #callOnCopy(method: (...values: never[]) => unknown, values: readonly unknown[]): unknown {
+    const drafts = this.#drafts;
+    const open = (item: unknown): unknown =>
+      drafts.isUntouched(item) ? drafts.open(item, this.depth + 1) : item;
+
+    this.needsFullPass = true;
+    for (const value of values) drafts.add(value);
+
+    const result = Reflect.apply(method, this.copy, values);
+    return method === Array.prototype.splice ? result.map(open) : open(result);
+  }
+}

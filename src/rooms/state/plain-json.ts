@@ -1,0 +1,53 @@
+import type { Json } from "../../shared/json.js";
+import { NotJson } from "./state-errors.js";
+
+/** An object or a list. */
+export type Part = object;
+
+export function isPart(value: unknown): value is Part {
+  return typeof value === "object" && value !== null;
+}
+
+/** Test runners such as Jest have an `Object` of their own, so the prototype cannot be compared. */
+export function isPlainObject(part: Part): boolean {
+  const prototype = Object.getPrototypeOf(part);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/** All characters but printable ASCII, and the two that JSON escapes. */
+const NEEDS_MORE_THAN_ONE_BYTE = /[^ -~]|["\\]/;
+
+/** Whether each character takes one byte in JSON. */
+export function isPlainText(text: string): boolean {
+  return !NEEDS_MORE_THAN_ONE_BYTE.test(text);
+}
+
+/** A value that is neither an object nor a list, as another node would read it. Throws `NotJson`. */
+export function settleLeaf(value: unknown): Json {
+  if (value === null || typeof value === "boolean") return value;
+  // In V8, a slice of a text keeps the whole text in memory. A copy does not.
+  if (typeof value === "string") return ` ${value}`.slice(1);
+  if (typeof value !== "number")
+    throw new NotJson(value === undefined ? "is undefined" : `is a ${typeof value}`);
+  if (!Number.isFinite(value)) throw new NotJson(`is ${value}`);
+
+  // JSON has no negative zero.
+  return value === 0 ? 0 : value;
+}
+
+/** The levels of objects and lists below a value. */
+export function depthOf(value: Json): number {
+  let depth = 0;
+  if (!isPart(value)) return depth;
+
+  for (const part of Object.values(value)) if (isPart(part)) depth = Math.max(depth, 1 + depthOf(part));
+  return depth;
+}
+
+/** Freezes a parsed JSON value and all its parts. */
+export function deepFreeze<Value>(value: Value): Value {
+  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+
+  for (const part of Object.values(value)) deepFreeze(part);
+  return Object.freeze(value);
+}

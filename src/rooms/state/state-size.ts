@@ -1,0 +1,210 @@
+/** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
+
+import type { Json, JsonObject } from "../../shared/json.js";
+import { isList, isObject, ownValue } from "./changes.js";
+import { keysOf } from "./large-objects.js";
+import { isPart, isPlainText } from "./plain-json.js";
+
+export interface StateSize {
+  readonly jsonBytes: number;
+  /** An estimate of the memory for the state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
+  readonly heapBytes: number;
+  /** Objects and lists. */
+  readonly parts: number;
+  /** All that is inside of the objects and lists. */
+  readonly values: number;
+}
+
+const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, parts: 0, values: 0 };
+
+const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
+
+/** Following a change reads both its old and its new values. After this many, measuring the new state alone is likely to be faster. */
+const FOLLOWED_VALUES_MAX = 20_000;
+
+const sizes = new WeakMap<object, StateSize>();
+
+export function sizeOf(state: Json): StateSize {
+  const known = isPart(state) ? sizes.get(state) : undefined;
+  if (known !== undefined) return known;
+
+  const tally = new Tally(NOTHING, Number.POSITIVE_INFINITY);
+  tally.count(state, 1);
+  if (isPart(state)) sizes.set(state, tally);
+  return tally;
+}
+
+/** The same, for a state that shares most of its parts with an earlier one. */
+export function sizeAfter(before: Json, after: Json): StateSize {
+  if (!isPart(before) || !isPart(after) || sizes.has(after)) return sizeOf(after);
+
+  const tally = new Tally(sizeOf(before), FOLLOWED_VALUES_MAX);
+  tally.follow(before, after);
+  if (tally.hasGivenUp) return sizeOf(after);
+
+  sizes.set(after, tally);
+  return tally;
+}
+
+/** 1 adds a value, and -1 takes it away. */
+type Sign = 1 | -1;
+
+class Tally implements StateSize {
+  jsonBytes: number;
+  heapBytes: number;
+  parts: number;
+  values: number;
+  #readsLeft: number;
+
+  constructor(start: StateSize, readsMax: number) {
+    this.jsonBytes = start.jsonBytes;
+    this.heapBytes = start.heapBytes;
+    this.parts = start.parts;
+    this.values = start.values;
+    this.#readsLeft = readsMax;
+  }
+
+  /** If true, the figures are incomplete. */
+  get hasGivenUp(): boolean {
+    return this.#readsLeft < 0;
+  }
+
+  count(value: Json, sign: Sign): void {
+    if (typeof value === "string") this.#countText(value, sign);
+    else if (isList(value)) this.#countList(value, sign);
+    else if (isObject(value)) this.#countObject(value, sign);
+    else {
+      this.jsonBytes += sign * `${value}`.length;
+      this.heapBytes += sign * HEAP_BYTES.leaf;
+    }
+  }
+
+  #countList(list: readonly Json[], sign: Sign): void {
+    if (!this.#mayRead(list.length)) return;
+
+    this.#countBrackets(list.length, sign);
+    // A copy, because V8 is slow to read a frozen list.
+    const items = [...list];
+    for (let index = 0; index < items.length; index++) this.count(items[index] ?? null, sign);
+  }
+
+  #countObject(object: JsonObject, sign: Sign): void {
+    const keys = keysOf(object);
+    if (!this.#mayRead(keys.length)) return;
+
+    this.#countBrackets(keys.length, sign);
+    for (const key of keys) this.#countEntry(key, object[key] ?? null, sign);
+  }
+
+  #countEntry(key: string, value: Json, sign: Sign): void {
+    this.jsonBytes += sign * ":".length;
+    this.#countText(key, sign);
+    this.count(value, sign);
+  }
+
+  /** An object or list with its commas, but without its content. */
+  #countBrackets(length: number, sign: Sign): void {
+    this.jsonBytes += sign * ("[]".length + Math.max(length - 1, 0));
+    this.heapBytes += sign * HEAP_BYTES.part;
+    this.parts += sign;
+    this.values += sign * length;
+  }
+
+  #countText(text: string, sign: Sign): void {
+    const bytes = isPlainText(text) ? text.length + '""'.length : Buffer.byteLength(JSON.stringify(text));
+
+    this.jsonBytes += sign * bytes;
+    this.heapBytes += sign * (HEAP_BYTES.leaf + HEAP_BYTES.character * text.length);
+  }
+
+  /** Replaces one value by another, without reading the parts that they share. */
+  follow(before: Json, after: Json): void {
+    if (before === after || !this.#mayRead(1)) return;
+
+    if (isList(before) && isList(after)) this.#followList([...before], [...after]);
+    else if (isObject(before) && isObject(after)) this.#followObject(before, after);
+    else if (typeof before === "string" && typeof after === "string" && isLongerText(before, after)) {
+      // The last character may be the first half of a pair.
+      this.#countText(before.slice(-1), -1);
+      this.#countText(after.slice(before.length - 1), 1);
+    } else {
+      this.count(before, -1);
+      this.count(after, 1);
+    }
+  }
+
+  #followObject(before: JsonObject, after: JsonObject): void {
+    const oldKeys = keysOf(before);
+    const keys = keysOf(after);
+    let kept = 0;
+
+    this.#countBrackets(oldKeys.length, -1);
+    this.#countBrackets(keys.length, 1);
+
+    for (const key of oldKeys) {
+      const value = keys[kept] === key ? after[key] : ownValue(after, key);
+      if (value !== undefined) {
+        kept++;
+        this.follow(before[key] ?? null, value);
+      } else if (this.#mayRead(1)) this.#countEntry(key, before[key] ?? null, -1);
+    }
+    if (kept === keys.length || !this.#mayRead(keys.length - kept)) return;
+
+    for (const key of keys) if (!Object.hasOwn(before, key)) this.#countEntry(key, after[key] ?? null, 1);
+  }
+
+  /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read it. */
+  #followList(before: readonly Json[], after: readonly Json[]): void {
+    this.#countBrackets(before.length, -1);
+    this.#countBrackets(after.length, 1);
+
+    const shorter = Math.min(before.length, after.length);
+    let end = 0;
+    while (end < shorter && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
+
+    const removed: Json[] = [];
+    const added: Json[] = [];
+    for (let index = 0; index < Math.max(before.length, after.length) - end; index++) {
+      const old = index < before.length - end ? before[index] : undefined;
+      const item = index < after.length - end ? after[index] : undefined;
+      if (old === item) continue;
+      if (!this.#mayRead(1)) return;
+
+      if (old !== undefined) removed.push(old);
+      if (item !== undefined) added.push(item);
+    }
+
+    // An item that has only moved is in both lists. The others are mostly changed versions of each other.
+    const [gone, come] = withoutCommonParts(removed, added);
+
+    if (gone.length === come.length) {
+      for (const [index, old] of gone.entries()) this.follow(old, come[index] ?? null);
+      return;
+    }
+
+    for (const old of gone) this.count(old, -1);
+    for (const item of come) this.count(item, 1);
+  }
+
+  #mayRead(count: number): boolean {
+    this.#readsLeft -= count;
+    return !this.hasGivenUp;
+  }
+}
+
+/** Whether a text has grown at its end. */
+function isLongerText(before: string, after: string): boolean {
+  return before.length > 0 && after.slice(0, before.length) === before;
+}
+
+function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {
+  const unmatched = new Set(first.filter(isPart));
+  const matched = new Set<Json>();
+
+  const onlySecond = second.filter((item) => {
+    const isCommon = isPart(item) && unmatched.delete(item);
+    if (isCommon) matched.add(item);
+    return !isCommon;
+  });
+  return [first.filter((item) => !matched.delete(item)), onlySecond];
+}

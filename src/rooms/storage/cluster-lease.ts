@@ -1,0 +1,243 @@
+import { matches } from "../../channels/routes.js";
+import type { RoomContext } from "../room-context.js";
+import type { RoomStore } from "../store.js";
+import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
+
+const KEY = "phx_cluster";
+
+/** One node of the cluster renews the lease after this time, or after the idle period of the engine if that is longer. */
+const PERIOD_MS = 10_000;
+
+/** A guest takes the lease when it has seen no renewal for this many periods. */
+const SILENT_PERIODS = 3;
+
+/** A guest reads the lease this often. */
+const LOOK_MS = 1_000;
+
+/** A new node may not have heard its own cluster yet. So it tells nobody that it is a guest before this time. */
+const REPORT_AFTER_MS = 2_000;
+
+/** A guest that has waited for longer is hardly the next release. It leaves the first cluster time for a restart. */
+const DEPLOY_MS = 120_000;
+
+/** A cluster that starts again within this time gets the lease back from its guest. */
+const RETURN_MS = 300_000;
+
+const FIX =
+  "give each cluster its own store or --prefix, and all nodes of one cluster the same SIMURGH_SECRET";
+
+interface Lease {
+  /** The mark of the node that has renewed the lease. */
+  readonly mark: string;
+  /** The identity of the store. In a copy, such as a restored backup, the lease does not count. */
+  readonly store: string;
+  readonly node: string;
+  /** Of the channels with state. Another application may keep other rooms in the same store. */
+  readonly patterns: readonly string[];
+  readonly renewedAtMs: number;
+  readonly periodMs: number;
+  readonly isReleased?: boolean;
+  /** A node of another cluster, for the log. */
+  readonly guest?: string;
+  /** The cluster from which a guest has taken the lease. */
+  readonly earlier?: { readonly mark: string; readonly untilMs: number } | undefined;
+}
+
+interface Guest {
+  readonly kind: "guest";
+  readonly lease: Lease;
+  /** For how long the store has answered without a renewal. */
+  silentMs: number;
+  /** The others are monotonic. */
+  readonly sinceMs: number;
+  readonly lookedAtMs: number;
+  reportedAtMs: number | undefined;
+}
+
+export interface LeaseUser {
+  readonly node: string;
+  readonly patterns: readonly string[];
+  /** Undefined if no other cluster can reach the store. */
+  readonly marks:
+    | { readonly own: string; has(mark: string): boolean; ofLease: string | undefined }
+    | undefined;
+  idlePeriodMs(): number;
+}
+
+/** Which cluster runs the timers, tasks and migrations in a store. Any other cluster is its guest. See decision 24. */
+export class ClusterLease {
+  readonly #store: RoomStore;
+  readonly #context: RoomContext;
+  readonly #user: LeaseUser;
+  #role: { readonly kind: "unknown" | "holder" } | Guest;
+  /** When the store first answered, by its clock. */
+  #startedAtMs: number | undefined = undefined;
+  /** Monotonic. */
+  #nextLookAtMs = Number.NEGATIVE_INFINITY;
+  #looking: Promise<void> | undefined = undefined;
+
+  constructor(store: RoomStore, context: RoomContext, user: LeaseUser) {
+    this.#store = store;
+    this.#context = context;
+    this.#user = user;
+    this.#role = { kind: user.marks === undefined ? "holder" : "unknown" };
+  }
+
+  /** Whether this node must leave the due work and the migrations of a channel to another cluster. */
+  isGuestIn(pattern: string): boolean {
+    const role = this.#role;
+    if (role.kind !== "guest") return role.kind === "unknown";
+
+    return role.lease.patterns.some((other) => overlap(pattern, other));
+  }
+
+  /** Call it regularly. Rejects if the store fails. */
+  async keep(): Promise<void> {
+    const { marks } = this.#user;
+    const isTime = this.#context.clock.monotonic() >= this.#nextLookAtMs;
+    if (marks === undefined || this.#looking !== undefined || !isTime) return;
+
+    try {
+      this.#looking = this.#look(marks);
+      await this.#looking;
+    } catch (cause) {
+      // The holder may be unable to write, too.
+      if (this.#role.kind === "guest") this.#role.silentMs = 0;
+      throw cause;
+    } finally {
+      this.#looking = undefined;
+    }
+  }
+
+  /** Lets the next cluster begin at once. `isLastNode` is asked late, because other nodes may be stopping at the same moment. */
+  async release(isLastNode: () => boolean): Promise<void> {
+    const { marks } = this.#user;
+    if (marks === undefined) return;
+
+    await this.#looking;
+    // A guest may write in between.
+    for (let attempt = 0; attempt < 2 && this.#role.kind === "holder"; attempt++) {
+      const stored = await readOwn<Lease>(this.#store, KEY);
+      if (stored === undefined || !marks.has(stored.value.mark) || !isLastNode()) return;
+      if (await this.#write(stored, { ...stored.value, isReleased: true })) return;
+    }
+  }
+
+  async #look(marks: NonNullable<LeaseUser["marks"]>): Promise<void> {
+    const { clock } = this.#context;
+    const stored = await readOwn<Lease>(this.#store, KEY);
+    this.#startedAtMs ??= clock.now();
+
+    if (stored === undefined || marks.has(stored.value.mark)) {
+      marks.ofLease = stored?.value.mark;
+      return this.#hold(stored, marks.own);
+    }
+
+    if (stored.value.store !== this.#store.identity) {
+      if (await this.#write(stored, this.#renewed(marks.own, undefined))) this.#becomeHolder();
+      return;
+    }
+
+    const { mark, earlier, isReleased, periodMs } = stored.value;
+    const guest = this.#watch(stored.value);
+    const isBack = earlier !== undefined && marks.has(earlier.mark) && this.#startedAtMs < earlier.untilMs;
+    const mayBeSuccessor = guest.lookedAtMs - guest.sinceMs < DEPLOY_MS;
+    const isFree = (isReleased && mayBeSuccessor) || guest.silentMs >= SILENT_PERIODS * periodMs;
+    if (!isBack && !isFree) return this.#stayGuest(stored, guest);
+
+    const returning = isBack ? undefined : { mark, untilMs: clock.now() + RETURN_MS };
+    if (await this.#write(stored, this.#renewed(marks.own, returning))) this.#becomeHolder();
+  }
+
+  async #hold(stored: OwnRecord<Lease> | undefined, mark: string): Promise<void> {
+    const { clock, logger } = this.#context;
+    const lease = stored?.value;
+    const beganAtMs = clock.monotonic();
+    // Before the write, because a full store needs the idle ends of its rooms.
+    this.#becomeHolder();
+
+    if (lease?.guest !== undefined) {
+      logger.warn("another cluster uses this store, and waits to take over its timers and tasks", {
+        peer: lease.guest,
+        fix: FIX,
+      });
+    }
+
+    const isFresh =
+      lease !== undefined &&
+      !lease.isReleased &&
+      Math.abs(clock.now() - lease.renewedAtMs) < lease.periodMs - LOOK_MS;
+    const current = isFresh ? lease : this.#renewed(mark, lease?.earlier);
+    // After a conflict, the next call shows who has written.
+    if (!isFresh && !(await this.#write(stored, current))) return;
+
+    const mayLoseLease = clock.now() < (current.earlier?.untilMs ?? 0);
+    this.#nextLookAtMs = beganAtMs + (mayLoseLease ? LOOK_MS : current.periodMs);
+  }
+
+  #becomeHolder(): void {
+    if (this.#role.kind === "guest" && this.#role.reportedAtMs !== undefined)
+      this.#context.logger.warn("this cluster now runs the timers and tasks of its store", {
+        before: this.#role.lease.node,
+      });
+
+    this.#role = { kind: "holder" };
+  }
+
+  #watch(lease: Lease): Guest {
+    const nowMs = this.#context.clock.monotonic();
+    const last = this.#role.kind === "guest" ? this.#role : undefined;
+
+    // During a long gap between two looks, the store may have stalled.
+    const isSilent = last?.lease.renewedAtMs === lease.renewedAtMs;
+    const silentMs = isSilent ? last.silentMs + Math.min(nowMs - last.lookedAtMs, 2 * LOOK_MS) : 0;
+
+    this.#role = {
+      kind: "guest",
+      lease,
+      silentMs,
+      sinceMs: last?.sinceMs ?? nowMs,
+      lookedAtMs: nowMs,
+      reportedAtMs: last?.reportedAtMs,
+    };
+    return this.#role;
+  }
+
+  async #stayGuest(stored: OwnRecord<Lease>, guest: Guest): Promise<void> {
+    const { lease, lookedAtMs, reportedAtMs, sinceMs } = guest;
+    this.#nextLookAtMs = lookedAtMs + LOOK_MS;
+
+    const reportAtMs = reportedAtMs === undefined ? sinceMs + REPORT_AFTER_MS : reportedAtMs + lease.periodMs;
+    const sharesRooms = this.#user.patterns.some((pattern) => this.isGuestIn(pattern));
+    if (lookedAtMs < reportAtMs || !sharesRooms) return;
+
+    guest.reportedAtMs = lookedAtMs;
+    this.#context.logger.warn(
+      "another cluster was in this store first, so this one runs no timers, tasks or migrations",
+      {
+        peer: lease.node,
+        takeOverAfterSilenceS: (SILENT_PERIODS * lease.periodMs) / 1_000,
+        fix: FIX,
+      },
+    );
+
+    // This write also shows that the store would take a renewal.
+    await this.#write(stored, { ...lease, guest: this.#user.node });
+  }
+
+  #renewed(mark: string, earlier: Lease["earlier"]): Lease {
+    const { node, patterns } = this.#user;
+    const periodMs = Math.max(PERIOD_MS, this.#user.idlePeriodMs());
+    const store = this.#store.identity;
+    return { mark, store, node, patterns, renewedAtMs: this.#context.clock.now(), periodMs, earlier };
+  }
+
+  async #write(base: OwnRecord<Lease> | undefined, value: Lease): Promise<boolean> {
+    return (await writeOwn(this.#store, KEY, base, { value }, this.#context.ids)) !== undefined;
+  }
+}
+
+/** Whether a topic can match both patterns. */
+function overlap(a: string, b: string): boolean {
+  return matches(a, b) || matches(b, a);
+}

@@ -1,0 +1,63 @@
+import { invalid } from "../../options/option-checks.js";
+import type { Clock } from "../../shared/clock.js";
+import { LOG_MS } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import type { RoomStore, Store } from "../store.js";
+
+/** Connects to the rooms of a store. Rejects if the store cannot be used, or can lose changes that the application needs. */
+export async function openStore(store: Store, { clock, logger, options }: RoomContext): Promise<RoomStore> {
+  const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
+
+  if (rooms.dataLossRisk !== undefined && !options.acceptDataLoss) {
+    await rooms.close();
+    const alternative = "To accept that rooms can go back in time, set rooms: { acceptDataLoss: true }";
+    throw invalid(`the store ${store.name} can lose changes of rooms: ${rooms.dataLossRisk}. ${alternative}`);
+  }
+
+  // Half of an action's time, so that the action survives a request that hangs on a dead connection.
+  return withTimeouts(rooms, clock, Math.ceil(options.timeoutMs / 2));
+}
+
+/** Gives each request a time limit, because a store that is frozen or cut off may never answer. */
+function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomStore {
+  const limited = <Result>(request: () => Promise<Result>): Promise<Result> =>
+    new Promise<Result>((resolve, reject) => {
+      let isAnswered = false;
+      const answered = Promise.resolve(request()).then((result) => {
+        isAnswered = true;
+        resolve(result);
+      }, reject);
+
+      // By then a store in memory has answered, and needs no timer.
+      void Promise.resolve().then(() => {
+        if (isAnswered) return;
+
+        const cancel = clock.after(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs} ms`)));
+        void answered.then(cancel);
+      });
+    });
+
+  const now = store.now?.bind(store);
+  const list = store.list?.bind(store);
+  const eraseLog = store.eraseLog?.bind(store);
+
+  return {
+    ...(list && { list: (request) => limited(() => list(request)) }),
+    ...(eraseLog && { eraseLog: (room, beforeVersion) => limited(() => eraseLog(room, beforeVersion)) }),
+    ...(now && { now: () => limited(now) }),
+    identity: store.identity,
+    dataLossRisk: store.dataLossRisk,
+    isNew: store.isNew,
+    recordBytesMax: store.recordBytesMax,
+    get heapBytes() {
+      return store.heapBytes;
+    },
+    read: (room) => limited(() => store.read(room)),
+    tags: (rooms) => limited(() => store.tags(rooms)),
+    log: (room, afterVersion) => limited(() => store.log(room, afterVersion)),
+    write: (write) => limited(() => store.write(write)),
+    remove: (room, tag) => limited(() => store.remove(room, tag)),
+    due: (fromMs, untilMs, limit) => limited(() => store.due(fromMs, untilMs, limit)),
+    close: () => store.close(),
+  };
+}

@@ -1,0 +1,70 @@
+/** Small values that the nodes keep in the store for themselves. The store takes each for a room. */
+
+import { EMPTY_ENTRY } from "../record.js";
+import type { Ids } from "../room-context.js";
+import type { RoomStore } from "../store.js";
+
+/** An application can have rooms under other names that begin with `phx_`. */
+const OWN_NAME = /^phx_(format|cluster|process|attended|ended|last|snapshot|note)(:|$)/;
+
+/** Whether the nodes use a name in the store for themselves. */
+export function isOwnName(name: string): boolean {
+  return OWN_NAME.test(name);
+}
+
+export interface OwnRecord<Value> {
+  readonly value: Value;
+  readonly tag: string;
+  readonly version: number;
+}
+
+export async function readOwn<Value>(store: RoomStore, key: string): Promise<OwnRecord<Value> | undefined> {
+  const { record } = await store.read(key);
+  return record === undefined ? undefined : JSON.parse(record);
+}
+
+/** Resolves with undefined if the store does not have `base` any more. */
+export async function writeOwn<Value>(
+  store: RoomStore,
+  key: string,
+  base: OwnRecord<Value> | undefined,
+  { value, dueAtMs }: { readonly value: Value; readonly dueAtMs?: number },
+  ids: Ids,
+): Promise<OwnRecord<Value> | undefined> {
+  const written = { value, tag: ids.next(), version: (base?.version ?? 0) + 1 };
+  const { tag, version } = written;
+
+  const record = JSON.stringify(written);
+  const isWritten = await store.write({
+    room: key,
+    expectedTag: base?.tag,
+    tag,
+    version,
+    record,
+    entry: EMPTY_ENTRY,
+    dueAtMs,
+  });
+  return isWritten ? written : undefined;
+}
+
+/** Writes a record that no other process writes. `content` is called for each attempt. */
+export async function replaceOwn<Value>(
+  store: RoomStore,
+  key: string,
+  base: OwnRecord<Value> | undefined,
+  content: () => { readonly value: Value; readonly dueAtMs?: number },
+  ids: Ids,
+): Promise<OwnRecord<Value>> {
+  const write = (replaced: OwnRecord<Value> | undefined) => writeOwn(store, key, replaced, content(), ids);
+
+  // A write without an answer may have counted, or another node has removed the record.
+  const written = (await write(base)) ?? (await write(await readOwn(store, key)));
+  if (written === undefined) throw new Error(`the store has refused ${key} twice`);
+  return written;
+}
+
+/** Removes the records that these keys have now. */
+export async function removeOwn(store: RoomStore, keys: readonly string[]): Promise<void> {
+  const tags = await store.tags(keys);
+  await Promise.all(keys.map((key, index) => tags[index] && store.remove(key, tags[index])));
+}

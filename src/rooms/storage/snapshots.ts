@@ -1,0 +1,72 @@
+/**
+ * Format 2, for large rooms: the record has no state, but the name of a snapshot and the changes since. A snapshot is the state of an
+ * earlier record. It is stored like a room, in one of two slots.
+ */
+
+import type { Derivation, RoomRecord, Slot, SnapshotName } from "../record.js";
+import type { Change } from "../state/changes.js";
+
+/** A state of up to this size stays in its record, where it costs less than snapshots would. */
+export const SMALL_STATE_BYTES = 16_000;
+
+/** The requests for one snapshot cost about as much as writing this many bytes. */
+const SNAPSHOT_REQUESTS_BYTES = 32_000;
+
+export const SLOTS: readonly Slot[] = [0, 1];
+
+/** The derivation after one more commit. A snapshot that `base` does not name yet has the state of `base`. */
+export function derive(base: RoomRecord, snapshot: SnapshotName, added: readonly Change[]): Derivation {
+  // A copy, because an appended text is a slice of its whole text, and would keep that in memory.
+  const text = JSON.stringify(added);
+  const changes: readonly Change[] = JSON.parse(text);
+
+  const before = base.derivation;
+  if (before?.snapshot.tag !== snapshot.tag)
+    return { snapshot, snapshotState: base.state, changes, length: text.length };
+  return { ...before, changes: before.changes.concat(changes), length: before.length + text.length };
+}
+
+/** Each commit writes all changes since the snapshot again. A new snapshot is due when that has cost as much as a snapshot does. */
+export function isSnapshotDue(
+  { snapshot, length }: Derivation,
+  version: number,
+  stateBytes: number,
+): boolean {
+  const writtenBytes = (length * (version - snapshot.version)) / 2;
+  return writtenBytes > stateBytes + SNAPSHOT_REQUESTS_BYTES || isTooLong(length, stateBytes);
+}
+
+/** Changes of this length could have more bytes than the state, because a character has up to three. */
+export function isTooLong(length: number, stateBytes: number): boolean {
+  return length * 3 > stateBytes;
+}
+
+/** Snapshots are due at this time, which never comes. So the store's list of due rooms can name them. */
+export const SNAPSHOTS_DUE_AT_MS = 200_000_000_000_000;
+
+/** No client can join a topic with this prefix. */
+const SLOT_PREFIX = "phx_snapshot:";
+
+export function slotKey(topic: string, slot: Slot): string {
+  return `${SLOT_PREFIX}${slot}:${topic}`;
+}
+
+export function topicOfSlot(key: string): string | undefined {
+  return key.startsWith(SLOT_PREFIX) ? key.slice(slotKey("", 0).length) : undefined;
+}
+
+/**
+ * The tag of a slot has three parts: how often the slot was written, the tag of the record whose state it has, and an id of this write.
+ * So a writer learns all that it needs without reading the snapshot.
+ */
+export function nextSlotTag(replaced: string | undefined, recordTag: string, id: string): string {
+  return `${slotVersionOf(replaced) + 1}-${recordTag}-${id}`;
+}
+
+export function slotVersionOf(slotTag: string | undefined): number {
+  return slotTag === undefined ? 0 : Number.parseInt(slotTag, 10);
+}
+
+export function isSnapshotOf(slotTag: string, recordTag: string): boolean {
+  return slotTag.startsWith(`${slotVersionOf(slotTag)}-${recordTag}-`);
+}

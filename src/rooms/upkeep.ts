@@ -1,0 +1,241 @@
+import { Refusal } from "../channels/delivery/refusal.js";
+import type { RoomRoute } from "../channels/room-definition.js";
+import type { Cancel } from "../shared/clock.js";
+import type { Reply } from "../shared/result.js";
+import { ROOM_LEASE_MS } from "./commit/jobs.js";
+import { Alarm } from "./jobs/alarm.js";
+import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./jobs/due-work.js";
+import { Attendance } from "./members/attendance.js";
+import { isMemberJob } from "./members/members.js";
+import { OpenRoom } from "./open-room.js";
+import { dueAtOf } from "./record.js";
+import type { RoomHost } from "./room-host.js";
+
+/** A room that nothing has used for this time is closed on this node. */
+const UNUSED_MS = 10_000;
+
+/** A room with this many recent replies has a standby, because another node could not read them quickly. */
+const STANDBY_FROM_REPLIES = 10_000;
+
+/** A timer or task that no node has run for this time is reported. */
+export const OVERDUE_MS = 10_000;
+
+/** The memory of an open room without its state. */
+const ROOM_BYTES = 8_000;
+
+/** All that an open room needs although no client asks for it: its due work, its idle end, its standby, and its closing. */
+export class Upkeep {
+  readonly room: OpenRoom;
+  /** Undefined if the channel has no members. */
+  readonly attendance: Attendance | undefined;
+  /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
+  checkedAtMs: number;
+  /** Actions and other operations that any node has committed since the room was opened here. */
+  operations = 0;
+
+  readonly #host: RoomHost;
+  readonly #alarm: Alarm;
+  #usedAtMs: number;
+  /** The operation `use` that is under way. It serves all clients of this node. */
+  #using: Promise<Reply> | undefined = undefined;
+  /** During a rest, ticks are too rare to postpone the idle end for the clients. So the end is held back until a client goes. */
+  #holdsEnd = false;
+
+  constructor(topic: string, route: RoomRoute, host: RoomHost) {
+    const { clock, memory } = host.context;
+    this.#host = host;
+    this.#usedAtMs = clock.monotonic();
+    this.checkedAtMs = this.#usedAtMs;
+    memory.hold(ROOM_BYTES);
+
+    this.room = new OpenRoom(topic, route, host, ({ record, commits }) => {
+      for (const { replies, repeated } of commits)
+        this.operations += replies.length - (repeated?.length ?? 0);
+      this.checkedAtMs = clock.monotonic();
+      this.attendance?.follow(record);
+      if (record?.status !== "open") this.#keepForClients();
+      if (host.isStopping()) this.#tellHeirs();
+      this.#setAlarm();
+    });
+    this.attendance = route.definition.members && new Attendance(this.room, host);
+    this.#alarm = new Alarm(clock, () => {
+      if (host.peers.haveCommonStore) this.room.runDueWork();
+    });
+  }
+
+  /** Whether this node must learn of every commit, also of one whose notice is lost. */
+  get isWatched(): boolean {
+    const { clients, tasks, isCurrent } = this.room;
+    return clients.isFollowed || tasks.size > 0 || !isCurrent || this.attendance?.isActive === true;
+  }
+
+  /** The memory of the room, without its recent replies, which have a limit of their own. */
+  get bytes(): number {
+    return ROOM_BYTES + this.room.bytes;
+  }
+
+  get isBusy(): boolean {
+    return this.room.isBusy || this.attendance?.isBusy === true;
+  }
+
+  get isUnused(): boolean {
+    const { room } = this;
+    const { clock, memory, restMs } = this.#host.context;
+    if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
+    if (this.attendance?.isActive) return false;
+
+    // A write without an answer may have given this node a task, which it must find.
+    const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
+    return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS) + restMs();
+  }
+
+  markUsed(): void {
+    this.#usedAtMs = this.#host.context.clock.monotonic();
+  }
+
+  /** Keeps the room open, and its commits coming, until the returned function is called. */
+  follow(): Cancel {
+    const unfollow = this.room.clients.follow();
+
+    return () => {
+      if (this.#holdsEnd) void this.postponeEnd();
+      unfollow();
+      this.markUsed();
+    };
+  }
+
+  /** Creates the room, or postpones its idle end. */
+  use(): Promise<Reply> {
+    const { ids, clock, options } = this.#host.context;
+    const deadlineMs = clock.now() + options.timeoutMs;
+    const { record } = this.room;
+    const epoch = record?.status === "open" ? record.epoch : undefined;
+    this.markUsed();
+
+    this.#using ??= this.room.call({ kind: "use", id: ids.next(), deadlineMs, epoch }).finally(() => {
+      this.#using = undefined;
+    });
+    return this.#using;
+  }
+
+  /** Lets an open room stay for `idleMs` from now. If the end is near, waits for the commit, and resolves with the reason if that fails. */
+  async postponeEnd(): Promise<Reply | undefined> {
+    const { clock, options } = this.#host.context;
+    const { record, definition } = this.room;
+    if (record?.status !== "open") return undefined;
+
+    // A room from before `idleMs` was set has no end yet, and gets one with this commit.
+    const expiresAtMs =
+      record.expiresAtMs ?? (definition.idleMs === undefined ? Number.POSITIVE_INFINITY : 0);
+    const leftMs = expiresAtMs - clock.now();
+    if (leftMs >= (definition.idleMs ?? 0) || record.jobs.some(isMemberJob)) return undefined;
+
+    const using = this.use();
+    // If this commit fails, the next ticks try again.
+    if (leftMs > options.timeoutMs) return undefined;
+
+    const reply = await using;
+    return reply.status === "ok" ? undefined : reply;
+  }
+
+  /** The store has this tag for the room. */
+  compareTag(tag: string | undefined): void {
+    const { room } = this;
+    this.checkedAtMs = this.#host.context.clock.monotonic();
+    if (tag !== room.record?.tag || !room.isCurrent) room.doubt();
+  }
+
+  /** The store lists the room as due at this time. */
+  compareDueTime(dueAtMs: number): void {
+    const { topic, record, definition } = this.room;
+    const { clock, logger } = this.#host.context;
+
+    if (record === undefined || dueAtOf(record) !== dueAtMs) {
+      this.room.doubt();
+      return;
+    }
+
+    const name = findUnknownJob(record, definition, clock.now() - OVERDUE_MS);
+    if (name === undefined) return;
+    logger.warn("timer or task without code", { topic, name, fix: "add it to the channel again" });
+  }
+
+  tick(): void {
+    this.room.clients.catchUp();
+    this.attendance?.tick();
+    this.#keepForClients();
+    this.#keepStandby();
+    this.#setAlarm();
+  }
+
+  close(): void {
+    this.#alarm.set(undefined);
+    this.attendance?.close();
+    this.room.close();
+    this.#host.context.memory.hold(-ROOM_BYTES);
+  }
+
+  /** Postpones the idle end of a room with clients. If that has come too late, or the store has lost the room, it begins the next. */
+  #keepForClients(): void {
+    const { record, clients, hasUnsentOutput } = this.room;
+    this.#holdsEnd = clients.size > 0 && record?.status === "open" && this.#host.context.restMs() > 0;
+    if (clients.size === 0 || this.#holdsEnd) return;
+
+    if (record?.status === "open") void this.postponeEnd();
+    // Unsent output may close the channels.
+    else if (!hasUnsentOutput) void this.#beginForClients();
+  }
+
+  /** Begins the next room. If the application forbids that, the clients join again, and learn the reason from the reply. */
+  async #beginForClients(): Promise<void> {
+    const { clients, definition } = this.room;
+    if (definition.onlyExisting) {
+      clients.dismiss("lost");
+      return;
+    }
+
+    // After any other failure, the next tick tries again.
+    const reply = await this.use();
+    const isRefusedByApplication = reply.status !== "ok" && !(reply instanceof Refusal);
+    if (isRefusedByApplication) clients.dismiss("lost");
+  }
+
+  /** The owner of a busy room keeps it open on itself and on the next node, so that neither has to read the replies again. */
+  #keepStandby(): void {
+    const { room } = this;
+    if (room.countReplies() < STANDBY_FROM_REPLIES) return;
+
+    const { peers, pubsub, inbox } = this.#host;
+    const [owner, standby] = peers.rank(room.need());
+    if (owner !== pubsub.nodeName) return;
+
+    this.markUsed();
+    if (standby !== undefined) inbox.askToStandBy(standby, room.topic);
+  }
+
+  /** The store lists an inherited task only when any node may take it. */
+  #tellHeirs(): void {
+    const { topic, record } = this.room;
+    const heirs = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
+
+    for (const heir of heirs) this.#host.inbox.askToStandBy(heir, topic);
+  }
+
+  /** Only for work that is due soon. A later tick sets the alarm for the rest. */
+  #setAlarm(): void {
+    const { room } = this;
+    const isHeld = this.#holdsEnd && room.clients.size > 0;
+    const record = isHeld && room.record ? { ...room.record, expiresAtMs: null } : room.record;
+    if (record === undefined || dueAtOf(record) === undefined) {
+      this.#alarm.set(undefined);
+      return;
+    }
+
+    const { ownAtMs, sharedAtMs } = dueWorkOf(record, room.writer);
+    const horizonMs = horizonMsOf(this.#host.context);
+
+    const ownTurnAtMs = sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.need(), sharedAtMs);
+    const atMs = Math.min(ownAtMs, ownTurnAtMs);
+    this.#alarm.set(atMs > horizonMs ? undefined : atMs);
+  }
+}

@@ -1,0 +1,188 @@
+import type { Credential, RefusedToken } from "../auth/mount-auth.js";
+import type { TokenRefusal } from "../auth/token.js";
+import { negotiateVsn, type Vsn } from "../channels/protocol/vsn.js";
+import { traced, traces } from "../metrics/tracing.js";
+import { stackOf } from "../shared/errors.js";
+import type { HttpAnswer } from "../shared/http-answer.js";
+import { andThen, type MaybePromise, Refuse, Reply, requireSync } from "../shared/result.js";
+import { originPasses } from "./check-origin.js";
+import { ConnectArgument } from "./connect-info.js";
+import { type Handshake, type Params, queryOf } from "./connect-request.js";
+import { answerOf, offeredToken, verifyHandshake } from "./connect-token.js";
+import type { Mount } from "./mount.js";
+
+export interface RefusedConnect {
+  readonly kind: "refused";
+  readonly answer: HttpAnswer;
+  /** Why the token was refused; absent when the refusal has another cause. */
+  readonly token?: TokenRefusal;
+  /** What a callback of the application has thrown. */
+  readonly cause?: unknown;
+}
+
+export interface AcceptedConnect {
+  readonly kind: "accepted";
+  readonly transport: Handshake["transport"];
+  readonly vsn: Vsn;
+  readonly assigns: object;
+  readonly id: string | undefined;
+  /** The user whose sockets are counted; undefined: the connection counts for no user. */
+  readonly user: string | undefined;
+  /** The user for whom the names and ids of the client count: the subject of the token, or else `user`. */
+  readonly userId: string | undefined;
+  /** The address whose sockets are counted; undefined: addresses are not counted. */
+  readonly address: string | undefined;
+  /** What the connection keeps of its token; undefined: the socket verifies none. */
+  readonly credential: Credential | undefined;
+  /** The `sec-websocket-protocol` header of the answer; undefined: no such header. */
+  readonly subprotocol: string | undefined;
+}
+
+export type ConnectDecision = RefusedConnect | AcceptedConnect;
+
+const FORBIDDEN: RefusedConnect = { kind: "refused", answer: { status: 403 } };
+
+function refuse({ logger, path }: Mount, reason: string, decision = FORBIDDEN): ConnectDecision {
+  logger.warn("handshake refused", { path, reason });
+  return decision;
+}
+
+/** What to do about a refused token, if its reason does not say that. */
+function fixOf(reason: TokenRefusal, cookie: string | undefined): string | undefined {
+  switch (reason) {
+    case "revoked":
+      return "the user must sign in again; a new token needs an issue time: iat, or issuedAtS of the verifier";
+    case "invalid":
+      return "the user may have signed out; otherwise check the secret and the session store of the verifier";
+    case "too_large":
+      return "increase tokenBytesMax in the auth of the socket";
+    case "ambiguous":
+      if (cookie === undefined) return undefined;
+      return "browsers always send cookies: do not set cookie if clients also send a token";
+    case "missing":
+      if (cookie === undefined)
+        return "set the token in the client: token of simurgh/client, authToken of phoenix.js";
+      return `the client must send the cookie "${cookie}"; it is used only if the page has the same origin`;
+    default:
+      return undefined;
+  }
+}
+
+/**
+ * Checks a handshake in the order of Phoenix: origin, subprotocol, version, then `connect`. A socket with `auth` verifies
+ * the token last before `connect`, so that refused handshakes do not cost a verification. Creates a promise only if one of
+ * these is asynchronous.
+ */
+export function decideConnect(mount: Mount, handshake: Handshake): MaybePromise<ConnectDecision> {
+  if (!originPasses(mount, handshake)) return FORBIDDEN;
+
+  const offered = offeredToken(handshake);
+  const subprotocol = offered.subprotocols && chooseSubprotocol(mount, offered.subprotocols);
+  const needsSubprotocol = offered.subprotocols !== undefined && mount.subprotocols !== undefined;
+  if (needsSubprotocol && subprotocol === undefined) {
+    return refuse(mount, "no offered subprotocol is one of the mount's");
+  }
+
+  const params = connectParams(mount, handshake);
+  const vsn = negotiateVsn(params.vsn);
+  if (vsn === undefined) return refuse(mount, "vsn is neither 1.0.x nor 2.0.x");
+
+  const checking = mount.auth && verifyHandshake(mount.auth, handshake, offered, mount);
+  return andThen(checking, (checked) => {
+    if (checked?.ok === false) return refuseToken(mount, handshake, checked);
+
+    const request = new ConnectArgument(mount, handshake, {
+      params,
+      authToken: offered.value,
+      token: checked?.token,
+    });
+    return andThen(callConnect(mount, request, handshake), (assigns) =>
+      accept(mount, handshake, { vsn, subprotocol, credential: checked?.credential }, assigns),
+    );
+  });
+}
+
+function chooseSubprotocol({ subprotocols = [] }: Mount, offered: readonly string[]): string | undefined {
+  return ["phoenix", ...subprotocols].find((name) => offered.includes(name));
+}
+
+/** Reads the result of `connect`. */
+function accept(
+  mount: Mount,
+  handshake: Handshake,
+  agreed: Pick<AcceptedConnect, "vsn" | "subprotocol" | "credential">,
+  assigns: object,
+): ConnectDecision {
+  if (assigns instanceof Refuse) {
+    const answer = { status: 403, ...assigns.answer };
+    return refuse(mount, "connect refused it", { kind: "refused", answer });
+  }
+
+  const isError = assigns instanceof Reply || assigns instanceof Error;
+  if (typeof assigns !== "object" || assigns === null || isError) {
+    throw new TypeError("connect must return an object of assigns, or refuse(…)");
+  }
+
+  const { socket, auth, guards } = mount;
+  const { vsn, subprotocol, credential } = agreed;
+  const id = requireSync("id", socket.id?.({ assigns })) ?? undefined;
+  if (id !== undefined && typeof id !== "string") return refuse(mount, "id returned no text");
+  // The id is the topic on which the connection hears `disconnect`.
+  if (id !== undefined && mount.pubsub.names.isInternal(id)) {
+    return refuse(mount, "id must not begin with phx_: give it a prefix, such as user:");
+  }
+
+  // Tokens can be revoked by the id of the socket, which was not known when the token was checked.
+  if (credential !== undefined && auth?.revokes(credential, id) === true) {
+    return refuseToken(mount, handshake, { reason: "revoked" });
+  }
+
+  const user = socket.user === undefined ? id : (requireSync("user", socket.user({ assigns })) ?? undefined);
+  const crowded = guards.connections.refuseUser(user);
+  if (crowded !== undefined) return { kind: "refused", answer: crowded };
+
+  const address = guards.connections.addressOf(handshake);
+  const { transport } = handshake;
+  const userId = credential?.subject || user || undefined;
+  return { kind: "accepted", transport, vsn, assigns, id, user, userId, address, subprotocol, credential };
+}
+
+function refuseToken(
+  { auth, counters, logger, path }: Mount,
+  { transport }: Handshake,
+  { reason, cause, fix = fixOf(reason, auth?.settings.cookie) }: RefusedToken,
+): ConnectDecision {
+  counters.refused_tokens_total++;
+
+  if (cause === undefined) {
+    logger.debug("token refused", { path, reason, transport });
+    logger.warn("handshake refused", { path, reason: `token ${reason}`, ...(fix !== undefined && { fix }) });
+  } else {
+    logger.error("token check crashed", { path, error: stackOf(cause) });
+  }
+
+  return { kind: "refused", answer: answerOf(reason), token: reason, cause };
+}
+
+function callConnect(
+  { path, socket }: Mount,
+  request: ConnectArgument,
+  { headers }: Handshake,
+): MaybePromise<object> {
+  // Without the callback all clients may connect. A callback without a result refuses them.
+  const call = (): MaybePromise<object> => (socket.connect === undefined ? {} : socket.connect(request));
+  const { traceparent, tracestate } = headers;
+  const trace = { path, transport: request.transport, carrier: { traceparent, tracestate } };
+  return traced(traces.connect, trace, call);
+}
+
+/** Parameters of the query and of the path, which have priority. A token among them is left out. */
+function connectParams({ auth }: Mount, handshake: Handshake): Params {
+  const query = queryOf(handshake);
+  const tokenParam = auth?.settings.param;
+  if (tokenParam !== undefined) query.delete(tokenParam);
+
+  const params: Record<string, string> = Object.create(null);
+  for (const [name, value] of query) params[name] = value;
+  return Object.assign(params, handshake.pathParams);
+}

@@ -1,0 +1,123 @@
+import type { VerifiedToken } from "../auth/token.js";
+import { stackOf } from "../shared/errors.js";
+import { onRejection } from "../shared/result.js";
+import {
+  type AuthenticatedRequest,
+  type ConnectInfo,
+  type Handshake,
+  header,
+  type Params,
+  queryOf,
+} from "./connect-request.js";
+import { mayUseCookies } from "./cookie-origin.js";
+import type { Mount } from "./mount.js";
+
+/** Headers with secrets. `auth` reads tokens, and `session` reads cookies. */
+const SECRET_HEADERS = ["authorization", "cookie", "sec-websocket-protocol", "x-phoenix-authtoken"];
+
+/** The argument of `connect`. Most applications do not read `info`, so it is a getter. */
+export class ConnectArgument implements AuthenticatedRequest<VerifiedToken | undefined> {
+  static readonly #getters = enumerableGetters(ConnectArgument.prototype);
+
+  readonly params: Params;
+  readonly authToken: string | undefined;
+  readonly token: VerifiedToken | undefined;
+  readonly transport: Handshake["transport"];
+  readonly #mount: Mount;
+  readonly #handshake: Handshake;
+
+  constructor(
+    mount: Mount,
+    handshake: Handshake,
+    { params, authToken, token }: Pick<ConnectArgument, "params" | "authToken" | "token">,
+  ) {
+    this.params = params;
+    this.authToken = authToken;
+    this.token = token;
+    this.transport = handshake.transport;
+    this.#mount = mount;
+    this.#handshake = handshake;
+    Object.defineProperties(this, ConnectArgument.#getters);
+  }
+
+  get info(): ConnectInfo {
+    return new HandshakeInfo(this.#mount, this.#handshake, this.params);
+  }
+}
+
+/** The parts of a handshake that the application may read. A token among the parameters is left out. */
+class HandshakeInfo implements ConnectInfo {
+  static readonly #getters = enumerableGetters(HandshakeInfo.prototype);
+
+  readonly #mount: Mount;
+  readonly #handshake: Handshake;
+  readonly #params: Params;
+
+  constructor(mount: Mount, handshake: Handshake, params: Params) {
+    this.#mount = mount;
+    this.#handshake = handshake;
+    this.#params = params;
+    Object.defineProperties(this, HandshakeInfo.#getters);
+  }
+
+  get peer(): ConnectInfo["peer"] {
+    return this.#handshake.peer;
+  }
+
+  get uri(): string {
+    const scheme = this.#handshake.secure ? "https" : "http";
+    const host = header(this.#handshake, "host") ?? "";
+    return `${scheme}://${host}${targetOf(this.#mount, this.#handshake)}`;
+  }
+
+  get headers(): ConnectInfo["headers"] {
+    const shown = Object.entries(this.#handshake.headers).filter(([name]) => !SECRET_HEADERS.includes(name));
+    return Object.fromEntries(shown.map(([name, value]) => [name, String(value)]));
+  }
+
+  get session(): unknown {
+    return readSession(this.#mount, this.#handshake, this.#params);
+  }
+}
+
+/**
+ * The getters of a class, to define on each instance so that `...` and `JSON.stringify` see them. Getters in an object literal would cost
+ * a tenth of a connect: V8 stores each new one in its old generation, where it keeps the whole handshake alive until a full collection.
+ */
+function enumerableGetters(prototype: object): PropertyDescriptorMap {
+  const members = Object.entries(Object.getOwnPropertyDescriptors(prototype));
+  const getters = members.filter(([, { get }]) => get !== undefined);
+  return Object.fromEntries(getters.map(([name, getter]) => [name, { ...getter, enumerable: true }]));
+}
+
+/** Path and query without a token. */
+function targetOf({ auth }: Mount, handshake: Handshake): string {
+  const { target } = handshake;
+  const tokenParam = auth?.settings.param;
+  if (tokenParam === undefined) return target;
+
+  const query = queryOf(handshake);
+  if (!query.has(tokenParam)) return target;
+
+  query.delete(tokenParam);
+  const path = target.slice(0, target.indexOf("?"));
+  return query.size === 0 ? path : `${path}?${query}`;
+}
+
+/**
+ * Browsers send cookies with cross-site requests. So cookies are used only with a CSRF token or from the same origin.
+ */
+function readSession(mount: Mount, handshake: Handshake, params: Params): unknown {
+  if (mount.session === undefined) return undefined;
+
+  const sameOrigin = mayUseCookies(mount, handshake);
+  const { _csrf_token: csrfToken } = params;
+  if (!sameOrigin && csrfToken === undefined) return undefined;
+
+  const session = mount.session({ cookie: header(handshake, "cookie"), csrfToken, sameOrigin });
+  // The application may ignore this promise.
+  onRejection(session, (cause) => {
+    mount.logger.error("session reader crashed", { path: mount.path, error: stackOf(cause) });
+  });
+  return session;
+}

@@ -1,0 +1,130 @@
+import { setImmediate } from "node:timers";
+import { SessionAuth } from "../auth/session-auth.js";
+import { closeCodes } from "../channels/protocol/close-codes.js";
+import { Session } from "../channels/session.js";
+import type { Sink } from "../channels/transport.js";
+import type { ConnectResult } from "../metrics/node-metrics.js";
+import { stackOf } from "../shared/errors.js";
+import { andThen, isPromise, type MaybePromise } from "../shared/result.js";
+import {
+  type AcceptedConnect,
+  type ConnectDecision,
+  decideConnect,
+  type RefusedConnect,
+} from "./connect-decision.js";
+import type { Handshake } from "./connect-request.js";
+import type { Mount } from "./mount.js";
+
+const TOO_LATE: RefusedConnect = { kind: "refused", answer: { status: 503 } };
+
+const OVERLOADED: RefusedConnect = {
+  kind: "refused",
+  answer: { status: 503, headers: { "retry-after": "5" } },
+};
+
+/**
+ * Decides about a handshake when the node has capacity for it. Counts refusals. Never rejects and never throws: when a
+ * callback of the application crashes, the handshake is refused with 500. It creates a promise only if it has to wait.
+ */
+export function connect(mount: Mount, handshake: Handshake): MaybePromise<ConnectDecision> {
+  const { handshakes, connections } = mount.guards;
+  const crowded = connections.refuseAddress(handshake);
+  if (crowded !== undefined) return counted(mount, handshake, { kind: "refused", answer: crowded });
+
+  return andThen(handshakes.acquire(handshake), (isGranted) => {
+    if (!isGranted) return counted(mount, handshake, OVERLOADED);
+
+    let decision: MaybePromise<ConnectDecision>;
+    try {
+      decision = decideConnect(mount, handshake);
+    } catch (cause) {
+      decision = crashed(mount, cause);
+    }
+
+    if (isPromise(decision)) {
+      return inTime(mount, handshake, decision)
+        .then((made) => counted(mount, handshake, made))
+        .finally(() => handshakes.release());
+    }
+
+    handshakes.release();
+    return counted(mount, handshake, decision);
+  });
+}
+
+function crashed({ logger, path }: Mount, cause: unknown): ConnectDecision {
+  logger.error("connect crashed", { path, error: stackOf(cause) });
+  return { kind: "refused", answer: { status: 500 }, cause };
+}
+
+function counted(mount: Mount, { transport }: Handshake, decision: ConnectDecision): ConnectDecision {
+  if (decision.kind === "refused") countRefusal(mount, transport, resultOf(decision));
+  return decision;
+}
+
+export function countRefusal(
+  { counters, metrics }: Pick<Mount, "counters" | "metrics">,
+  transport: Handshake["transport"],
+  result: ConnectResult,
+): void {
+  counters.refused_connects_total++;
+  metrics.connects[transport].add(result);
+}
+
+function resultOf({ token, answer: { status } }: RefusedConnect): ConnectResult {
+  if (token !== undefined) return "token_refused";
+  if (status === 429 || status === 503) return "overloaded";
+  return status === 500 ? "crashed" : "refused";
+}
+
+export function openSession(mount: Mount, accepted: AcceptedConnect, sink: Sink): Session {
+  const permit = mount.guards.connections.acquire(accepted.user, accepted.address);
+  const session = new Session(mount, accepted, sink, permit);
+  mount.counters.connects_total++;
+  mount.metrics.connects[accepted.transport].add("ok");
+
+  const { credential } = accepted;
+  if (mount.auth !== undefined && credential !== undefined) {
+    session.attach(new SessionAuth(session, mount.auth, credential));
+  }
+  for (const listener of mount.sessionListeners) listener(session);
+
+  // Since the decision, other sockets may have opened, or the token may have been revoked.
+  if (permit === undefined) session.close(closeCodes.policyViolation, "too many connections");
+  else session.attachment(SessionAuth)?.checkRevoked();
+  return session;
+}
+
+/** Waits until the application has decided, `connectTimeoutMs` is over, or the client has disconnected. */
+function inTime(
+  mount: Mount,
+  handshake: Handshake,
+  decision: Promise<ConnectDecision>,
+): Promise<ConnectDecision> {
+  const { clock, connectTimeoutMs, guards, path } = mount;
+  return new Promise((resolve) => {
+    // The first of the three decides. A later result of the application is dropped.
+    let isSettled = false;
+    const settle = (made: ConnectDecision): void => {
+      isSettled = true;
+      cancel();
+      resolve(made);
+    };
+
+    const giveUp = (): void => settle(TOO_LATE);
+    const cancel = clock.after(connectTimeoutMs, () => {
+      guards.reports.exceeded("connectTimeoutMs", { path });
+      giveUp();
+    });
+
+    decision.catch((cause: unknown) => crashed(mount, cause)).then(settle);
+
+    // Most decisions settle in this turn. Watching the client would cost more than they do.
+    setImmediate(() => {
+      if (isSettled) return;
+      const { gone } = handshake;
+      if (gone.aborted) giveUp();
+      else gone.addEventListener("abort", giveUp, { once: true });
+    });
+  });
+}

@@ -1,0 +1,157 @@
+import type { SocketAuth } from "../auth/auth-options.js";
+import type { VerifiedToken } from "../auth/token.js";
+import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js";
+import { patternFault } from "../channels/routes.js";
+import { invalid } from "../options/option-checks.js";
+import type { HttpAnswer } from "../shared/http-answer.js";
+import { type MaybePromise, Refuse } from "../shared/result.js";
+import type { AuthenticatedRequest, ConnectRequest } from "./connect-request.js";
+
+/**
+ * Refuses a connection with an HTTP response. Default: 403 with an empty body. Browsers hide it from the page.
+ *
+ * @example
+ * ```ts
+ * socket({
+ *   connect: ({ params }) => (params.version === "2" ? {} : refuse({ status: 426 })),
+ * });
+ * ```
+ */
+export function refuse(answer: Partial<HttpAnswer> = {}): Refuse {
+  return new Refuse(answer);
+}
+
+interface CommonSocketOptions<Assigns extends object, Request> {
+  /**
+   * Decides about a new connection. Returns the assigns that every channel of the connection starts with, or `refuse()`. An
+   * error refuses the connection and is logged. Default: all clients may connect.
+   */
+  connect?(request: Request): MaybePromise<Assigns | Refuse>;
+  /** Names the connection. `endpoint.disconnect(id)` closes all connections with this id. Default: no id. */
+  id?(socket: { readonly assigns: Assigns }): string | null | undefined;
+  /**
+   * The user that the connection counts for, see `socketsPerUserMax`. Null: it is not counted. Default: the id.
+   */
+  user?(socket: { readonly assigns: Assigns }): string | null | undefined;
+}
+
+/** Options of a socket that does not verify tokens. */
+export interface SocketOptions<Assigns extends object> extends CommonSocketOptions<Assigns, ConnectRequest> {
+  readonly auth?: undefined;
+}
+
+/** Options of a socket that verifies the token of each client. */
+export interface AuthenticatedSocketOptions<Assigns extends object, Required extends boolean>
+  extends CommonSocketOptions<
+    Assigns,
+    AuthenticatedRequest<Required extends true ? VerifiedToken : VerifiedToken | undefined>
+  > {
+  /** Verifies the token before `connect` is called. */
+  readonly auth: SocketAuth & { readonly required?: Required };
+}
+
+/** The callbacks and routes of a socket as the node uses them. */
+export interface AnySocket {
+  /** As the application gave them. Endpoints log unknown ones. */
+  readonly options?: object;
+  readonly auth: SocketAuth | undefined;
+  /** `token` is set when `auth` is. */
+  readonly connect:
+    | ((request: AuthenticatedRequest<VerifiedToken | undefined>) => MaybePromise<object>)
+    | undefined;
+  readonly id: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
+  readonly user: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
+  readonly routes: readonly (readonly [pattern: string, target: RouteTarget])[];
+}
+
+type AssignsOf<Channel> = Channel extends { readonly types?: { readonly assigns: infer Assigns } }
+  ? Assigns
+  : never;
+
+type TypesOf<Channel> = Channel extends { readonly types?: infer Types } ? NonNullable<Types> : never;
+
+/** A socket: who may connect, and the channels by topic. Export `typeof` of it to type the client. */
+export interface Socket<Assigns extends object, Channels = Readonly<Record<never, never>>> extends AnySocket {
+  /** No value: the types for `connect` of `simurgh/client`. */
+  readonly types?: Channels;
+
+  /**
+   * Routes topics to a channel. In `chat:*` the `*` matches any rest; it must be the last character. The first pattern that
+   * matches is used. `assigns` override those of the socket. Throws `endpoint_config_invalid` for an invalid pattern.
+   *
+   * @example
+   * ```ts
+   * socket({ connect: () => ({ name: "a guest" }) })
+   *   .channel("chat:staff", chat, { name: "staff" })
+   *   .channel("chat:*", chat);
+   * ```
+   */
+  channel<
+    Pattern extends string,
+    Channel extends AnyChannel,
+    const Given extends Partial<AssignsOf<Channel>> = Readonly<Record<never, never>>,
+  >(
+    pattern: Pattern,
+    // Without `& object` an assigns type of optional properties only would need one of them in the socket's.
+    channel: Omit<Assigns, keyof Given> & Given extends AssignsOf<Channel> & object
+      ? Channel
+      : "the channel needs assigns that `connect` of this socket does not return",
+    assigns?: Given,
+  ): Socket<Assigns, Channels & { readonly [Name in Pattern]: TypesOf<Channel> }>;
+}
+
+/**
+ * Defines a socket. Add channels with `.channel("chat:*", chat)`.
+ *
+ * @example
+ * ```ts
+ * const users = socket({
+ *   auth: { verifier: phoenixTokenVerifier({ tokens }) },
+ *   connect: ({ token }) => ({ name: token.subject ?? "" }),
+ *   id: ({ assigns }) => `user:${assigns.name}`,
+ * }).channel("chat:*", chat);
+ * ```
+ */
+export function socket<
+  Assigns extends object = Readonly<Record<never, never>>,
+  const Required extends boolean = true,
+>(options: AuthenticatedSocketOptions<Assigns, Required>): Socket<Assigns>;
+export function socket<Assigns extends object = Readonly<Record<never, never>>>(
+  options?: SocketOptions<Assigns>,
+): Socket<Assigns>;
+export function socket<Assigns extends object>(
+  options: SocketOptions<Assigns> | AuthenticatedSocketOptions<Assigns, boolean> = {},
+): Socket<Assigns> {
+  return withRoutes({
+    options,
+    auth: options.auth || undefined,
+    // The callbacks get the request and the assigns that their types promise.
+    connect: options.connect?.bind(options) as AnySocket["connect"],
+    id: options.id?.bind(options) as AnySocket["id"],
+    user: options.user?.bind(options) as AnySocket["user"],
+    routes: [],
+  });
+}
+
+function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<Assigns, Channels> {
+  return {
+    ...parts,
+    channel: (pattern, channel, assigns) => {
+      const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
+      return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
+    },
+  };
+}
+
+function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {
+  const name = JSON.stringify(pattern);
+  const fault = patternFault(pattern);
+  if (fault !== undefined) throw invalid(`topic ${name}: ${fault}`);
+  // Callers without types can pass anything.
+  const { callbacks } = Object(channel) as Partial<AnyChannel>;
+  if (callbacks === undefined) throw invalid(`topic ${name} has no channel: pass one made with channel()`);
+  if (callbacks.join === undefined) {
+    throw invalid(`the channel of topic ${name} has no join handler: add .join((ch, params) => …)`);
+  }
+  return callbacks;
+}

@@ -1,0 +1,50 @@
+import type { JwtOptions, JwtSurroundings } from "../auth/jwt/options.js";
+import { readRules } from "../auth/jwt/rules.js";
+import type { TokenVerifier } from "../auth/token.js";
+import { loadPackage } from "../shared/load-package.js";
+import { systemClock } from "./clock.js";
+import { guardLogger, lineLogger } from "./logger.js";
+import { noteTokenSecrets } from "./made-up-key.js";
+
+/** Options of `jwt`. */
+export type SystemJwtOptions = JwtOptions & Partial<JwtSurroundings>;
+
+/**
+ * Verifies JSON Web Tokens, for the `auth` of a socket. Create one verifier and reuse it, because it caches the keys.
+ * Throws `token_config_invalid` for invalid or unsafe options. The package `jose` is loaded when the endpoint starts.
+ *
+ * @example
+ * ```ts
+ * import { jwt } from "simurgh/jwt";
+ *
+ * const verifier = jwt({
+ *   jwksUrl: "https://auth.example.com/.well-known/jwks.json",
+ *   issuer: "https://auth.example.com/",
+ *   audience: "chat",
+ * });
+ *
+ * socket({ auth: { verifier } });
+ * ```
+ */
+export function jwt(options: SystemJwtOptions): TokenVerifier {
+  const { clock = systemClock, logger: given, ...own } = options;
+  const rules = readRules(own);
+  noteTokenSecrets(own.secret);
+
+  let loading: Promise<TokenVerifier> | undefined;
+  const load = (fromEndpoint = lineLogger()) => {
+    const logger = given ? guardLogger(given) : fromEndpoint;
+    loading ??= loadPackage("jose", () => import("../auth/jwt/jwt-verifier.js")).then(
+      ({ createJwtVerifier }) => createJwtVerifier(rules, { clock, logger }),
+    );
+    return loading;
+  };
+
+  return {
+    start: async (logger) => {
+      if (logger !== undefined) rules.warnings.logTo(logger);
+      await load(logger);
+    },
+    verify: async (token) => (await load()).verify(token),
+  };
+}

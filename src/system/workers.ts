@@ -1,0 +1,22 @@
+import cluster from "node:cluster";
+import type { Logger } from "../shared/logger.js";
+
+const fix =
+  'connect them with the option pubsub: mesh({ secret, listen: { host: "127.0.0.1" }, discover: [gossip()] }), or run simurgh up';
+
+/**
+ * Logs a warning in the workers of `node:cluster`, which pm2 also uses. They share a port, but without an engine each has rooms
+ * of its own.
+ */
+export function warnSeparateWorkers(logger: Logger): void {
+  const { worker } = cluster;
+  // The first worker can be the only one.
+  if (worker !== undefined && worker.id > 1)
+    logger.warn("the workers of node:cluster have separate rooms", { worker: worker.id, fix });
+}
+
+/** Undefined unless this process is such a worker. */
+export function whyHealthPortIsTaken(): string | undefined {
+  if (!cluster.isWorker) return undefined;
+  return "workers cannot share a healthPort; give each its own, with pm2 by adding Number(process.env.NODE_APP_INSTANCE)";
+}

@@ -1,0 +1,175 @@
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { EndpointCore } from "../../endpoint/endpoint.js";
+import { stackOf } from "../../shared/errors.js";
+import type { HttpAnswer } from "../../shared/http-answer.js";
+import { andThen, isPromise } from "../../shared/result.js";
+import type { AcceptedConnect } from "../../sockets/connect-decision.js";
+import type { Mount } from "../../sockets/mount.js";
+import { answerAndClose, answerClientError, fail, guardListener, send } from "../http-responses.js";
+import {
+  decide,
+  findSocket,
+  HttpRoutes,
+  NODE_HEADER,
+  NOT_ONE_HOST,
+  refuseHandshake,
+} from "../http-routes.js";
+import { NodeRequest, UpgradeRequest } from "./node-request.js";
+import { addHandler } from "./shared-server.js";
+import { readWith, release } from "./socket-reader.js";
+import { readUpgrade } from "./upgrade-head.js";
+import { WaitingConnections } from "./waiting-connections.js";
+import { WsTransport } from "./ws.js";
+
+/** Adds the endpoint to a Node HTTP server. Other requests go to the application. */
+export class NodeHttp {
+  readonly #core: EndpointCore;
+  readonly #routes: HttpRoutes;
+  readonly #app: RequestListener | undefined;
+  /** Undefined on a server of the application. */
+  readonly #waiting: WaitingConnections | undefined = undefined;
+  readonly #transports = new Map<Mount, WsTransport>();
+
+  /** `isOwner`: the server belongs to the endpoint, and not to the application. */
+  constructor(server: Server, core: EndpointCore, app: RequestListener | undefined, isOwner: boolean) {
+    this.#core = core;
+    this.#routes = new HttpRoutes(core, app !== undefined, isOwner);
+    this.#app = app && guardListener(app, core.logger);
+
+    for (const mount of core.mounts) {
+      if (mount.websocket !== undefined) this.#transports.set(mount, new WsTransport(mount, mount.websocket));
+    }
+
+    if (isOwner) {
+      server.on("clientError", answerClientError(server, core));
+      this.#waiting = new WaitingConnections(server, core, (socket, bytes) =>
+        this.#takeUpgrade(socket, bytes),
+      );
+    }
+
+    addHandler(server, this);
+  }
+
+  /** Returns false if the request is not for this endpoint. */
+  handleRequest(request: IncomingMessage, response: ServerResponse): boolean {
+    const { socket } = request;
+    this.#waiting?.remove(socket);
+
+    const call = new NodeRequest(request, response, this.#core.guards);
+    response.once("close", () => {
+      if (!response.writableFinished) call.closed();
+      if (this.#core.serving) this.#waiting?.add(socket);
+      // An idle connection would keep a stopping server alive.
+      else if (this.#waiting !== undefined) socket.destroySoon();
+    });
+
+    response.setHeader(NODE_HEADER, this.#core.name);
+    if (this.#waiting !== undefined && lacksHost(request, call.path)) {
+      send(response, { status: 400, headers: { connection: "close" } });
+      return true;
+    }
+
+    const answer = this.#routes.answer(call);
+    if (answer === undefined) {
+      this.#app?.(request, response);
+      return this.#app !== undefined;
+    }
+
+    void andThen(answer, (settled) => {
+      // Polls must not keep a stopping server alive.
+      if (!this.#core.serving) response.setHeader("connection", "close");
+      this.#send(response, settled);
+      call.answered(settled.body?.length ?? 0);
+    });
+    return true;
+  }
+
+  #refuse(socket: Socket, answer: HttpAnswer): void {
+    release(socket);
+    answerAndClose(socket, this.#core.name, answer);
+  }
+
+  #send(response: ServerResponse, answer: HttpAnswer): void {
+    try {
+      send(response, answer);
+    } catch (cause) {
+      // The application's error handler returned an invalid response.
+      this.#core.logger.error("answer cannot be written", { error: String(cause) });
+      fail(response);
+    }
+  }
+
+  /** Returns false if Node shall handle the connection. */
+  handleConnection(socket: Socket): boolean {
+    return this.#waiting?.accept(socket) === true;
+  }
+
+  stop(): void {
+    this.#waiting?.stop();
+  }
+
+  /** Handles the plain upgrade request of a WebSocket client, which Node's parser would need much longer for. */
+  #takeUpgrade(socket: Socket, bytes: Buffer): boolean {
+    if (bytes.length > this.#core.guards.limits.headerBytesMax) return false;
+
+    const request = readUpgrade(bytes, socket);
+    return request !== undefined && this.#upgrade(request, socket, NOTHING, undefined);
+  }
+
+  /** Returns false if the upgrade is not for this endpoint. */
+  handleUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): boolean {
+    return this.#upgrade(request, socket, head, httpFault(request));
+  }
+
+  #upgrade(request: IncomingMessage, socket: Socket, head: Buffer, fault: string | undefined): boolean {
+    this.#waiting?.remove(socket);
+
+    const handshake = new UpgradeRequest(request);
+    const mount = findSocket(this.#core, handshake);
+    if (mount === undefined) return false;
+
+    if (fault === undefined) this.#connect(mount, handshake, socket, head);
+    else this.#refuse(socket, refuseHandshake(mount, fault));
+    return true;
+  }
+
+  #connect(mount: Mount, handshake: UpgradeRequest, socket: Socket, head: Buffer): void {
+    const open = (decision: AcceptedConnect | HttpAnswer): void => {
+      try {
+        // The application may have refused it with a response that cannot be written.
+        if ("status" in decision) this.#refuse(socket, decision);
+        else this.#transports.get(mount)?.upgrade(handshake, socket, head, decision);
+      } catch (cause) {
+        mount.logger.error("connection could not be opened", { path: mount.path, error: stackOf(cause) });
+        socket.destroy();
+      }
+    };
+
+    const decision = decide(this.#core, mount, handshake);
+    if (!isPromise(decision)) {
+      open(decision);
+      return;
+    }
+
+    // While the application decides, the socket is read, so that a disconnect is noticed.
+    readWith(socket, handshake);
+    socket.resume();
+    void decision.then(open);
+  }
+}
+
+const NOTHING = Buffer.alloc(0);
+
+/** Why an upgrade request breaks RFC 9112 or RFC 6455, if it does. Node's parser accepts these requests. */
+function httpFault({ httpVersion, rawHeaders }: IncomingMessage): string | undefined {
+  if (httpVersion !== "1.1") return "A WebSocket needs HTTP/1.1";
+
+  const hosts = rawHeaders.filter((text, at) => at % 2 === 0 && text.toLowerCase() === "host");
+  return hosts.length === 1 ? undefined : NOT_ONE_HOST;
+}
+
+/** HTTP/1.1 needs a Host header. Load balancers may check the health without one. */
+function lacksHost({ headers, httpVersion }: IncomingMessage, path: string): boolean {
+  return headers.host === undefined && httpVersion === "1.1" && !["/health", "/ready"].includes(path);
+}

@@ -1,0 +1,91 @@
+import { once } from "node:events";
+import { createServer, type RequestListener, type Server } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import type { EndpointCore } from "../../endpoint/endpoint.js";
+import { bindFailed } from "../../shared/errors.js";
+import { type HttpServer, KEEP_ALIVE_TIMEOUT_MS, STOP_TIMEOUT_MS } from "../http-server.js";
+import { NodeHttp } from "./node-http.js";
+
+/** Maximum number of connections that wait to be accepted. The system may have a lower limit. */
+const BACKLOG = 65_535;
+
+export class NodeServer implements HttpServer {
+  readonly #server: Server;
+  readonly #core: EndpointCore;
+  readonly #http: NodeHttp;
+  /** Connections that another process has accepted. Node's server does not count these. */
+  readonly #takenOver = new Set<Socket>();
+
+  /** `connectionsMax` depends on the limit of open files. */
+  constructor(core: EndpointCore, app: RequestListener | undefined, connectionsMax: number) {
+    this.#core = core;
+
+    const { headersTimeoutMs, requestTimeoutMs, headerBytesMax } = core.guards.limits;
+    this.#server = createServer({
+      headersTimeout: headersTimeoutMs,
+      requestTimeout: requestTimeoutMs,
+      maxHeaderSize: headerBytesMax,
+      // Health checks of some load balancers have no Host header. `NodeHttp` refuses other requests without one.
+      requireHostHeader: false,
+      keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
+      connectionsCheckingInterval: 1_000,
+    });
+
+    this.#server.maxConnections = connectionsMax;
+    const fix =
+      "raise the number of open files that the process may have (ulimit -n); up to 256 of them are reserved";
+    this.#server.on("drop", () => {
+      core.guards.reports.exceeded("open files", { connectionsMax, fix });
+    });
+
+    this.#http = new NodeHttp(this.#server, core, app, true);
+  }
+
+  async listen(port: number, host: string | undefined): Promise<number> {
+    const server = this.#server;
+    server.listen({ port, host, backlog: BACKLOG });
+    await once(server, "listening").catch((cause: unknown) => {
+      throw bindFailed(port, host, cause);
+    });
+
+    // For example, a connection that could not be accepted because of low memory.
+    server.on("error", ({ message }) => this.#core.logger.error("server failed", { error: message }));
+    // The address of a TCP server is an AddressInfo.
+    return (server.address() as AddressInfo).port;
+  }
+
+  takeOver(client: Socket): void {
+    const server = this.#server;
+    if (this.#takenOver.size >= server.maxConnections) {
+      client.destroy();
+      server.emit("drop");
+      return;
+    }
+
+    this.#takenOver.add(client);
+    client.once("close", () => this.#takenOver.delete(client));
+
+    // As for the connections that the server accepts.
+    client.allowHalfOpen = true;
+    client.setNoDelay(true);
+    server.emit("connection", client);
+  }
+
+  async close(): Promise<void> {
+    const server = this.#server;
+    const deadline = setTimeout(() => {
+      server.closeAllConnections();
+      for (const client of this.#takenOver) client.destroy();
+    }, STOP_TIMEOUT_MS);
+
+    const closed = [...this.#takenOver].map(
+      (client) => new Promise((resolve) => client.once("close", resolve)),
+    );
+    closed.push(new Promise((resolve) => server.close(resolve)));
+    server.closeIdleConnections();
+    this.#http.stop();
+
+    await Promise.all(closed);
+    clearTimeout(deadline);
+  }
+}

@@ -1,0 +1,328 @@
+import { isUtf8 } from "node:buffer";
+import type { Socket } from "node:net";
+import type { Frame, FrameBatch } from "../../channels/frame.js";
+import type { BufferTally, Sink, SinkHandler } from "../../channels/transport.js";
+import type { Mount } from "../../sockets/mount.js";
+import type { SessionSocket } from "./session-socket.js";
+import { readWith, release, type SocketReader } from "./socket-reader.js";
+import { wireOf, wireOfBatch } from "./websocket-frames.js";
+
+const TEXT = 0x81;
+const BINARY = 0x82;
+const CLOSE = 0x88;
+const PING = 0x89;
+const PONG = 0x8a;
+/** Marks a compressed message. */
+const COMPRESSED = 0x40;
+const MASKED = 0x80;
+/** The length field of frames with 126 to 65,535 bytes. */
+const TWO_BYTES = 126;
+const EIGHT_BYTES = 127;
+const MASK_BYTES = 4;
+/** Header and mask of a client's control frame. */
+const CONTROL_BYTES = 6;
+/** Larger frames that arrive in parts are read by `ws`, which does not copy them. */
+const INCOMPLETE_MAX = 16_384;
+const NOTHING = Buffer.alloc(0);
+
+/** What browsers send when a page closes its socket, and when the page itself is closed. `ws` checks all other codes. */
+const USUAL_CLOSE_CODES = [1000, 1001];
+const CLOSE_CODE_BYTES = 2;
+/** The code for a close frame without a code. */
+export const NO_STATUS = 1005;
+
+/** After this time without a close frame from the client, the connection is closed. */
+export const CLOSE_TIMEOUT_MS = 5_000;
+
+/** What the connections of a mount share. */
+interface Transport {
+  readonly mount: Mount;
+  readonly settings: { readonly frameBytesMax: number };
+  /** Gives the connection to the package `ws`, with the data that is not handled yet. */
+  adopt(sink: NodeSink, head: Buffer): SessionSocket;
+}
+
+interface ReceivedFrame {
+  readonly kind: number;
+  readonly data: Buffer;
+  readonly end: number;
+}
+
+/**
+ * A WebSocket on Node. Frames are written directly to the socket, which is faster than `ws.send`. Most clients send only small,
+ * complete messages, pings, pongs and a close frame. These are read here, with half of the memory of `ws`. With the first other
+ * frame, and when the server closes the connection, `ws` takes over.
+ *
+ * Thousands of clients may leave at once, and Node reports all of them in one turn. So their sockets are closed in `closings`.
+ */
+export class NodeSink implements Sink, SocketReader {
+  readonly socket: Socket;
+  readonly transport: Transport;
+  /** Undefined as long as the frames are read here. */
+  ws: SessionSocket | undefined = undefined;
+  #handler: SinkHandler | undefined = undefined;
+  /** Received data that is not handled yet. */
+  #unhandled: Buffer | undefined = undefined;
+  /** The last chunk, if the client has not read it. */
+  #unread: Uint8Array | undefined = undefined;
+  /** Bytes that `ws` has received, without those of the incomplete message. */
+  #completeBytes = 0;
+
+  constructor(socket: Socket, transport: Transport) {
+    this.socket = socket;
+    this.transport = transport;
+  }
+
+  /** Starts to read. The session may have closed the connection already. */
+  begin(handler: SinkHandler): void {
+    this.#handler = handler;
+    if (this.ws === undefined) readWith(this.socket, this);
+    this.socket.resume();
+  }
+
+  received(chunk: Buffer): void {
+    // Nothing may follow the client's close frame.
+    if (this.#handler === undefined) return;
+
+    let bytes = this.#unhandled === undefined ? chunk : Buffer.concat([this.#unhandled, chunk]);
+
+    while (bytes.length >= 2) {
+      const frame = this.#readFrame(bytes);
+      if (frame === undefined) break;
+      if (frame === "other") {
+        this.#unhandled = bytes;
+        this.#handOverToWs();
+        return;
+      }
+
+      if (frame.kind === CLOSE) {
+        this.#closeReceived(frame.data);
+        return;
+      }
+
+      bytes = bytes.subarray(frame.end);
+      // The handler may close the connection. Then `ws` reads the rest.
+      this.#unhandled = bytes;
+      if (frame.kind === PING) this.#sendControl(PONG, frame.data);
+      else if (frame.kind === PONG) this.pongReceived(frame.data);
+      else this.#handle(frame.data, frame.kind === BINARY);
+      if (this.ws !== undefined) return;
+    }
+
+    // A copy, because a part would keep the whole chunk in memory.
+    this.#unhandled = bytes.length === 0 ? undefined : Buffer.from(bytes);
+    this.transport.mount.guards.buffers.addAndEnforce(chunk.length);
+  }
+
+  /** Reads the frame at the start of `bytes`. Undefined: it is not complete. "other": `ws` has to read it. */
+  #readFrame(bytes: Buffer): ReceivedFrame | "other" | undefined {
+    const first = bytes[0] ?? 0;
+    const second = bytes[1] ?? 0;
+    const kind = first & ~COMPRESSED;
+    const isCompressed = kind !== first;
+    const isMasked = second >= MASKED;
+    let length = second & ~MASKED;
+
+    const isWholeMessage = kind === TEXT || kind === BINARY;
+    const isControl = first === PING || first === PONG || first === CLOSE;
+    if (!isMasked || !(isWholeMessage || isControl)) return "other";
+    if (length === EIGHT_BYTES || (isControl && length >= TWO_BYTES)) return "other";
+    // `ws` answers only the last of many pings.
+    if (first === PING && this.socket.writableNeedDrain) return "other";
+
+    let start = 2 + MASK_BYTES;
+    if (length === TWO_BYTES) {
+      start += 2;
+      if (bytes.length < start) return undefined;
+      length = bytes.readUInt16BE(2);
+    }
+    if (length > this.transport.settings.frameBytesMax) return "other";
+    const end = start + length;
+    if (bytes.length < end) return end > INCOMPLETE_MAX ? "other" : undefined;
+
+    unmask(bytes, start, end);
+    const received = bytes.subarray(start, end);
+    const data = isCompressed ? this.inflate(received) : received;
+    if (data !== undefined && isValid(kind, data)) return { kind, data, end };
+
+    // The message is invalid, or too large to inflate here. `ws` gets it as it has arrived, masked.
+    unmask(bytes, start, end);
+    return "other";
+  }
+
+  /** Undefined: the message is invalid or too large. */
+  protected inflate(_data: Buffer): Buffer | undefined {
+    return undefined;
+  }
+
+  #handle(data: Buffer, isBinary: boolean): void {
+    if (isBinary) this.#handler?.onBinary(data);
+    else this.#handler?.onText(data.toString("utf8"), data.length);
+  }
+
+  /** Gives the connection to `ws`, unless the socket is closed. */
+  #handOverToWs(): void {
+    const { socket } = this;
+    if (this.ws !== undefined || !socket.readable || !socket.writable) return;
+
+    const isPaused = socket.isPaused();
+    release(socket);
+    const head = this.#unhandled ?? NOTHING;
+    this.#unhandled = undefined;
+    this.#completeBytes = this.bytesReceived - head.length;
+
+    this.ws = this.transport.adopt(this, head);
+    if (!isPaused) socket.resume();
+  }
+
+  messageReceived(data: Buffer, isBinary: boolean): void {
+    this.#completeBytes = this.bytesReceived;
+    this.#handle(data, isBinary);
+  }
+
+  /** `ws` has received a ping or pong, which is not part of an incomplete message. */
+  controlReceived(payloadBytes: number): void {
+    this.#completeBytes = Math.min(this.bytesReceived, this.#completeBytes + payloadBytes + CONTROL_BYTES);
+  }
+
+  pongReceived(data: Buffer): void {
+    if (data.length === 1) this.#handler?.onPong?.(data.readUInt8());
+  }
+
+  /** Ends the session at once. The answer repeats the client's code and reason, as `ws` does. */
+  #closeReceived(data: Buffer): void {
+    this.#unhandled = undefined;
+    if (data.length === 0) this.end(NO_STATUS, "");
+    else this.end(data.readUInt16BE(), data.toString("utf8", CLOSE_CODE_BYTES));
+
+    this.transport.mount.guards.closings.run(() => {
+      this.#sendControl(CLOSE, data);
+      this.#closeSocket();
+    });
+  }
+
+  ended(): void {
+    this.transport.mount.guards.closings.run(() => this.#closeSocket());
+  }
+
+  /** Closes the socket after its last bytes. The time is limited, because the client may never read them. */
+  #closeSocket(): void {
+    const { socket } = this;
+    if (socket.destroyed || socket.writableLength === 0) {
+      socket.destroy();
+      return;
+    }
+
+    socket.destroySoon();
+    const deadline = setTimeout(() => socket.destroy(), CLOSE_TIMEOUT_MS);
+    socket.once("close", () => clearTimeout(deadline));
+  }
+
+  closed(): void {
+    // After a reset, Node still has what arrived while the session did not read.
+    const unread: Buffer | null = this.socket.read();
+    if (unread !== null) this.received(unread);
+    this.end(1006, "");
+  }
+
+  /** Ends the session once. */
+  end(code: number, reason: string): void {
+    const handler = this.#handler;
+    this.#handler = undefined;
+    handler?.onClose(code, reason);
+  }
+
+  get queuedBytes(): number {
+    const { socket } = this;
+    if (socket.writableLength === 0) return 0;
+
+    // Node has no public API for the bytes that the system has not accepted. `writableLength` includes those that it has.
+    const { writeQueueSize } = (socket as { _handle?: { writeQueueSize?: unknown } | null })._handle ?? {};
+    return typeof writeQueueSize === "number" ? writeQueueSize : socket.writableLength;
+  }
+
+  countQueue(tally: BufferTally): void {
+    if (this.#unread !== undefined) tally.addChunk(this.#unread);
+  }
+
+  get incompleteBytes(): number {
+    return this.ws === undefined ? (this.#unhandled?.length ?? 0) : this.bytesReceived - this.#completeBytes;
+  }
+
+  get bytesReceived(): number {
+    return this.socket.bytesRead;
+  }
+
+  write(frame: Frame): boolean {
+    return this.writeBytes(wireOf(frame));
+  }
+
+  writeAll(batch: FrameBatch): boolean {
+    return this.writeBytes(wireOfBatch(batch));
+  }
+
+  protected writeBytes(bytes: Uint8Array): boolean {
+    // If the socket is closed, `close` follows. This checks the socket and not `ws`, because another object would cost
+    // a cache miss per client.
+    if (!this.socket.writable || this.socket.write(bytes)) return true;
+    // `write` also returns false if the system accepted everything.
+    if (this.socket.writableLength === 0) return true;
+
+    this.#unread = bytes;
+    this.socket.once("drain", () => {
+      this.#unread = undefined;
+      this.drained();
+    });
+    return false;
+  }
+
+  protected drained(): void {
+    this.#handler?.onDrain();
+  }
+
+  ping(id?: number): void {
+    this.#sendControl(PING, id === undefined ? NOTHING : Buffer.of(id));
+  }
+
+  #sendControl(kind: number, data: Buffer): void {
+    if (this.socket.writable) this.socket.write(Buffer.concat([Buffer.of(kind, data.length), data]));
+  }
+
+  close(code: number, reason: string): void {
+    this.#handOverToWs();
+    this.ws?.close(code, reason);
+
+    // If the client has ended its side, `ws` waits for no close frame and sets no time limit.
+    if (this.ws === undefined || this.socket.readableEnded) this.#closeSocket();
+  }
+
+  terminate(): void {
+    this.socket.destroy();
+  }
+
+  get hasBackpressure(): boolean {
+    return true;
+  }
+
+  pause(): void {
+    (this.ws ?? this.socket).pause();
+  }
+
+  resume(): void {
+    (this.ws ?? this.socket).resume();
+  }
+}
+
+function isValid(kind: number, data: Buffer): boolean {
+  if (kind === TEXT) return isUtf8(data);
+  if (kind !== CLOSE || data.length === 0) return true;
+
+  const hasUsualCode = data.length >= CLOSE_CODE_BYTES && USUAL_CLOSE_CODES.includes(data.readUInt16BE());
+  return hasUsualCode && isUtf8(data.subarray(CLOSE_CODE_BYTES));
+}
+
+/** Applies the mask, which precedes the data. A second call restores the data. */
+function unmask(bytes: Buffer, start: number, end: number): void {
+  const mask = start - MASK_BYTES;
+  for (let at = start; at < end; at++) bytes[at] = (bytes[at] ?? 0) ^ (bytes[mask + ((at - start) & 3)] ?? 0);
+}

@@ -1,0 +1,123 @@
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import type { EndpointCore } from "../../endpoint/endpoint.js";
+import { type ReadSocket, readWith, release, type SocketReader } from "./socket-reader.js";
+
+/** A connection that has sent nothing for this time goes to Node's HTTP server, which has the time limits. */
+const SILENT_MS = 500;
+
+/** When thousands of clients connect at once, their requests arrive a little later. */
+const GRACE_MS = 1_000;
+
+/**
+ * The connections that wait for a complete request. Their first data goes to `tryUpgrade`. If it returns false, Node's HTTP server handles
+ * the connection. Above `halfOpenMax`, the oldest ones are closed after a second.
+ */
+export class WaitingConnections implements SocketReader {
+  readonly #server: Server;
+  readonly #core: Pick<EndpointCore, "guards" | "counters">;
+  readonly #tryUpgrade: (socket: Socket, bytes: Buffer) => boolean;
+  /** The oldest one first, with the time when it was added. */
+  readonly #sockets = new Map<ReadSocket, number>();
+  /** The connection that the HTTP server gets now. */
+  #passing: Socket | undefined = undefined;
+
+  constructor(
+    server: Server,
+    core: Pick<EndpointCore, "guards" | "counters">,
+    tryUpgrade: (socket: Socket, bytes: Buffer) => boolean,
+  ) {
+    this.#server = server;
+    this.#core = core;
+    this.#tryUpgrade = tryUpgrade;
+
+    server.on("listening", () => {
+      // After a timer, Node first reads what has arrived.
+      const timer = setInterval(() => setImmediate(() => this.#check()), SILENT_MS);
+      server.once("close", () => clearInterval(timer));
+    });
+    // The server is at `maxConnections`. Make room for the next connection.
+    server.on("drop", () => this.#closeOldest());
+  }
+
+  /** Returns false if the HTTP server shall get the connection now. */
+  accept(socket: Socket): boolean {
+    if (socket === this.#passing) return false;
+    this.add(socket);
+    readWith(socket, this);
+    return true;
+  }
+
+  /** Adds a connection that waits for its first or next request. */
+  add(socket: ReadSocket): void {
+    // With its last request it may have become a WebSocket.
+    if (socket.destroyed || socket.reader !== undefined) return;
+    this.#sockets.set(socket, performance.now());
+    this.#core.counters.half_open = this.#sockets.size;
+  }
+
+  /** Removes a connection that has sent a complete request or has closed. */
+  remove(socket: Socket): void {
+    if (this.#sockets.delete(socket)) this.#core.counters.half_open = this.#sockets.size;
+  }
+
+  received(bytes: Buffer, socket: Socket): void {
+    if (!this.#tryUpgrade(socket, bytes)) this.#passToServer(socket, bytes);
+  }
+
+  ended(socket: Socket): void {
+    socket.end();
+  }
+
+  closed(socket: Socket): void {
+    this.remove(socket);
+  }
+
+  /** Closes the connections that have sent nothing, because Node's server would wait for them. */
+  stop(): void {
+    for (const socket of this.#sockets.keys()) if (socket.bytesRead === 0) socket.destroy();
+  }
+
+  #passToServer(socket: Socket, bytes?: Buffer): void {
+    release(socket);
+    if (bytes !== undefined) socket.unshift(bytes);
+    socket.once("close", () => this.remove(socket));
+
+    this.#passing = socket;
+    this.#server.emit("connection", socket);
+    this.#passing = undefined;
+    socket.resume();
+  }
+
+  #check(): void {
+    const nowMs = performance.now();
+    this.#passSilent(nowMs);
+    this.#enforceLimit(nowMs);
+  }
+
+  #passSilent(nowMs: number): void {
+    for (const [socket, sinceMs] of this.#sockets) {
+      if (nowMs - sinceMs < SILENT_MS) break;
+      if (socket.reader !== this) continue;
+      if (this.#server.listening) this.#passToServer(socket);
+      else socket.destroy();
+    }
+  }
+
+  #enforceLimit(nowMs: number): void {
+    for (const sinceMs of this.#sockets.values()) {
+      if (nowMs - sinceMs < GRACE_MS || this.#sockets.size <= this.#core.guards.limits.halfOpenMax) break;
+      this.#closeOldest();
+    }
+  }
+
+  #closeOldest(): void {
+    const [oldest] = this.#sockets.keys();
+    if (oldest === undefined) return;
+
+    this.remove(oldest);
+    // Closing an idle connection that has had a response is normal, and not reported.
+    if (oldest.bytesWritten === 0) this.#core.guards.reports.exceeded("halfOpenMax");
+    oldest.destroy();
+  }
+}
