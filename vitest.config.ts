@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
-import { type Layer, layers } from "./scripts/lib/layers.mjs";
+import { foldersOf, type Layer, layers } from "./scripts/lib/layers.mjs";
 
 const root = fileURLToPath(new URL(".", import.meta.url));
 const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
@@ -54,7 +54,7 @@ export default defineConfig({
       resolve: { alias },
       test: {
         name: layer.name,
-        include: [`test/${layer.name}/**/*.test.ts`],
+        include: foldersOf([layer]).map((folder) => `test/${folder}/**/*.test.ts`),
         testTimeout: layer.testTimeoutMs,
         hookTimeout: layer.testTimeoutMs,
         setupFiles: "test/support/seed-properties.ts",

@@ -5,13 +5,14 @@
 import { spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { fileURLToPath } from "node:url";
+import { basicLayers, foldersOf } from "./lib/layers.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 const seed = process.env.SIMURGH_SEED ?? String(randomInt(1_000_000_000));
 console.log(`SIMURGH_SEED=${seed}`);
 
-const folders = ["core", "runtime", "auth", "edges", "sim"];
+const folders = foldersOf(basicLayers.filter(({ name }) => name === "features" || name === "sim"));
 const files = ["test/load/parts.test.ts", "test/load/inbox.test.ts", "test/servers/bad-input-fuzz.test.ts"];
 const commands = [
   ["test", "--", ...folders, ...files],

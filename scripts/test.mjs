@@ -2,7 +2,7 @@
  * `npm test`: installs the packages, builds, lints, checks types, and runs the tests that need only Node.
  * - `--all`: also installs servers and a browser, audits, and runs the other tests. This is `npm run test:all`.
  * - `--added`: with `--all`, leaves out what `npm test` does.
- * - Other arguments: installs what is missing, and runs only `vitest run ARGUMENTS`. `core` stands for `test/core/`.
+ * - Other arguments: installs what is missing, and runs only `vitest run ARGUMENTS`. `rooms` stands for `test/rooms/`.
  *
  * The last line of the output has the totals.
  */
@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 import { auditPackages } from "./lib/audit.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
 import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
-import { addedLayers, basicLayers, layers } from "./lib/layers.mjs";
+import { addedLayers, basicLayers, foldersOf, layers } from "./lib/layers.mjs";
 import { run } from "./lib/run.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
 
@@ -199,7 +199,7 @@ async function runAdded() {
 async function runSelection(given) {
   const args = given.map((word, index) => {
     const mayBeValue = given[index - 1]?.startsWith("-") ?? false;
-    return !mayBeValue && layers.some(({ name }) => name === word) ? `test/${word}/` : word;
+    return !mayBeValue && foldersOf(layers).includes(word) ? `test/${word}/` : word;
   });
 
   if (isAll) await programsStage();

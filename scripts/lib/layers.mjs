@@ -1,12 +1,20 @@
+import { readdirSync } from "node:fs";
+
 /**
- * The folders of the test suite. Each is a project of Vitest.
+ * The parts of the test suite. Each is a project of Vitest.
  *
  * @typedef {object} Layer
- * @property {string} name the folder under `test/`
+ * @property {string} name
+ * @property {readonly string[]} [folders] under `test/`. Default: the one with its name
  * @property {number} testTimeoutMs the time limit of one test
  * @property {number} [workers] for tests that start the built package in other processes: how many files run at once. No other folder
  * runs meanwhile. The folders without it run the sources inside the process of the test, and share their workers
  */
+
+/** These have the names of the folders of `src`. */
+const featureFolders = readdirSync(new URL("../../src", import.meta.url), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name);
 
 /**
  * What `npm test` runs. These folders need only Node, on Linux or macOS, and no root.
@@ -15,13 +23,9 @@
  */
 export const basicLayers = [
   { name: "tidy", testTimeoutMs: 20_000 },
-  { name: "core", testTimeoutMs: 20_000 },
-  { name: "contracts", testTimeoutMs: 20_000 },
-  { name: "runtime", testTimeoutMs: 20_000 },
-  { name: "auth", testTimeoutMs: 20_000 },
-  { name: "edges", testTimeoutMs: 20_000 },
+  { name: "features", folders: [...featureFolders, "contracts", "examples"], testTimeoutMs: 20_000 },
   { name: "sim", testTimeoutMs: 60_000 },
-  { name: "cluster", testTimeoutMs: 60_000, workers: 1 },
+  { name: "processes", testTimeoutMs: 60_000, workers: 1 },
 ];
 
 /**
@@ -38,3 +42,6 @@ export const addedLayers = [
 ];
 
 export const layers = [...basicLayers, ...addedLayers];
+
+/** @param {readonly Layer[]} chosen */
+export const foldersOf = (chosen) => chosen.flatMap(({ name, folders }) => folders ?? [name]);

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { cacheFolder, debianProgram } from "./debian-program.mjs";
-import { basicLayers } from "./layers.mjs";
+import { basicLayers, foldersOf } from "./layers.mjs";
 import { nodeRelease, npmPackage } from "./npm-package.mjs";
 import { run } from "./run.mjs";
 
@@ -144,9 +144,9 @@ export const parts = {
   node: {
     name: "Node.js",
     tests: [
-      "edges/handshake",
-      "edges/http-listener",
-      "edges/longpoll-post",
+      "transports/handshake",
+      "transports/http-listener",
+      "transports/longpoll-post",
       "servers/mesh-tls",
       "servers/up-embedded",
       "servers/young-generation",
@@ -156,7 +156,7 @@ export const parts = {
       ["22", node("22")],
       ["24", node("24")],
       // The current release runs all tests that need no other programs.
-      ["26", node("26", [...basicLayers.map(({ name }) => `test/${name}/`), "test/load/"])],
+      ["26", node("26", [...foldersOf(basicLayers).map((folder) => `test/${folder}/`), "test/load/"])],
     ],
   },
   phoenix: {

@@ -9,17 +9,17 @@ const bun = requireBun();
 
 /** Test files of transports and PubSub engines, each with the minimum number of passed tests. */
 const suites = [
-  ["edges/conformance", 60],
-  ["edges/handshake", 25],
-  ["edges/listen", 5],
-  ["edges/unusual-requests", 5],
-  ["runtime/channel-end", 20],
-  ["edges/broadcasts", 5],
-  ["edges/closes", 5],
-  ["edges/last-messages", 1],
-  ["edges/longpoll", 25],
-  ["edges/longpoll-post", 15],
-  ["edges/process-load", 4],
+  ["channels/conformance", 60],
+  ["transports/handshake", 25],
+  ["endpoint/listen", 5],
+  ["transports/unusual-requests", 5],
+  ["channels/channel-end", 20],
+  ["channels/broadcasts", 5],
+  ["transports/closes", 5],
+  ["transports/last-messages", 1],
+  ["transports/longpoll", 25],
+  ["transports/longpoll-post", 15],
+  ["system/process-load", 4],
   ["contracts/pubsub", 20],
 ] as const;
 

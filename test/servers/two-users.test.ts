@@ -1,4 +1,4 @@
-/** The history of two users on the brokers. `test/edges/two-users.test.ts` has the same tests on the mesh. */
+/** The history of two users on the brokers. `test/history/two-users.test.ts` has the same tests on the mesh. */
 
 import { channel, createEndpoint, type PubSubAdapter, socket } from "simurgh";
 import { nats } from "simurgh/nats";

@@ -27,7 +27,7 @@ describe("the documentation", () => {
   });
 
   it("has an example in docs/testing.md that is also a test", () => {
-    const example = readText("test/runtime/testing-example.test.ts");
+    const example = readText("test/testing/testing-example.test.ts");
     expect(readText("docs/testing.md")).toContain(`\`\`\`ts\n${example}\`\`\`\n`);
   });
 

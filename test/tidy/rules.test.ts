@@ -14,7 +14,7 @@ import { type Rule, sourceFile } from "./source-file.js";
 
 const entries = publicEntries(["simurgh", "simurgh/testing"]);
 const entryFiles = reExports(["src/index.ts"]);
-const knownLayers = testLayers(["core", "edges"]);
+const knownLayers = testLayers(["rooms", "auth"]);
 
 /** The rule, and the path, text and line of a violation. */
 type Violation = readonly [rule: Rule, path: string, text: string, line: number];
@@ -59,29 +59,34 @@ const violations: readonly Violation[] = [
   [exportDocs, "src/testing/a.ts", "export default function () {}", 1],
   [exportDocs, "src/testing/a.ts", "export type T = 1;", 1],
   [exportDocs, "src/channels/channel-definition.ts", "export function channel() {}", 1],
-  [noSleep, "test/core/a.test.ts", "await new Promise((r) => setTimeout(r, 10));", 1],
-  [noSleep, "test/core/a.test.ts", "await new Promise((r) => {\n  setTimeout(() => r(1), 10);\n});", 2],
+  [noSleep, "test/rooms/a.test.ts", "await new Promise((r) => setTimeout(r, 10));", 1],
+  [noSleep, "test/rooms/a.test.ts", "await new Promise((r) => {\n  setTimeout(() => r(1), 10);\n});", 2],
   [
     noSleep,
-    "test/core/a.test.ts",
+    "test/rooms/a.test.ts",
     "await new Promise<void>((go) => { setTimeout(() => { go(); }, 10); });",
     1,
   ],
-  [noSleep, "test/core/a.test.ts", 'import { setTimeout } from "node:timers/promises";', 1],
-  [noSleep, "test/core/a.test.ts", "const sleep = promisify(setTimeout);", 1],
-  [noSleep, "test/core/a.test.ts", "Atomics.wait(a, 0, 0, 10);", 1],
-  [noPrograms(["core"]), "test/core/a.test.ts", 'import { requireServer } from "../support/servers.js";', 1],
-  [noSkips, "test/core/a.test.ts", 'it.skip("x", f);', 1],
-  [noSkips, "test/core/a.test.ts", 'f();\ndescribe.only("x", f);', 2],
-  [noSkips, "test/core/a.test.ts", 'it.concurrent.only("x", f);', 1],
-  [noSkips, "test/core/a.test.ts", 'it.todo("x");', 1],
-  [noSkips, "test/core/a.test.ts", 'it.each([1]).skip("x", f);', 1],
-  [noSkips, "test/core/a.test.ts", 'xit("x", f);', 1],
-  [noSkips, "test/core/a.test.ts", 'describe.skipIf(windows)("x", f);', 1],
+  [noSleep, "test/rooms/a.test.ts", 'import { setTimeout } from "node:timers/promises";', 1],
+  [noSleep, "test/rooms/a.test.ts", "const sleep = promisify(setTimeout);", 1],
+  [noSleep, "test/rooms/a.test.ts", "Atomics.wait(a, 0, 0, 10);", 1],
+  [
+    noPrograms(["rooms"]),
+    "test/rooms/a.test.ts",
+    'import { requireServer } from "../support/servers.js";',
+    1,
+  ],
+  [noSkips, "test/rooms/a.test.ts", 'it.skip("x", f);', 1],
+  [noSkips, "test/rooms/a.test.ts", 'f();\ndescribe.only("x", f);', 2],
+  [noSkips, "test/rooms/a.test.ts", 'it.concurrent.only("x", f);', 1],
+  [noSkips, "test/rooms/a.test.ts", 'it.todo("x");', 1],
+  [noSkips, "test/rooms/a.test.ts", 'it.each([1]).skip("x", f);', 1],
+  [noSkips, "test/rooms/a.test.ts", 'xit("x", f);', 1],
+  [noSkips, "test/rooms/a.test.ts", 'describe.skipIf(windows)("x", f);', 1],
   [knownLayers, "test/misc/a.test.ts", "f();", 1],
   [knownLayers, "test/a.test.ts", "f();", 1],
   [knownLayers, "src/shared/a.test.ts", "f();", 1],
-  [knownLayers, "test/core/a.test.js", "f();", 1],
+  [knownLayers, "test/rooms/a.test.js", "f();", 1],
   [localReferences, "docs/a.md", `see ${"/work"}/main/x`, 1],
   [localReferences, "scripts/a.mjs", `read("${"/home"}/ada/x")`, 1],
   [localReferences, "package.json", `"${"registry"}.example.org"`, 1],
@@ -108,7 +113,7 @@ const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] 
   [timeAndRandom, "src/rooms/a.ts", "socket.setTimeout(0);\nconst a = { setTimeout: 1 };\nclock.now();"],
   [timeAndRandom, "src/rooms/a.ts", 'f("Math.random()"); // Date.now()'],
   [typeHoles, "src/shared/a.ts", 'const any = !a !== b;\nf("any"); // @ts-check'],
-  [typeHoles, "test/core/a.test.ts", "f(a!);"],
+  [typeHoles, "test/rooms/a.test.ts", "f(a!);"],
   [exportDocs, "src/testing/a.ts", "/** What a is. */\nexport const a = 1;\nconst b = 2;"],
   [exportDocs, "src/testing/a.ts", "/** What a is. */\n// biome-ignore x: y\nexport const a = 1;"],
   [
@@ -123,7 +128,7 @@ const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] 
   ],
   [
     noSleep,
-    "test/core/a.test.ts",
+    "test/rooms/a.test.ts",
     'new Promise((ok, no) => { s.on("open", ok); setTimeout(() => no(e), 10); });',
   ],
   [noSleep, "test/support/a.ts", "new Promise((r) => setTimeout(r, 10));"],
@@ -132,8 +137,8 @@ const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] 
     "test/servers/a.test.ts",
     'import { r } from "../support/servers.js";\ndescribe.skipIf(r.missing)("x", f);',
   ],
-  [noSkips, "test/core/a.test.ts", 'list.skip(3);\nit("only", f);\nexpect(a).only;'],
-  [knownLayers, "test/core/deep/a.test.ts", "f();"],
+  [noSkips, "test/rooms/a.test.ts", 'list.skip(3);\nit("only", f);\nexpect(a).only;'],
+  [knownLayers, "test/rooms/deep/a.test.ts", "f();"],
   [localReferences, "docs/a.md", `https://example.org${"/work"}/x, dist${"/work"}/x/y`],
 ];
 

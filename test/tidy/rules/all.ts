@@ -1,4 +1,4 @@
-import { basicLayers, layers } from "../../../scripts/lib/layers.mjs";
+import { basicLayers, foldersOf, layers } from "../../../scripts/lib/layers.mjs";
 import { readText } from "../repository.js";
 import type { Rule, SourceFile } from "../source-file.js";
 import { exportDocs } from "./export-docs.js";
@@ -36,8 +36,8 @@ export function allRules(): Rule[] {
     exportDocs,
     noSleep,
     noSkips,
-    noPrograms(basicLayers.map(({ name }) => name)),
-    testLayers(layers.map(({ name }) => name)),
+    noPrograms(foldersOf(basicLayers)),
+    testLayers(foldersOf(layers)),
     localReferences,
   ];
 }

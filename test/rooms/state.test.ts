@@ -1,0 +1,55 @@
+import { channel } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+/** The action `set` makes a value the only part of the state. */
+const roomThatStores = (value: unknown) =>
+  channel()
+    .state((): Record<string, unknown> => ({ isNew: true }))
+    .join(() => {})
+    .action("set", (room) => {
+      room.state = { value };
+    });
+
+describe("the state of a room", () => {
+  it("is made from its topic, by the first join or the first call", async () => {
+    const named = channel()
+      .state((topic) => ({ topic }))
+      .join(() => {})
+      .action("look", () => {});
+    const node = await cluster().start(named);
+
+    const ada = await node.join("room:joined");
+    await settled(node.endpoint.room("room:called").call("look"));
+
+    expect(ada.state).toEqual({ topic: "room:joined" });
+    expect(await settled(node.endpoint.room("room:called").state())).toEqual({ topic: "room:called" });
+  });
+
+  it("can be replaced by a new one, with any JSON", async () => {
+    const value = { list: [null, true, -1.5, "é💡", [], {}] };
+    const ada = await (await cluster().start(roomThatStores(value))).join("room:1");
+
+    await ada.ask("set");
+    expect(ada.state).toEqual({ value });
+  });
+
+  it.each([
+    ["a Date", new Date(0), "state.value is a Date"],
+    ["NaN", Number.NaN, "state.value is NaN"],
+    ["Infinity", Number.POSITIVE_INFINITY, "state.value is Infinity"],
+    ["a function", () => {}, "state.value is a function"],
+    ["a Set as the first item of a list", [new Set(), 1], "state.value[0] is a Set"],
+    ["undefined as the last item of a list", [1, undefined], "state.value[1] is undefined"],
+  ])("cannot hold %s, and the log names the place", async (_what, value, place) => {
+    const node = await cluster().start(roomThatStores(value));
+    const ada = await node.join("room:1");
+
+    expect(await ada.ask("set")).toEqual({ status: "error", response: { reason: "action crashed" } });
+    await pass(10);
+    expect(ada.state).toEqual({ isNew: true });
+    expect(node.log.join()).toContain(place);
+  });
+});
