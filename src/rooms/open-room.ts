@@ -1,60 +1,35 @@
 import type { RoomDefinition, RoomRoute } from "../channels/room-definition.js";
 import { isStoreRefusal } from "../shared/errors.js";
-import { Fifo } from "../shared/fifo.js";
 import { pause } from "../shared/pause.js";
 import type { Reply } from "../shared/result.js";
 import { type Advance, Announcer } from "./clients/announcer.js";
 import { Clients } from "./clients/clients.js";
 import { HistorySender } from "./clients/history-sender.js";
-import { Calls, type Silence } from "./cluster/calls.js";
-import { Claims } from "./cluster/claims.js";
-import { awaitsTimer, GUEST_LOOK_MS } from "./cluster/guest-writes.js";
-import { codeFor, codeOf, type Need } from "./cluster/peers.js";
+import { Calls } from "./cluster/calls.js";
+import type { Need } from "./cluster/peers.js";
 import { type BareNotice, CommitLink, type Notice } from "./cluster/wire.js";
-import { FirstState } from "./commit/first-state.js";
-import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
-import { OperationQueue } from "./commit/operation-queue.js";
-import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
+import type { Writer } from "./commit/next-commit.js";
+import { Committer, RETRY_MS } from "./committer.js";
 import { failures } from "./failures.js";
-import { handOverLastTasks } from "./jobs/last-tasks.js";
 import { Tasks } from "./jobs/tasks.js";
-import { isLastRecord, isSameLife } from "./lives.js";
-import { heapBytesOfMembers } from "./members/members.js";
-import { type ActionCall, isForwardable, isRefusable, type Operation } from "./operations.js";
-import { hasLastTasks, headOf, type RoomRecord, type StoredReply } from "./record.js";
+import type { ActionCall, Operation } from "./operations.js";
+import type { RoomRecord } from "./record.js";
+import { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
-import { applyChanges } from "./state/changes.js";
+import { Router } from "./router.js";
 import { isNewerThanCode } from "./state/state.js";
-import { sizeAfter, sizeOf } from "./state/state-size.js";
 import type { EndedRoom } from "./storage/ended-rooms.js";
-import { Readers } from "./storage/readers.js";
-import { derive, SMALL_STATE_BYTES } from "./storage/snapshots.js";
-import { FORMAT_AGE_MS_MAX } from "./storage/store-format.js";
 import { StoredRoom } from "./storage/stored-room.js";
-import { WriteTurns } from "./storage/write-turns.js";
-
-/** The pause after the store has failed. */
-const RETRY_MS = 200;
-
-/** While another node has its turn, the loop looks for news this often. */
-const TURN_LOOK_MS = 5;
-
-/** A commit asks the store for its time if the last answer is older. */
-const CLOCK_AGE_MS_MAX = 3_000;
-
-/** A node that is further behind reads the store instead. */
-const NOTICES_MAX = 1_000;
+import { WritePolicy } from "./write-policy.js";
 
 /**
- * A room that this node uses. This file is the way from a push to its reply:
+ * A room that this node uses. It connects the parts that an operation passes:
  *
- * 1. `call` remembers the caller, and `#send` passes the operation to the owner of the room, which may be this node.
- * 2. There, `submit` queues it. `#write` runs the waiting operations, which yields a new immutable record and its changes.
- * 3. `#commit` gives the changes to the store, and then to the other nodes, where `#follow` applies them.
- * 4. On each node, `#advance` gives them to the clients, and the reply to its caller.
+ * 1. `Calls` remembers the caller, and the `Router` sends the operation to the owner of the room.
+ * 2. There, the `Committer` runs it and writes the result, when the `WritePolicy` allows.
+ * 3. On each node, the `Replica` takes the new record. The `Announcer` gives the changes to the clients, and then the reply to its caller.
  *
- * One loop does one thing at a time, and only this loop changes `record`. So a notice never overtakes a read, and after any doubt (a
- * gap, a refused write, a write without an answer) the next step is the same: read the store.
+ * One loop does one thing at a time, and only this loop changes the record. So a notice never overtakes a read.
  */
 export class OpenRoom {
   readonly topic: string;
@@ -66,29 +41,18 @@ export class OpenRoom {
   readonly #host: RoomHost;
   readonly #onAdvance: (advance: Advance) => void;
   readonly #calls: Calls;
-  readonly #queue: OperationQueue;
-  readonly #firstState: FirstState;
-  readonly #replies: RecentReplies;
-  readonly #readers: Readers;
-  readonly #stored: StoredRoom;
+  readonly #router: Router;
+  readonly #replica: Replica;
+  readonly #committer: Committer;
+  readonly #policy: WritePolicy;
   readonly #link: CommitLink;
   readonly #announcer: Announcer;
   readonly #historySender: HistorySender;
-  readonly #notices = new Fifo<Notice | BareNotice>();
-  readonly #turns = new WriteTurns();
-  readonly #claims = new Claims((claim) => this.#link.claim(claim));
-
-  #record: RoomRecord | undefined = undefined;
-  #storeEpoch = "";
-  /** `unread`: nothing is known yet. `doubtful`: the store may have a newer record. */
-  #knowledge: "unread" | "doubtful" | "current" = "unread";
   #loop: "idle" | "running" | "closed" = "idle";
-  #hasDueWork = false;
-  /** What the node's memory counts for the state and the members. */
-  #heldBytes = 0;
 
   constructor(topic: string, route: RoomRoute, host: RoomHost, onAdvance: (advance: Advance) => void) {
     const { context, pubsub, store } = host;
+    const stored = new StoredRoom(store, topic, context);
     this.topic = topic;
     this.definition = route.definition;
     this.#pattern = route.pattern;
@@ -100,24 +64,35 @@ export class OpenRoom {
       update: (update) => this.call(update),
       end: (end) => this.submit([end]),
     });
-    this.#calls = new Calls(context, (operations, silence) => this.#send(operations, silence));
-    this.#queue = new OperationQueue(context);
-    this.#firstState = new FirstState(topic, route.definition, context, () => this.#start());
-    this.#replies = new RecentReplies(context);
-    this.#readers = new Readers(context);
-    this.#stored = new StoredRoom(store, topic, context);
-    this.#link = new CommitLink(pubsub, topic, {
-      onNotice: (notice) => this.#hear(notice),
-      onClaim: (node, claim) => this.#claims.hear(node, claim, context.clock.monotonic()),
-      onReplies: (replies) => this.#answerWithoutCommit(replies),
-    });
     this.#announcer = new Announcer(topic, this.clients, host);
     this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
+
+    this.#replica = new Replica(topic, stored, host, {
+      onAdvance: (advance, entry) => this.#announce(advance, entry),
+      onFirstRead: () => this.#routeAgainIfNeeded(),
+    });
+    this.#policy = new WritePolicy(this, host, (claim) => this.#link.claim(claim));
+    this.#link = new CommitLink(pubsub, topic, {
+      onNotice: (notice) => this.#hear(notice),
+      onClaim: (node, claim) => this.#policy.hearClaim(node, claim),
+      onReplies: (replies) => this.#committer.answerWithoutCommit(replies),
+    });
+    this.#router = new Router(this, this.#replica, this.#link, host);
+    this.#calls = new Calls(context, (operations, silence) => this.#router.send(operations, silence));
+    this.#committer = new Committer(this, host, {
+      replica: this.#replica,
+      stored,
+      link: this.#link,
+      historySender: this.#historySender,
+      policy: this.#policy,
+      answer: (reply) => this.#calls.answer(reply),
+      onLoaded: () => this.#start(),
+    });
 
     this.#start();
   }
 
-  // 1. On the node of the caller.
+  // On the node of the caller.
 
   /** Resolves with the reply, whichever node commits the operation. Never rejects. */
   call(operation: Operation): Promise<Reply> {
@@ -129,57 +104,85 @@ export class OpenRoom {
     return this.#calls.callGroup(actions);
   }
 
-  /** Returns the name of the node that gets the operations, or their reply if none takes them. */
-  #send(operations: readonly Operation[], silence: Silence | undefined): string | Reply {
-    const { peers, inbox, pubsub } = this.#host;
-    const submitHere = () => (this.submit(operations) ? pubsub.nodeName : failures.busy);
-    if (!operations.every(isForwardable)) return submitHere();
-
-    const writer = peers.chooseWriter(this.need(codeFor(operations)), silence);
-    if (writer === undefined) return this.refuseAsOutdated();
-    if (writer === pubsub.nodeName) return submitHere();
-
-    // The reply comes with a commit, which this node must not miss.
-    const send = (): void => inbox.send(writer, this.topic, operations);
-    if (this.#knowledge !== "unread" && this.#link.isAnnounced) send();
-    else void Promise.all([this.#readers.first, this.#link.announced]).then(send);
-    return writer;
-  }
-
-  /** The reply if no linked node has the code for the stored state. */
-  refuseAsOutdated(): Reply {
-    this.#host.context.logger.error("room needs a newer release", {
-      topic: this.topic,
-      storedVersion: this.#record?.stateVersion,
-      version: this.definition.stateVersion,
-      fix: "deploy code with the stored version of the state, or with a higher one whose migrate converts it back",
-    });
-    return failures.outdatedNode;
-  }
-
   /** The owner has no memory for these operations. */
   refused(ids: readonly string[]): void {
     this.#calls.refuse(ids, failures.busy);
   }
 
-  // 2. On the node that writes.
+  refuseAsOutdated(): Reply {
+    return this.#router.refuseAsOutdated();
+  }
+
+  /** Calls from before the first read were routed without knowing the version of the state. */
+  #routeAgainIfNeeded(): void {
+    if (isNewerThanCode(this.record, this.definition) || this.#host.peers.haveOtherVersions)
+      this.#calls.chooseAgain();
+  }
+
+  // On the node that writes.
 
   /** Queues operations for a commit on this node. Returns false, and takes none, if the node has no memory for them. */
   submit(operations: readonly Operation[]): boolean {
-    const { memory } = this.#host.context;
-    if (operations.some(isRefusable) && !memory.takesActions(this.#replies.bytes)) return false;
+    if (!this.#committer.add(operations)) return false;
 
-    for (const operation of operations) this.#queue.add(operation);
     this.#start();
     return true;
   }
 
   /** Commits what is due, such as timers, although no operation waits. */
   runDueWork(): void {
-    this.#historySender.send(this.#record?.outbox ?? []);
-    this.#hasDueWork = true;
+    this.#historySender.send(this.record?.outbox ?? []);
+    this.#committer.addDueWork();
     this.#start();
   }
+
+  /** Loads what a first commit needs, so that this node can take over without a delay. */
+  prepareToWrite(): void {
+    this.#committer.loadReplies();
+  }
+
+  // On every node.
+
+  /** Reads the store, and sends the clients what is new. Resolves with the reason if that fails. */
+  async refresh(): Promise<Reply | undefined> {
+    if (this.#loop === "closed") return failures.timeout;
+
+    // No commit after the read may be missed.
+    await this.#link.announced;
+    const read = this.#replica.readers.wait();
+    this.#start();
+
+    return (await read) ?? new Promise((resolve) => this.#announcer.whenSent(() => resolve(undefined)));
+  }
+
+  /** Reads the store soon. */
+  markStale(): void {
+    this.#replica.markStale();
+    this.#start();
+  }
+
+  findEnded(epoch: string): Promise<EndedRoom | Reply | undefined> {
+    return this.#replica.findEnded(epoch);
+  }
+
+  #hear(notice: Notice | BareNotice): void {
+    if (notice.from !== undefined && this.#host.peers.hasOtherStore(notice.from)) return;
+    if (notice.from !== undefined) this.#host.peers.sawCommit(notice.from);
+
+    this.#replica.hear(notice);
+    this.#start();
+  }
+
+  #announce(advance: Advance, entry: string | undefined): void {
+    this.#committer.follow(advance, entry);
+    this.#announcer.announce(advance, () => {
+      for (const { replies } of advance.commits) for (const reply of replies) this.#calls.answer(reply);
+    });
+    this.tasks.follow(advance.record);
+    this.#onAdvance(advance);
+  }
+
+  // The loop.
 
   #start(): void {
     if (this.#loop !== "idle") return;
@@ -190,457 +193,80 @@ export class OpenRoom {
   }
 
   async #run(): Promise<void> {
+    const replica = this.#replica;
+    const committer = this.#committer;
+
     while (this.#loop === "running") {
-      if (this.#notices.length === 0 && !this.#wantsToRead && !this.#wantsToWrite) {
+      if (!replica.hasNotices && !replica.needsRead && !committer.hasWork) {
         this.#rest();
         return;
       }
 
       // Reads and writes take turns, so that a stream of joins cannot hold up the actions.
       try {
-        if (this.#notices.length > 0) await this.#followNotices();
-        if (this.#wantsToRead) await this.#read();
-        if (this.#notices.length > 0) await this.#followNotices();
-        if (this.#wantsToWrite && this.isCurrent && this.#loop === "running") await this.#write();
-        if (!this.#wantsToWrite) this.#claims.withdraw();
+        if (replica.hasNotices) await replica.followNotices();
+        if (replica.needsRead) await this.#read();
+        if (replica.hasNotices) await replica.followNotices();
+        if (committer.hasWork && replica.isCurrent && this.#loop === "running") await committer.commit();
+        if (!committer.hasWork) this.#policy.endTurn();
       } catch (cause) {
         await this.#recoverFrom(cause);
       }
     }
   }
 
-  get #wantsToRead(): boolean {
-    return !this.isCurrent || this.#readers.size > 0;
-  }
-
-  get #wantsToWrite(): boolean {
-    return (this.#queue.size > 0 || this.#hasDueWork) && !this.#isLoading;
-  }
-
-  get #isLoading(): boolean {
-    return this.#replies.status === "loading" || this.#firstState.isLoading;
-  }
-
-  async #write(): Promise<void> {
-    const { context, format, gatherer, peers } = this.#host;
-    const { clock, pacer, taskBudget } = context;
-    const base = this.#record;
-    if (base !== undefined && hasLastTasks(base)) await handOverLastTasks(this.topic, base, this.#host);
-
-    if (isNewerThanCode(base, this.definition) || this.#leavesRoomToOlderCode) {
-      // Their callers send them to another node.
-      this.#queue.clear();
-      this.#hasDueWork = false;
-      return;
-    }
-
-    this.prepareToWrite();
-    if (this.#replies.status !== "complete") return;
-    if (this.#claims.mustWait(clock.monotonic())) return this.#pause(TURN_LOOK_MS);
-
-    this.#hasDueWork = false;
-    const breakMs = this.#turns.breakBefore(clock.monotonic());
-    if (breakMs > 0) await this.#pause(breakMs);
-    if (!format.isKnown) await format.refresh();
-
-    // Other clients may have sent operations, too, which then share the commit.
-    const hasOtherClients = this.clients.size > 1 || !peers.isAlone;
-    if (hasOtherClients) await gatherer.gather(this.#queue);
-
-    // A paused virtual machine stops both of its clocks, so that only the commits of others show the pause.
-    const isBehind = base !== undefined && base.committedAtMs > clock.now() + CLOCK_AGE_MS_MAX;
-    if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
-
-    const next = await pacer.run(() => this.#runOperations(base));
-
-    if (next === undefined) return;
-    if (next === "awaits timer") {
-      this.#queue.dropExpired();
-      this.#markDoubtful();
-      return this.#pause(GUEST_LOOK_MS);
-    }
-
-    if (next.slowAction !== undefined) await next.slowAction;
-
-    if (next.refusedJoins.length > 0) {
-      this.#firstState.forget();
-      this.#answerWithoutCommit(next.refusedJoins);
-      this.#link.reply(next.refusedJoins);
-    }
-
-    const proposal = await pacer.run(() => this.#propose(next));
-    if (proposal === undefined) {
-      if (base !== undefined && isRemovable(base, clock.now())) await this.#remove(base);
-      return;
-    }
-
-    try {
-      await this.#commit(base, proposal);
-    } finally {
-      taskBudget.count -= proposal.newTasks;
-    }
-  }
-
-  /** Checked by the writer, because a caller may not know all nodes. */
-  get #leavesRoomToOlderCode(): boolean {
-    const { peers, pubsub } = this.#host;
-    const wouldMigrate =
-      this.#record?.status === "open" && this.#record.stateVersion < this.definition.stateVersion;
-    if (wouldMigrate && (peers.awaitsAnnouncements || this.#isGuest)) return true;
-    if (!peers.haveOtherVersions) return false;
-
-    const own = codeOf(this.definition);
-    const needed = codeFor([...this.#queue.unexpired()].map(({ operation }) => operation));
-    const known = needed.filter((name) => own.includes(name));
-    return !peers.rank(this.need(known)).includes(pubsub.nodeName);
-  }
-
-  /** Returns undefined if an operation needs a first state that is being loaded. All operations then run again after the load. */
-  #runOperations(base: RoomRecord | undefined): NextCommit | "awaits timer" | undefined {
-    const next = new NextCommit(this.writer, this.#host.context, base);
-    if (this.#isGuest && awaitsTimer(base, this.definition, this.#host.context.clock.now()))
-      return "awaits timer";
-
-    next.fireDueTimers();
-
-    for (const { operation, queuedAtMs } of this.#queue.unexpired()) {
-      if (!next.takes(queuedAtMs)) break;
-
-      const earlierReply = this.#replies.get(operation.id);
-      if (earlierReply === undefined) next.run(operation);
-      else next.repeat(earlierReply);
-
-      if (this.#firstState.isLoading) return undefined;
-    }
-    return next;
-  }
-
-  #answerWithoutCommit(replies: readonly StoredReply[]): void {
-    for (const reply of replies) {
-      const [id] = reply;
-      this.#queue.delete(id);
-      this.#calls.answer(reply);
-    }
-  }
-
-  #propose(next: NextCommit): Proposal | undefined {
-    const proposal = next.finish(this.#storeEpoch, this.#freeTasks);
-    // Other rooms must not count on the same places while this commit is under way.
-    this.#host.context.taskBudget.count += proposal?.newTasks ?? 0;
-    return proposal;
-  }
-
-  // 3. To the store, and to the other nodes.
-
-  async #commit(base: RoomRecord | undefined, proposal: Proposal): Promise<void> {
-    const { context, endedRooms, gatherer, leases, peers, pubsub } = this.#host;
-    const { clock, counters, memory, pacer } = context;
-    const { commit, changes } = proposal;
-
-    if (proposal.hasLeases) await leases.hold();
-    if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.topic, base);
-    const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
-    const record = mayUseChanges ? await this.#inStoreFormat(base, proposal) : proposal.record;
-
-    const beganAtMs = clock.monotonic();
-    const entry = await gatherer.track(this.#stored.write(base, record, commit));
-    if (entry === undefined) {
-      // Without an operation in the queue, the loop would withdraw its claim before the alarm asks again.
-      this.#hasDueWork ||= proposal.hasLeases;
-      counters.conflicts_total++;
-      this.#claims.lost(clock.monotonic() - beganAtMs);
-      this.#markDoubtful();
-      return;
-    }
-
-    this.#turns.wrote(beganAtMs, clock.monotonic());
-    peers.sawCommit(pubsub.nodeName);
-    counters.commits_total++;
-    counters.late_timers_total += proposal.lateTimers;
-    counters.given_up_total += proposal.givenUp;
-    memory.logged(entry.length);
-    this.#hasDueWork ||= hasLastTasks(record);
-
-    await pacer.run(() => {
-      if (this.#loop === "closed") return;
-
-      this.#advance(
-        { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } },
-        entry,
-      );
-      if (!peers.isAlone) this.#link.publish(record, commit, changes);
-      this.#claims.withdraw();
-      this.#historySender.send(record.outbox);
-    });
-    if (base !== undefined && isLarge(base) && !isLarge(record)) await this.#stored.removeSnapshots(record);
-  }
-
-  async #inStoreFormat(base: RoomRecord, { record, changes }: Proposal): Promise<RoomRecord> {
-    const { context, format, store } = this.#host;
-    // Snapshots would take further memory. A room that has one keeps to its two slots.
-    if (base.derivation === undefined && context.memory.isFull(store)) return record;
-
-    await format.refresh(FORMAT_AGE_MS_MAX);
-    if (!format.writesChanges) return record;
-
-    const derived = await this.#stored.asChanges(base, record, changes);
-    // A switch to format 1 finds rooms by their snapshots. It has missed this room if the node was frozen before it stored one.
-    await format.refresh(FORMAT_AGE_MS_MAX);
-    return format.writesChanges ? derived : record;
-  }
-
-  #hear(notice: Notice | BareNotice): void {
-    if (notice.from !== undefined && this.#host.peers.hasOtherStore(notice.from)) return;
-    if (notice.from !== undefined) this.#host.peers.sawCommit(notice.from);
-
-    if (this.#notices.length < NOTICES_MAX) this.#notices.push(notice);
-    else this.#markDoubtful();
-
-    this.#start();
-  }
-
-  async #followNotices(): Promise<void> {
-    for (let notice = this.#notices.shift(); notice !== undefined; notice = this.#notices.shift()) {
-      const heard = notice;
-      if (!("commit" in heard)) {
-        this.#markDoubtful();
-        continue;
-      }
-
-      const advance = await this.#host.context.pacer.run(() => this.#follow(heard));
-      if (advance !== undefined) await this.#host.context.pacer.run(() => this.#advance(advance));
-    }
-  }
-
-  /** Undefined unless the notice is about the next commit. */
-  #follow({ head, changes, snapshot, commit }: Notice): Advance | undefined {
-    const base = this.#record;
-    const isNext = this.#knowledge !== "unread" && commit.parent === (base?.tag ?? null);
-
-    if (!isNext) {
-      if (head.version > (base?.version ?? 0)) this.#markDoubtful();
-      return undefined;
-    }
-
-    const state = applyChanges(base?.state ?? null, changes);
-    const derivation = base && snapshot && derive(base, snapshot, changes);
-    const record = Object.assign(headOf(head), derivation === undefined ? { state } : { state, derivation });
-
-    this.#measure(record);
-
-    return { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } };
-  }
-
-  // 4. On every node.
-
-  /** `entry` is the JSON of the only commit, if this node has written it. */
-  #advance(advance: Advance, entry?: string): void {
-    const { record, commits, hasGap } = advance;
-    // The store has answered after the node has stopped.
-    if (this.#loop === "closed") return;
-
-    this.#holdMemory(this.#measure(record) + heapBytesOfMembers(record));
-    this.#firstState.forget();
-    this.#record = record;
-    if (record !== undefined) this.#storeEpoch = record.storeEpoch;
-    if (hasGap) this.#replies.forget();
-
-    for (const commit of commits) {
-      if (commit.erasesRoom) this.#replies.forget();
-      this.#replies.add(commit, entry);
-      for (const [id] of commit.replies) this.#queue.delete(id);
-    }
-
-    this.#announcer.announce(advance, () => {
-      for (const { replies } of commits) for (const reply of replies) this.#calls.answer(reply);
-    });
-    this.tasks.follow(record);
-    this.#onAdvance(advance);
-  }
-
-  /** The memory of the next state. Only the first call takes time, so a call before `#advance` allows a pause between the two. */
-  #measure(record: RoomRecord | undefined): number {
-    return record === undefined ? 0 : sizeAfter(this.#record?.state ?? null, record.state).heapBytes;
-  }
-
-  // Reading the store.
-
-  /** Reads the store, and sends the clients what is new. Resolves with the reason if that fails. */
-  async refresh(): Promise<Reply | undefined> {
-    if (this.#loop === "closed") return failures.timeout;
-
-    // No commit after the read may be missed.
-    await this.#link.announced;
-    const read = this.#readers.wait();
-    this.#start();
-
-    return (await read) ?? new Promise((resolve) => this.#announcer.whenSent(() => resolve(undefined)));
-  }
-
-  /** Reads the store soon. */
-  doubt(): void {
-    this.#markDoubtful();
-    this.#start();
-  }
-
-  #markDoubtful(): void {
-    if (this.#knowledge === "current") this.#knowledge = "doubtful";
-  }
-
   async #read(): Promise<void> {
-    const answerReaders = this.#readers.beginRead();
-
-    try {
-      const isRead = this.#knowledge === "unread" ? await this.#readFirst() : await this.#readAgain();
-      answerReaders(isRead ? undefined : failures.busy);
-      if (!isRead) await this.#waitOrRest();
-    } catch (cause) {
-      this.#markDoubtful();
-      throw cause;
-    }
-  }
-
-  /** Resolves with false if the node has no memory for one more state. */
-  #readFirst(): Promise<boolean> {
-    const { memory, pacer } = this.#host.context;
-
-    return memory.loadState(async () => {
-      const { record, storeEpoch } = await this.#stored.read();
-      await pacer.run(() => {
-        this.#knowledge = "current";
-        this.#advance({ record, commits: [], hasGap: false });
-        this.#storeEpoch = storeEpoch;
-        // The waiting calls have chosen their writer without knowing the version of the state.
-        if (isNewerThanCode(record, this.definition) || this.#host.peers.haveOtherVersions)
-          this.#calls.chooseAgain();
-      });
-    });
-  }
-
-  async #readAgain(): Promise<true> {
-    const known = this.#record;
-    // Doubts that arise during this read need another one.
-    this.#knowledge = "current";
-
-    const { record, storeEpoch } = await this.#stored.read(known);
-    if (record?.tag !== known?.tag) {
-      const steps = await this.#stored.stepsBetween(known, record);
-      const missedEnd = await this.#findMissedEnd(known, record);
-      await this.#host.context.pacer.run(() => this.#measure(record));
-      await this.#host.context.pacer.run(() => this.#advance({ record, ...steps, missedEnd }));
-    }
-
-    this.#storeEpoch = storeEpoch;
-    return true;
-  }
-
-  async #findMissedEnd(
-    known: RoomRecord | undefined,
-    record: RoomRecord | undefined,
-  ): Promise<EndedRoom | undefined> {
-    if (known?.status !== "open" || (record !== undefined && isSameLife(record, known.epoch)))
-      return undefined;
-
-    return this.#host.endedRooms.find(this.topic, known.epoch);
-  }
-
-  /** The room of an epoch, if `room.end()` has ended it. Resolves with the reason if the store does not tell. */
-  async findEnded(epoch: string): Promise<EndedRoom | Reply | undefined> {
-    const last = this.#record;
-    if (last !== undefined && isLastRecord(last) && isSameLife(last, epoch)) return { last };
-
-    try {
-      return await this.#host.endedRooms.find(this.topic, epoch);
-    } catch (cause) {
-      this.#host.storeHealth.failed(cause);
-      return failures.timeout;
-    }
-  }
-
-  /** Loads the recent replies, beside the loop: that can take seconds, in which the clients must still get the commits of others. */
-  prepareToWrite(): void {
-    if (this.#replies.status !== "unknown" || !this.isCurrent) return;
-
-    const tag = this.#record?.tag;
-    if (tag === undefined) this.#replies.beginEmpty();
-    else void this.#replies.load(() => this.#loadLog(), tag).then(() => this.#start());
-  }
-
-  /** Resolves with undefined after a failure. */
-  async #loadLog(): Promise<LoggedReplies[] | undefined> {
-    try {
-      return await readReplies(await this.#stored.wholeLog(), this.#host.context.pacer);
-    } catch (cause) {
-      if (this.#loop === "closed") return undefined;
-
-      // The room's alarm asks again for due work.
-      this.#hasDueWork = false;
-      this.#queue.dropExpired();
-      this.#host.storeHealth.failed(cause);
-      await this.#pause(RETRY_MS);
-      return undefined;
-    }
+    const isRead = await this.#replica.read();
+    if (!isRead) await this.#waitOrRest();
   }
 
   /**
-   * A write that has failed may have succeeded in the store, so the next step is a read. A refused write needs none: if it has counted
+   * A write that has failed may have succeeded in the store, so the next step is a read. A refused write needs none: if it has committed
    * after all, the next write conflicts with it.
    */
   async #recoverFrom(cause: unknown): Promise<void> {
     if (this.#loop === "closed") return;
 
-    if (!isStoreRefusal(cause)) this.#markDoubtful();
+    if (!isStoreRefusal(cause)) this.#replica.markStale();
     this.#host.storeHealth.failed(cause);
     await this.#waitOrRest();
   }
 
-  /** Thousands of rooms must not all ask a store that is away. The node checks those that nobody waits for in batches. */
+  /** Thousands of rooms must not all ask an unreachable store. The node checks those that nobody waits for in batches. */
   async #waitOrRest(): Promise<void> {
-    this.#queue.dropExpired();
+    const { queue } = this.#committer;
+    queue.dropExpired();
 
-    if (this.#queue.size > 0 || this.#readers.size > 0) await this.#pause(RETRY_MS);
+    if (queue.size > 0 || this.#replica.readers.size > 0) await pause(this.#host.context.clock, RETRY_MS);
     else if (this.#loop === "running") this.#rest();
   }
 
   #rest(): void {
+    const { queue, firstState } = this.#committer;
+
     this.#loop = "idle";
     // A later join must not get a first state that was loaded long before.
-    if (this.#queue.size === 0 && !this.#firstState.isLoading) this.#firstState.forget();
+    if (queue.size === 0 && !firstState.isLoading) firstState.forget();
   }
 
-  async #remove(record: RoomRecord): Promise<void> {
-    if (isLastRecord(record)) await this.#host.endedRooms.keep(this.topic, record);
-    await this.#stored.remove(record);
-    this.#markDoubtful();
-  }
-
-  #holdMemory(bytes: number): void {
-    this.#host.context.memory.hold(bytes - this.#heldBytes);
-    this.#heldBytes = bytes;
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return pause(this.#host.context.clock, delayMs);
-  }
-
-  // What the node asks.
+  // What the node and the parts ask.
 
   /** The newest record that this node knows. */
   get record(): RoomRecord | undefined {
-    return this.#record;
+    return this.#replica.record;
   }
 
   /** The memory of the state, the members, and the calls of this node that wait. */
   get bytes(): number {
-    return this.#heldBytes + this.#calls.bytes;
+    return this.#replica.bytes + this.#calls.bytes;
   }
 
   get isCurrent(): boolean {
-    return this.#knowledge === "current";
+    return this.#replica.isCurrent;
   }
 
   get isBusy(): boolean {
-    return this.#loop === "running" || this.#isLoading || this.#calls.size > 0;
+    return this.#loop === "running" || this.#committer.isLoading || this.#calls.size > 0;
   }
 
   get hasUnsentOutput(): boolean {
@@ -649,14 +275,16 @@ export class OpenRoom {
 
   /** How many recent replies this node holds. It forgets the expired ones first. */
   countReplies(): number {
-    this.#replies.forgetExpired();
-    return this.#replies.size;
+    const { replies } = this.#committer;
+
+    replies.forgetExpired();
+    return replies.size;
   }
 
   /** What a node must have to write this room. */
   need(actions?: readonly string[]): Need {
-    const stateVersion = this.#record?.status === "open" ? this.#record.stateVersion : 0;
-    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions, jobs: this.#record?.jobs };
+    const stateVersion = this.record?.status === "open" ? this.record.stateVersion : 0;
+    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions, jobs: this.record?.jobs };
   }
 
   /** This node as the writer of the next commit. */
@@ -668,16 +296,16 @@ export class OpenRoom {
       topic,
       definition,
       hasClients: this.clients.size > 0,
-      isGuest: this.#isGuest,
+      isGuest: this.isGuest,
       hasStoreFailedLately: storeHealth.hasFailedLately,
       writesFormat1: !format.writesChanges,
-      firstState: () => this.#firstState.get(),
+      firstState: () => this.#committer.firstState.get(),
       uptimeMs: () => uptime.ms,
       stateBytesMax: format.stateBytesMax,
       recordBytesMax: store.recordBytesMax,
       hasMemoryToGrow: context.memory.takesStates,
       isStoreFull: context.memory.isFull(store),
-      freeTasks: this.#freeTasks,
+      freeTasks: this.freeTasks,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
       inherits: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
       chooseHeir: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),
@@ -689,33 +317,22 @@ export class OpenRoom {
     };
   }
 
-  get #freeTasks(): number {
-    return this.#host.isStopping() || this.#isGuest ? 0 : this.tasks.free;
+  get freeTasks(): number {
+    return this.#host.isStopping() || this.isGuest ? 0 : this.tasks.free;
   }
 
-  get #isGuest(): boolean {
+  get isGuest(): boolean {
     return this.#host.clusterLease.isGuestIn(this.#pattern);
   }
 
   close(): void {
     this.#loop = "closed";
-    this.#readers.close();
+    this.#replica.close();
     this.#link.close();
-    this.#queue.clear();
-    this.#firstState.forget();
-    this.#replies.forget();
-    this.#holdMemory(0);
+    this.#committer.close();
 
     // First the replies that the store has, then failures for the other calls.
     this.#announcer.close();
     this.#calls.abandon();
   }
-}
-
-function isLarge({ status, state }: RoomRecord): boolean {
-  return status === "open" && sizeOf(state).jsonBytes > SMALL_STATE_BYTES;
-}
-
-function isRemovable({ status, outbox, expiresAtMs }: RoomRecord, nowMs: number): boolean {
-  return status === "ended" && outbox.length === 0 && expiresAtMs !== null && expiresAtMs <= nowMs;
 }

@@ -142,7 +142,7 @@ export class Upkeep {
   compareTag(tag: string | undefined): void {
     const { room } = this;
     this.checkedAtMs = this.#host.context.clock.monotonic();
-    if (tag !== room.record?.tag || !room.isCurrent) room.doubt();
+    if (tag !== room.record?.tag || !room.isCurrent) room.markStale();
   }
 
   /** The store lists the room as due at this time. */
@@ -151,7 +151,7 @@ export class Upkeep {
     const { clock, logger } = this.#host.context;
 
     if (record === undefined || dueAtOf(record) !== dueAtMs) {
-      this.room.doubt();
+      this.room.markStale();
       return;
     }
 

@@ -1,0 +1,325 @@
+import type { RoomDefinition } from "../channels/room-definition.js";
+import { pause } from "../shared/pause.js";
+import type { Advance } from "./clients/announcer.js";
+import type { HistorySender } from "./clients/history-sender.js";
+import { GUEST_LOOK_MS } from "./cluster/guest-writes.js";
+import type { CommitLink } from "./cluster/wire.js";
+import { FirstState } from "./commit/first-state.js";
+import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
+import { OperationQueue } from "./commit/operation-queue.js";
+import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
+import { handOverLastTasks } from "./jobs/last-tasks.js";
+import { isLastRecord } from "./lives.js";
+import { isRefusable, type Operation } from "./operations.js";
+import { hasLastTasks, type RoomRecord, type StoredReply } from "./record.js";
+import type { Replica } from "./replica.js";
+import type { RoomHost } from "./room-host.js";
+import { isNewerThanCode } from "./state/state.js";
+import { inStoreFormat, isLarge } from "./storage/record-format.js";
+import type { StoredRoom } from "./storage/stored-room.js";
+import type { WritePolicy } from "./write-policy.js";
+
+/** The pause after the store has failed. */
+export const RETRY_MS = 200;
+
+/** Maximum age of the store's time in a commit. An older one is asked for again. */
+const CLOCK_AGE_MS_MAX = 3_000;
+
+interface CommittedRoom {
+  readonly topic: string;
+  readonly definition: RoomDefinition;
+  readonly writer: Writer;
+  /** How many more tasks this node can start. */
+  readonly freeTasks: number;
+}
+
+export interface CommitterParts {
+  readonly replica: Replica;
+  readonly stored: StoredRoom;
+  readonly link: CommitLink;
+  readonly historySender: HistorySender;
+  readonly policy: WritePolicy;
+  /** Gives a reply to its caller, if that is on this node. */
+  answer(reply: StoredReply): void;
+  /** Something has been loaded that a commit has waited for. */
+  onLoaded(): void;
+}
+
+/** Turns the operations that wait on this node into commits. This is the part that makes a room safe. */
+export class Committer {
+  readonly queue: OperationQueue;
+  readonly firstState: FirstState;
+  /** For deduplication. */
+  readonly replies: RecentReplies;
+
+  readonly #room: CommittedRoom;
+  readonly #parts: CommitterParts;
+  readonly #host: RoomHost;
+  /** Whether timers, tasks or the outbox need a commit, even if no operation waits. */
+  #hasDueWork = false;
+
+  constructor(room: CommittedRoom, host: RoomHost, parts: CommitterParts) {
+    this.#room = room;
+    this.#parts = parts;
+    this.#host = host;
+
+    this.queue = new OperationQueue(host.context);
+    this.firstState = new FirstState(room.topic, room.definition, host.context, parts.onLoaded);
+    this.replies = new RecentReplies(host.context);
+  }
+
+  /** Returns false, and takes none of the operations, if the node has no memory for them. */
+  add(operations: readonly Operation[]): boolean {
+    const { memory } = this.#host.context;
+    if (operations.some(isRefusable) && !memory.takesActions(this.replies.bytes)) return false;
+
+    for (const operation of operations) this.queue.add(operation);
+    return true;
+  }
+
+  addDueWork(): void {
+    this.#hasDueWork = true;
+  }
+
+  get hasWork(): boolean {
+    return (this.queue.size > 0 || this.#hasDueWork) && !this.isLoading;
+  }
+
+  get isLoading(): boolean {
+    return this.replies.status === "loading" || this.firstState.isLoading;
+  }
+
+  /**
+   * One attempt at a commit, on a current replica. An operation stays in the queue until a commit has its reply. So after a conflict, the
+   * next attempt runs it again on the newer record. Rejects if the store fails.
+   */
+  async commit(): Promise<void> {
+    const { replica } = this.#parts;
+    const base = replica.record;
+    if (!(await this.#prepare(base))) return;
+
+    const proposal = await this.#run(base);
+    if (proposal === undefined) return;
+
+    try {
+      const written = await this.#compareAndSwap(base, proposal);
+      if (written === undefined) replica.markStale();
+      else await this.#publish(base, proposal, written);
+    } finally {
+      this.#host.context.taskBudget.count -= proposal.newTasks;
+    }
+  }
+
+  // 1. Read all else that the commit depends on.
+
+  /** Resolves with false if this node does not write now. */
+  async #prepare(base: RoomRecord | undefined): Promise<boolean> {
+    const { topic, definition } = this.#room;
+    const { policy } = this.#parts;
+    const { context, format } = this.#host;
+    const { clock } = context;
+
+    if (base !== undefined && hasLastTasks(base)) await handOverLastTasks(topic, base, this.#host);
+
+    if (isNewerThanCode(base, definition) || policy.leavesRoomToOlderCode(base, this.queue)) {
+      // Their callers retry them on another node.
+      this.queue.clear();
+      this.#hasDueWork = false;
+      return false;
+    }
+
+    this.loadReplies();
+    if (this.replies.status !== "complete" || !(await policy.awaitTurn(this.queue))) return false;
+
+    this.#hasDueWork = false;
+    if (!format.isKnown) await format.refresh();
+
+    // A paused virtual machine stops both of its clocks, so that only the commits of others show the pause.
+    const isBehind = base !== undefined && base.committedAtMs > clock.now() + CLOCK_AGE_MS_MAX;
+    if (clock.needsRefresh(isBehind ? 0 : CLOCK_AGE_MS_MAX)) await clock.refresh();
+    return true;
+  }
+
+  /** Loads the recent replies, beside the room's loop: that can take seconds, in which the clients must still get the commits of others. */
+  loadReplies(): void {
+    const { replica, onLoaded } = this.#parts;
+    if (this.replies.status !== "unknown" || !replica.isCurrent) return;
+
+    const tag = replica.record?.tag;
+    if (tag === undefined) this.replies.beginEmpty();
+    else void this.replies.load(() => this.#readLog(), tag).then(onLoaded);
+  }
+
+  /** Resolves with undefined after a failure. */
+  async #readLog(): Promise<LoggedReplies[] | undefined> {
+    const { context, storeHealth } = this.#host;
+
+    try {
+      return await readReplies(await this.#parts.stored.wholeLog(), context.pacer);
+    } catch (cause) {
+      if (this.#parts.replica.isClosed) return undefined;
+
+      // The room's alarm asks again for due work.
+      this.#hasDueWork = false;
+      this.queue.dropExpired();
+      storeHealth.failed(cause);
+      await pause(context.clock, RETRY_MS);
+      return undefined;
+    }
+  }
+
+  // 2. Run the timers and operations.
+
+  /** Resolves with undefined if there is nothing to write now. */
+  async #run(base: RoomRecord | undefined): Promise<Proposal | undefined> {
+    const { clock, pacer } = this.#host.context;
+
+    const next = await pacer.run(() => this.#runOperations(base));
+    if (next === "awaits first state") return undefined;
+    if (next === "awaits other cluster") {
+      this.queue.dropExpired();
+      this.#parts.replica.markStale();
+      await pause(clock, GUEST_LOOK_MS);
+      return undefined;
+    }
+
+    if (next.slowAction !== undefined) await next.slowAction;
+    if (next.refusedJoins.length > 0) this.#refuseJoins(next.refusedJoins);
+
+    const proposal = await pacer.run(() => this.#finish(next));
+    if (proposal === undefined && base !== undefined && isRemovable(base, clock.now()))
+      await this.#remove(base);
+    return proposal;
+  }
+
+  #runOperations(base: RoomRecord | undefined): NextCommit | "awaits first state" | "awaits other cluster" {
+    const next = new NextCommit(this.#room.writer, this.#host.context, base);
+    if (this.#parts.policy.leavesTimerToOtherCluster(base)) return "awaits other cluster";
+
+    next.fireDueTimers();
+
+    for (const { operation, queuedAtMs } of this.queue.unexpired()) {
+      if (!next.takes(queuedAtMs)) break;
+
+      // Deduplication: a retry gets the reply of its first commit, and does not run.
+      const earlierReply = this.replies.get(operation.id);
+      if (earlierReply === undefined) next.run(operation);
+      else next.repeat(earlierReply);
+
+      // All operations run again after the load.
+      if (this.firstState.isLoading) return "awaits first state";
+    }
+    return next;
+  }
+
+  #finish(next: NextCommit): Proposal | undefined {
+    const proposal = next.finish(this.#parts.replica.storeEpoch, this.#room.freeTasks);
+    // Other rooms must not count on the same places while this commit is under way.
+    this.#host.context.taskBudget.count += proposal?.newTasks ?? 0;
+    return proposal;
+  }
+
+  #refuseJoins(replies: readonly StoredReply[]): void {
+    this.firstState.forget();
+    this.answerWithoutCommit(replies);
+    this.#parts.link.reply(replies);
+  }
+
+  answerWithoutCommit(replies: readonly StoredReply[]): void {
+    for (const reply of replies) {
+      const [id] = reply;
+      this.queue.delete(id);
+      this.#parts.answer(reply);
+    }
+  }
+
+  async #remove(record: RoomRecord): Promise<void> {
+    if (isLastRecord(record)) await this.#host.endedRooms.keep(this.#room.topic, record);
+    await this.#parts.stored.remove(record);
+    this.#parts.replica.markStale();
+  }
+
+  // 3. Compare and swap.
+
+  /** Resolves with undefined if `base` is no longer the record in the store. */
+  async #compareAndSwap(base: RoomRecord | undefined, proposal: Proposal): Promise<Written | undefined> {
+    const { policy, stored } = this.#parts;
+    const { context, endedRooms, leases } = this.#host;
+
+    if (proposal.hasLeases) await leases.hold();
+    if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.#room.topic, base);
+
+    const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
+    const record = mayUseChanges ? await inStoreFormat(base, proposal, stored, this.#host) : proposal.record;
+
+    const entry = await policy.watch(stored.write(base, record, proposal.commit));
+    if (entry !== undefined) return { record, entry };
+
+    // Without an operation in the queue, this node would end its turn before the alarm asks again.
+    this.#hasDueWork ||= proposal.hasLeases;
+    context.counters.conflicts_total++;
+    return undefined;
+  }
+
+  // 4. Publish to this node's clients, to the other nodes, and to the history.
+
+  async #publish(
+    base: RoomRecord | undefined,
+    proposal: Proposal,
+    { record, entry }: Written,
+  ): Promise<void> {
+    const { historySender, link, policy, replica, stored } = this.#parts;
+    const { context, peers, pubsub } = this.#host;
+    const { counters, memory, pacer } = context;
+    const { commit, changes } = proposal;
+
+    peers.sawCommit(pubsub.nodeName);
+    counters.commits_total++;
+    counters.late_timers_total += proposal.lateTimers;
+    counters.given_up_total += proposal.givenUp;
+    memory.logged(entry.length);
+    this.#hasDueWork ||= hasLastTasks(record);
+
+    await pacer.run(() => {
+      if (replica.isClosed) return;
+
+      replica.advance(
+        { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } },
+        entry,
+      );
+      if (!peers.isAlone) link.publish(record, commit, changes);
+      policy.endTurn();
+      historySender.send(record.outbox);
+    });
+    if (base !== undefined && isLarge(base) && !isLarge(record)) await stored.removeSnapshots(record);
+  }
+
+  /** Notes the replies of new commits, whichever node has written them. */
+  follow({ commits, hasGap }: Advance, entry: string | undefined): void {
+    this.firstState.forget();
+    if (hasGap) this.replies.forget();
+
+    for (const commit of commits) {
+      if (commit.erasesRoom) this.replies.forget();
+      this.replies.add(commit, entry);
+      for (const [id] of commit.replies) this.queue.delete(id);
+    }
+  }
+
+  close(): void {
+    this.queue.clear();
+    this.firstState.forget();
+    this.replies.forget();
+  }
+}
+
+/** What the store has accepted. */
+interface Written {
+  readonly record: RoomRecord;
+  /** The commit as JSON. */
+  readonly entry: string;
+}
+
+function isRemovable({ status, outbox, expiresAtMs }: RoomRecord, nowMs: number): boolean {
+  return status === "ended" && outbox.length === 0 && expiresAtMs !== null && expiresAtMs <= nowMs;
+}

@@ -1,0 +1,59 @@
+import type { RoomDefinition } from "../channels/room-definition.js";
+import type { Reply } from "../shared/result.js";
+import type { Silence } from "./cluster/calls.js";
+import { codeFor, type Need } from "./cluster/peers.js";
+import type { CommitLink } from "./cluster/wire.js";
+import { failures } from "./failures.js";
+import { isForwardable, type Operation } from "./operations.js";
+import type { Replica } from "./replica.js";
+import type { RoomHost } from "./room-host.js";
+
+interface RoutedRoom {
+  readonly topic: string;
+  readonly definition: RoomDefinition;
+  need(actions: readonly string[]): Need;
+  submit(operations: readonly Operation[]): boolean;
+}
+
+/** Sends operations to the owner of a room, which may be this node. If no reply comes, `Calls` retries, and the next node is chosen. */
+export class Router {
+  readonly #room: RoutedRoom;
+  readonly #replica: Replica;
+  readonly #link: CommitLink;
+  readonly #host: RoomHost;
+
+  constructor(room: RoutedRoom, replica: Replica, link: CommitLink, host: RoomHost) {
+    this.#room = room;
+    this.#replica = replica;
+    this.#link = link;
+    this.#host = host;
+  }
+
+  /** Returns the name of the node that gets the operations, or their reply if none takes them. */
+  send(operations: readonly Operation[], silence: Silence | undefined): string | Reply {
+    const { peers, inbox, pubsub } = this.#host;
+    const submitHere = () => (this.#room.submit(operations) ? pubsub.nodeName : failures.busy);
+    if (!operations.every(isForwardable)) return submitHere();
+
+    const owner = peers.chooseWriter(this.#room.need(codeFor(operations)), silence);
+    if (owner === undefined) return this.refuseAsOutdated();
+    if (owner === pubsub.nodeName) return submitHere();
+
+    // The reply comes with a commit, which this node must not miss.
+    const send = (): void => inbox.send(owner, this.#room.topic, operations);
+    if (this.#replica.hasBeenRead && this.#link.isAnnounced) send();
+    else void Promise.all([this.#replica.readers.first, this.#link.announced]).then(send);
+    return owner;
+  }
+
+  /** The reply if no linked node has the code for the stored state. */
+  refuseAsOutdated(): Reply {
+    this.#host.context.logger.error("room needs a newer release", {
+      topic: this.#room.topic,
+      storedVersion: this.#replica.record?.stateVersion,
+      version: this.#room.definition.stateVersion,
+      fix: "deploy code with the stored version of the state, or with a higher one whose migrate converts it back",
+    });
+    return failures.outdatedNode;
+  }
+}

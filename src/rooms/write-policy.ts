@@ -1,0 +1,100 @@
+import type { RoomDefinition } from "../channels/room-definition.js";
+import { pause } from "../shared/pause.js";
+import { type Claim, Claims } from "./cluster/claims.js";
+import { awaitsTimer } from "./cluster/guest-writes.js";
+import { codeFor, codeOf, type Need } from "./cluster/peers.js";
+import type { OperationQueue } from "./commit/operation-queue.js";
+import type { RoomRecord } from "./record.js";
+import type { RoomHost } from "./room-host.js";
+import { WriteTurns } from "./storage/write-turns.js";
+
+/** While another node has its turn, a room looks for news at this interval. */
+const TURN_POLL_MS = 5;
+
+interface PolicyRoom {
+  readonly definition: RoomDefinition;
+  readonly clients: { readonly size: number };
+  readonly isGuest: boolean;
+  need(actions: readonly string[]): Need;
+}
+
+/**
+ * Whether and when this node writes a room. These rules avoid conflicts, share commits, and leave work to the node that suits it. None is
+ * needed for safety: if every node wrote at once, the commits would still form one chain, with each operation in it once.
+ */
+export class WritePolicy {
+  readonly #room: PolicyRoom;
+  readonly #host: RoomHost;
+  readonly #claims: Claims;
+  readonly #turns = new WriteTurns();
+
+  constructor(room: PolicyRoom, host: RoomHost, publishClaim: (claim: Claim) => void) {
+    this.#room = room;
+    this.#host = host;
+    this.#claims = new Claims(publishClaim);
+  }
+
+  /**
+   * During a deploy, old nodes write a room as long as they can, because they could not read it after a migration. The writer checks this
+   * again, because a caller may not know all nodes.
+   */
+  leavesRoomToOlderCode(base: RoomRecord | undefined, queue: OperationQueue): boolean {
+    const { peers, pubsub } = this.#host;
+    const { definition } = this.#room;
+
+    const wouldMigrate = base?.status === "open" && base.stateVersion < definition.stateVersion;
+    if (wouldMigrate && (peers.awaitsAnnouncements || this.#room.isGuest)) return true;
+    if (!peers.haveOtherVersions) return false;
+
+    const own = codeOf(definition);
+    const needed = codeFor([...queue.unexpired()].map(({ operation }) => operation));
+    const known = needed.filter((name) => own.includes(name));
+    return !peers.rank(this.#room.need(known)).includes(pubsub.nodeName);
+  }
+
+  /** Waits for a good moment to write. Resolves with false if another node goes first: the caller then follows its commit, and asks again. */
+  async awaitTurn(queue: OperationQueue): Promise<boolean> {
+    const { context, gatherer, peers } = this.#host;
+    const { clock } = context;
+
+    if (this.#claims.mustWait(clock.monotonic())) {
+      await pause(clock, TURN_POLL_MS);
+      return false;
+    }
+
+    const breakMs = this.#turns.breakBefore(clock.monotonic());
+    if (breakMs > 0) await pause(clock, breakMs);
+
+    // Other clients may have sent operations, too, which then share the commit.
+    const hasOtherClients = this.#room.clients.size > 1 || !peers.isAlone;
+    if (hasOtherClients) await gatherer.gather(queue);
+    return true;
+  }
+
+  /** Whether a commit at this moment would fire a timer that belongs to another cluster. */
+  leavesTimerToOtherCluster(base: RoomRecord | undefined): boolean {
+    return this.#room.isGuest && awaitsTimer(base, this.#room.definition, this.#host.context.clock.now());
+  }
+
+  /** Watches a compare-and-swap, which resolves with undefined after a conflict. */
+  async watch<Written>(write: Promise<Written | undefined>): Promise<Written | undefined> {
+    const { context, gatherer } = this.#host;
+    const beganAtMs = context.clock.monotonic();
+
+    const written = await gatherer.track(write);
+
+    const endedAtMs = context.clock.monotonic();
+    if (written === undefined) this.#claims.lost(endedAtMs - beganAtMs);
+    else this.#turns.wrote(beganAtMs, endedAtMs);
+    return written;
+  }
+
+  hearClaim(node: string, claim: Claim): void {
+    this.#claims.hear(node, claim, this.#host.context.clock.monotonic());
+  }
+
+  /** This node has published its commit, or has nothing left to write. */
+  endTurn(): void {
+    this.#claims.withdraw();
+  }
+}
