@@ -1,22 +1,35 @@
-import type { Reply } from "../shared/result.js";
+import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { AttachedChannel } from "./attachment.js";
+import type { Call, ChannelTask, Crash } from "./call.js";
+import type { SessionHost } from "./host.js";
+import type { Mailbox } from "./mailbox.js";
 import type { Message } from "./protocol/message.js";
 
-/** The attachment behind `ch.call`. It is a class, so that a channel can find it without knowing rooms. */
+/** What a batch of actions needs of its channel. For the mailbox and for `terminate`, the whole batch is one callback. */
+export interface BatchedChannel extends AttachedChannel {
+  readonly session: AttachedChannel["session"] & { readonly mount: SessionHost; holdFrames(): () => void };
+  readonly mailbox: Mailbox<ChannelTask>;
+  isAction(task: ChannelTask): task is Message;
+  /** Calls the handler of a push. Throws what that throws. */
+  callInBatch(call: Call, push: Message): MaybePromise<HandlerResult>;
+  /** Sends the reply. Throws if that cannot be encoded. */
+  answer(call: Call, result: HandlerResult): void;
+  /** Frees the payload of a push. The returned task sends the reply when it is the push's turn. */
+  refusalOf(push: Message, reply: Reply): ChannelTask;
+  /** Ends the channel, because too many messages wait. */
+  overflow(): void;
+}
+
+/** The attachment that runs actions. It is a class, so that a channel can find it without knowing rooms. */
 export abstract class ActionRunner {
-  /** Rejects if the payload or the assigns are not JSON. Within `callInOrder` it throws instead, and never rejects. */
+  /** For `ch.call`. Rejects if the payload or the assigns are not JSON. Within a batch it throws instead, and never rejects. */
   abstract callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply>;
 
-  /**
-   * Runs `callActions`, which MUST NOT throw. The actions that it calls count in their order, and share commits.
-   *
-   * Resolves when all have their replies, and never rejects. If the store was unavailable, the result is the reply for the actions that
-   * wait behind them. Those MUST NOT run: they could count ahead of an action that the client repeats.
-   */
-  abstract callInOrder(channel: AttachedChannel, callActions: () => void): Promise<Reply | undefined>;
+  /** Runs a pushed action, and may take the next ones from the mailbox. Resolves with the push that has thrown, if any. Never rejects. */
+  abstract runBatch(channel: BatchedChannel, first: Message): Promise<Crash | undefined>;
 
-  /** Resolves when no further push is worth waiting for. Undefined: none is. */
-  abstract gatherPushes(): Promise<void> | undefined;
+  /** A task has had to wait in the mailbox. */
+  abstract onQueued(channel: BatchedChannel): void;
 
   /** Counts the memory of a push until it is released. Returns the refusal if the node has none left. */
   abstract holdPush(push: Message, frame: string | Uint8Array): Reply | undefined;

@@ -1,4 +1,4 @@
-import type { MaybePromise, Reply } from "../shared/result.js";
+import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { Message, Ref } from "./protocol/message.js";
 
 /** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is repeated, or has waited through an outage. */
@@ -56,3 +56,12 @@ export class Call {
     return typeof ref === "string" && ref.startsWith(LATE);
   }
 }
+
+/** A call that has thrown. */
+export interface Crash {
+  readonly call: Call;
+  readonly cause: unknown;
+}
+
+/** What waits in the mailbox of a channel: a message of the client, or another call of the application. */
+export type ChannelTask = Message | (() => MaybePromise<HandlerResult>);

@@ -1,5 +1,4 @@
 import { notJoined } from "../shared/errors.js";
-import { SLICE_MS } from "../shared/pacer.js";
 import {
   andThen,
   type HandlerResult,
@@ -12,7 +11,7 @@ import {
   toReply,
 } from "../shared/result.js";
 import { settlesWithin } from "../shared/settles-within.js";
-import { ActionRunner } from "./action-runner.js";
+import { ActionRunner, type BatchedChannel } from "./action-runner.js";
 import {
   type AttachedChannel,
   type AttachedSession,
@@ -21,7 +20,7 @@ import {
   findAttachment,
   NO_ATTACHMENTS,
 } from "./attachment.js";
-import { Call, firstFailure, pushIdOf, type ReplyCondition } from "./call.js";
+import { Call, type ChannelTask, firstFailure, pushIdOf, type ReplyCondition } from "./call.js";
 import {
   callHandler,
   callJoin,
@@ -61,28 +60,7 @@ import { checkBroadcast } from "./reserved-events.js";
 /** Maximum milliseconds that `phx_error` waits for `terminate`. The client joins again after `phx_error`. */
 const TERMINATE_MS = 5_000;
 
-/** Maximum pushes of actions that run together. A commit has no room for more. */
-const ACTIONS_MAX = 200;
-
-/** From this share of `inboxMax`, a channel that runs actions holds its client back. The rest is left for the server's own tasks. */
-const HOLD_BACK_FROM_SHARE = 0.9;
-
 const CONNECTION_CLOSED: TerminateReason = { kind: "closed" };
-
-/** A message of the client, or another call of the application. */
-type Task = Message | (() => MaybePromise<HandlerResult>);
-
-/** A call that has thrown. */
-interface Crash {
-  readonly call: Call;
-  readonly cause: unknown;
-}
-
-/** Actions that run together. For the mailbox and for `terminate`, they are one callback. */
-class ActionsCall extends Call {
-  /** Set if the session holds the client's further frames until these actions are done. */
-  releaseFrames: (() => void) | undefined = undefined;
-}
 
 /** What a channel needs of its session. */
 export interface ChannelSession extends AttachedSession {
@@ -98,7 +76,7 @@ export interface ChannelSession extends AttachedSession {
  * One client in one topic, from its join to `terminate`. It moves through the states of `life-cycle.ts`, and runs the callbacks of the
  * application through a {@link Mailbox}, so that they never overlap. An error in a callback ends only this channel.
  */
-export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
+export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOwner<ChannelTask> {
   readonly topic: string;
   /** The join_ref of pushes and replies: that of the join, or its ref if it had none. */
   readonly joinRef: Ref;
@@ -108,6 +86,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   readonly writer: SessionWriter;
   readonly route: Route;
   readonly context: HandlerContext;
+  readonly mailbox = new Mailbox<ChannelTask>(this);
 
   format: FrameFormat;
   feed: TopicFeed | undefined = undefined;
@@ -116,7 +95,6 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   #state: ChannelState = "checking";
   /** What `terminate` is told. Set when the channel ends. */
   #endReason = CONNECTION_CLOSED;
-  readonly #mailbox = new Mailbox<Task>(this);
   #call: Call | undefined = undefined;
   /** The conditions of all callbacks that have not settled yet. Undefined without any, to save memory. */
   #openConditions: Set<ReplyCondition> | undefined = undefined;
@@ -196,7 +174,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     this.#transition("accept");
 
     // The channel was abandoned. The application still gets `afterJoin` and `terminate`, to release what `join` has acquired.
-    if (this.#state === "draining") this.#mailbox.start();
+    if (this.#state === "draining") this.mailbox.start();
   }
 
   #refuse(): void {
@@ -234,8 +212,8 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     for (const attachment of this.#attachments) attachment.onJoined?.(this);
     if (this.alive) feeds.join(this);
 
-    if (this.#mailbox.length > limits.inboxMax) this.#overflow();
-    this.#mailbox.start();
+    if (this.mailbox.length > limits.inboxMax) this.overflow();
+    this.mailbox.start();
   }
 
   /** A step of the join has thrown. If `join` has accepted the client before, `terminate` runs. */
@@ -257,16 +235,16 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   postPush(push: Message, frame: string | Uint8Array): void {
     const refusal = this.#runner?.holdPush(push, frame);
 
-    if (refusal !== undefined) this.post(this.#refusalOf(push, refusal));
-    else if (this.#isAction(push)) this.post(push);
+    if (refusal !== undefined) this.post(this.refusalOf(push, refusal));
+    else if (this.isAction(push)) this.post(push);
     else this.#postForHandler(push, frame);
   }
 
   #postForHandler(push: Message, frame: string | Uint8Array): void {
     const { messages } = this.session.mount.guards;
-    const waiting = this.#mailbox.length;
+    const waiting = this.mailbox.length;
     if (!messages.takes(this.session, frame)) {
-      this.#overflow("messageMemory");
+      this.overflow("messageMemory");
       return;
     }
 
@@ -279,37 +257,34 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
   }
 
   #dropWaiting(): void {
-    for (const task of this.#mailbox.clear()) this.#release(task);
+    for (const task of this.mailbox.clear()) this.#release(task);
   }
 
-  #release(task: Task | undefined): void {
+  #release(task: ChannelTask | undefined): void {
     if (typeof task === "object") this.session.mount.guards.messages.release(task);
   }
 
-  post(task: Task): void {
+  post(task: ChannelTask): void {
     const { inboxMax } = this.session.mount.limits;
     // During the join, one task above the limit stays in the mailbox. It tells `admit` of the overflow.
-    if (!acceptsTasks(this.#state) || this.#mailbox.length > inboxMax) return;
+    if (!acceptsTasks(this.#state) || this.mailbox.length > inboxMax) return;
 
-    this.#mailbox.post(task);
-    if (this.#mailbox.length > inboxMax && this.#state === "joined") this.#overflow();
-
-    // Unlike a handler, actions end within a known time. So a burst of them can be slowed down instead of failing.
-    if (this.#call instanceof ActionsCall && this.#mailbox.length >= inboxMax * HOLD_BACK_FROM_SHARE)
-      this.#call.releaseFrames ??= this.session.holdFrames();
+    this.mailbox.post(task);
+    if (this.mailbox.length > inboxMax && this.#state === "joined") this.overflow();
+    if (this.#call !== undefined) this.#runner?.onQueued(this);
   }
 
-  postFirst(task: Task): void {
-    if (acceptsTasks(this.#state)) this.#mailbox.postFirst(task);
+  postFirst(task: ChannelTask): void {
+    if (acceptsTasks(this.#state)) this.mailbox.postFirst(task);
   }
 
-  #overflow(limit = "inboxMax"): void {
+  overflow(limit = "inboxMax"): void {
     this.session.mount.guards.reports.exceeded(limit, { topic: this.topic });
     this.end({ kind: "stopped", reason: "inbox full" });
   }
 
   /** For the mailbox. A synchronous callback creates no promise. */
-  runTask(task: Task): Promise<void> | undefined {
+  runTask(task: ChannelTask): Promise<void> | undefined {
     const isMessage = typeof task !== "function";
     if (isMessage && task.event === phx.leave) {
       this.writer.reply(this, task.ref, OK);
@@ -319,9 +294,9 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
     if (isMessage && !this.#admitInOrder(task)) return undefined;
 
-    const runner = this.#isAction(task) ? this.#runner : undefined;
+    const runner = this.isAction(task) ? this.#runner : undefined;
     if (isMessage && runner !== undefined)
-      return countWaiting(this.session.mount, this.#runActions(runner, task));
+      return countWaiting(this.session.mount, this.#runBatch(runner, task));
 
     if (isMessage) this.#runner?.releasePush(task);
 
@@ -357,13 +332,13 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
 
   /** Sends the reply of a callback that has returned. Throws if the reply cannot be encoded. */
   #complete(call: Call, result: HandlerResult): void {
-    this.#answer(call, result);
+    this.answer(call, result);
 
     this.#call = undefined;
     if (result instanceof Stop) this.#endBetweenCallbacks({ kind: "stopped", reason: result.reason });
   }
 
-  #answer(call: Call, result: HandlerResult): void {
+  answer(call: Call, result: HandlerResult): void {
     const isStop = result instanceof Stop;
     const reply = toReply(isStop ? result.answer : result) ?? this.#defaultReply(call);
     if (reply !== undefined && call.message !== undefined && this.#state === "joined") {
@@ -420,95 +395,40 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     return false;
   }
 
-  // Pushes of actions. No code of the application runs between consecutive ones, so they need not wait for each other's commits.
+  // Pushes of actions, which the room runs in batches.
 
   get #runner(): ActionRunner | undefined {
     return this.callbacks.room === undefined ? undefined : this.attachment(ActionRunner);
   }
 
-  #isAction(task: Task): task is Message {
+  isAction(task: ChannelTask): task is Message {
     return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
   }
 
-  /** Runs an action together with those that wait right behind it. */
-  async #runActions(runner: ActionRunner, first: Message): Promise<void> {
-    const together = new ActionsCall(undefined);
-    this.#call = together;
-
-    // Even without a pause, the other messages of the same packet reach the mailbox meanwhile.
-    await runner.gatherPushes();
-
-    const results = new Map<Call, MaybePromise<HandlerResult>>();
-    let crash: Crash | undefined;
-    let answered: Promise<Reply | undefined> | undefined;
-
-    await this.session.mount.pacer.run(() => {
-      answered = runner.callInOrder(this, () => {
-        crash = this.#startActions(first, results);
-      });
-      this.#call = together;
-    });
-
-    crash = (await this.#answerInOrder(results)) ?? crash;
-    const laterReply = await answered;
-    if (laterReply !== undefined) this.#refuseWaitingActions(laterReply);
-
-    const { releaseFrames } = together;
-    if (releaseFrames !== undefined) {
-      // Held actions must not count ahead of those that have just failed.
-      if (laterReply !== undefined) this.#mailbox.post(() => void this.#overflow());
-      // By then the next actions have begun, and can hold the client back again.
-      void this.session.mount.pacer.later(releaseFrames);
-    }
+  async #runBatch(runner: ActionRunner, first: Message): Promise<void> {
+    this.#call = new Call(undefined);
+    const crash = await runner.runBatch(this, first);
 
     if (crash === undefined) this.#call = undefined;
     else this.#crash(crash.call, crash.cause);
   }
 
-  /** Adds the result of each push to `results`. Stops at the first push that throws, or when large payloads have used up the time. */
-  #startActions(first: Message, results: Map<Call, MaybePromise<HandlerResult>>): Crash | undefined {
-    const { clock } = this.session.mount;
-    const untilMs = clock.monotonic() + SLICE_MS;
-    let push: Message | undefined = first;
+  callInBatch(call: Call, push: Message): MaybePromise<HandlerResult> {
+    const batch = this.#call;
 
-    while (push !== undefined) {
-      this.#runner?.releasePush(push);
-
-      const call = new Call(push);
-      this.#call = call;
-      try {
-        results.set(call, callHandler(this, push));
-      } catch (cause) {
-        return { call, cause };
-      }
-
-      const takesMore = this.#mailbox.length > 0 && results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
-      push = takesMore ? this.#mailbox.takeIf((task) => this.#isAction(task)) : undefined;
+    this.#call = call;
+    try {
+      return callHandler(this, push);
+    } finally {
+      this.#call = batch;
     }
-    return undefined;
   }
 
-  async #answerInOrder(results: Map<Call, MaybePromise<HandlerResult>>): Promise<Crash | undefined> {
-    for (const [call, result] of results) {
-      try {
-        this.#answer(call, await result);
-      } catch (cause) {
-        return { call, cause };
-      }
-    }
-    return undefined;
-  }
-
-  #refuseWaitingActions(reply: Reply): void {
-    this.#mailbox.replaceWaiting((task) => (this.#isAction(task) ? this.#refusalOf(task, reply) : task));
-  }
-
-  /** Frees the payload of a push. The returned task sends the reply when it is the push's turn. */
-  #refusalOf(push: Message, reply: Reply): Task {
+  refusalOf(push: Message, reply: Reply): ChannelTask {
     const call = new Call({ ...push, payload: null });
     this.#runner?.releasePush(push);
 
-    return () => this.#answer(call, reply);
+    return () => this.answer(call, reply);
   }
 
   // Replies, pushes and broadcasts.
@@ -650,7 +570,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     this.#endAttachments();
 
     // `join` has accepted the client, so the application gets `afterJoin` and `terminate`. While `join` runs, `#accept` does this.
-    if (this.#state === "draining") this.#mailbox.start();
+    if (this.#state === "draining") this.mailbox.start();
   }
 
   /** `notice` is undefined if the client is gone. The messages that it has sent before are still handled then. */
@@ -665,7 +585,7 @@ export class JoinedChannel implements AttachedChannel, MailboxOwner<Task> {
     // As in Phoenix, the pushes of `terminate` follow phx_close, and precede phx_error. A callback that is still running delays
     // `terminate` until `onIdle`, but not the notice.
     if (notice?.event === phx.close) sendEndNotice(this, notice);
-    const isIdle = this.#call === undefined && this.#mailbox.length === 0;
+    const isIdle = this.#call === undefined && this.mailbox.length === 0;
     const terminated = isIdle ? this.#terminate() : undefined;
     if (notice?.event === phx.error) this.#sendAfter(terminated, notice);
 

@@ -1,5 +1,6 @@
-import { ActionRunner } from "../../channels/action-runner.js";
+import { ActionRunner, type BatchedChannel } from "../../channels/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../../channels/attachment.js";
+import type { Crash } from "../../channels/call.js";
 import type { Payload } from "../../channels/delivery/broadcast.js";
 import { Refusal } from "../../channels/delivery/refusal.js";
 import { HistoryAccess } from "../../channels/history-access.js";
@@ -10,6 +11,7 @@ import { failures } from "../failures.js";
 import { isAlive } from "../lives.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "../node-rooms.js";
 import { idOfPushedCall } from "../operations.js";
+import { ActionBatcher } from "./action-batcher.js";
 import { ChannelClient } from "./channel-client.js";
 import { PushGatherer } from "./push-gatherer.js";
 import { RoomEntry } from "./room-entry.js";
@@ -40,6 +42,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
   readonly #waiting: WaitingPushes;
   readonly #gatherer: PushGatherer | undefined;
+  readonly #batcher = new ActionBatcher(this);
   readonly #entry: RoomEntry;
   readonly #createdAtMs: number;
   /** When the push arrived that is being handled. */
@@ -105,6 +108,14 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
     this.#gatherer?.arrived();
     return undefined;
+  }
+
+  onQueued(channel: BatchedChannel): void {
+    this.#batcher.holdBackIfFull(channel);
+  }
+
+  runBatch(channel: BatchedChannel, first: Message): Promise<Crash | undefined> {
+    return this.#batcher.run(channel, first);
   }
 
   gatherPushes(): Promise<void> | undefined {
