@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
-import { foldersOf, type Layer, layers } from "./scripts/lib/layers.mjs";
+import { foldersOf, type Layer, layers, SLOW_SUFFIX } from "./scripts/lib/layers.mjs";
 
 const root = fileURLToPath(new URL(".", import.meta.url));
 const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
@@ -38,6 +38,13 @@ function schedulingOf({ workers }: Layer, index: number) {
   };
 }
 
+function filesOf(layer: Layer) {
+  const slowFiles = `test/**/*${SLOW_SUFFIX}`;
+  if (layer.name === "slow") return { include: [slowFiles] };
+
+  return { include: foldersOf([layer]).map((folder) => `test/${folder}/**/*.test.ts`), exclude: [slowFiles] };
+}
+
 export default defineConfig({
   resolve: { alias },
   test: {
@@ -54,7 +61,7 @@ export default defineConfig({
       resolve: { alias },
       test: {
         name: layer.name,
-        include: foldersOf([layer]).map((folder) => `test/${folder}/**/*.test.ts`),
+        ...filesOf(layer),
         testTimeout: layer.testTimeoutMs,
         hookTimeout: layer.testTimeoutMs,
         setupFiles: "test/support/seed-properties.ts",

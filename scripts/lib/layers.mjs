@@ -34,6 +34,7 @@ export const basicLayers = [
  * @type {readonly Layer[]}
  */
 export const addedLayers = [
+  { name: "slow", folders: [], testTimeoutMs: 60_000 },
   { name: "servers", testTimeoutMs: 60_000, workers: 2 },
   { name: "load", testTimeoutMs: 60_000, workers: 1 },
   { name: "hosts", testTimeoutMs: 60_000, workers: 1 },
@@ -42,6 +43,9 @@ export const addedLayers = [
 ];
 
 export const layers = [...basicLayers, ...addedLayers];
+
+/** A file with this suffix belongs to the layer `slow`, whatever its folder: further seeds, and tests that take many seconds. */
+export const SLOW_SUFFIX = ".slow.test.ts";
 
 /** @param {readonly Layer[]} chosen */
 export const foldersOf = (chosen) => chosen.flatMap(({ name, folders }) => folders ?? [name]);
