@@ -58,6 +58,18 @@ describe("the pages of the documentation", () => {
     expect(named.filter(isMissing)).toEqual([]);
   });
 
+  it("beside the code name files and folders that exist", () => {
+    const named = pages
+      .filter((page) => page.startsWith("src/"))
+      .flatMap((page) =>
+        [...readText(page).matchAll(/`([\w./-]+(?:\.ts|\/))`/g)].map(([, path = ""]) =>
+          path.startsWith("test/") ? path : posix.join(posix.dirname(page), path),
+        ),
+      );
+    expect(named.length).toBeGreaterThan(20);
+    expect(named.filter((path) => !existsSync(root + path))).toEqual([]);
+  });
+
   it("are all listed in docs/README.md or docs/decisions/README.md", () => {
     const sidebar = readSections(readText("docs/README.md")).flatMap(({ items }) =>
       items.map(({ link }) => `docs/${link}`),
