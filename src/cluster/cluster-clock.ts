@@ -1,11 +1,12 @@
 import type { Cancel, Clock } from "../shared/clock.js";
+import { PauseDetector } from "../shared/pause-detector.js";
 
 /** Smaller differences are ignored: messages between nodes take time. */
 const DIFFERENCE_MIN_MS = 500;
 /** Of this many messages, the one with the shortest delay counts: messages can wait for 10 s in a broker. */
 const REPORTS = 15;
 
-/** A node whose tick is this late was frozen. After a shorter pause, it still has the reports from before. */
+/** A node whose tick is later than this was frozen. After a shorter pause, it still has the reports from before. */
 const FROZEN_MS = 3_000;
 /** Within this time after a freeze, the node reads old messages. They would set the clock back by the length of the freeze. */
 const WAKING_MS = 1_000;
@@ -19,9 +20,9 @@ export class ClusterClock implements Clock {
   /** How far the clocks of other nodes are ahead of this one, by their last messages. */
   readonly #others = new Map<string, readonly number[]>();
   #aheadMs = 0;
-  /** Both are monotonic. */
-  #nextTickAtMs = Number.POSITIVE_INFINITY;
-  #wokeAtMs = Number.NEGATIVE_INFINITY;
+  readonly #pauses = new PauseDetector();
+  /** The longest time between two ticks that is no freeze. */
+  #gapMsMax = FROZEN_MS;
 
   constructor(own: Clock) {
     this.#own = own;
@@ -29,8 +30,8 @@ export class ClusterClock implements Clock {
 
   /** Call it once in each period, so that the clock notices a freeze. */
   tick(periodMs: number): void {
-    this.#noticeFreeze();
-    this.#nextTickAtMs = this.monotonic() + periodMs;
+    this.#gapMsMax = periodMs + FROZEN_MS;
+    this.#pauses.tick(this.monotonic(), this.#gapMsMax);
   }
 
   /** A message of a node has arrived that was sent at `clockMs` on its clock. */
@@ -52,16 +53,10 @@ export class ClusterClock implements Clock {
     return this.#aheadMs;
   }
 
-  #noticeFreeze(): void {
-    if (this.monotonic() < this.#nextTickAtMs + FROZEN_MS) return;
-
-    this.#wokeAtMs = this.monotonic();
-    this.#nextTickAtMs = Number.POSITIVE_INFINITY;
-  }
-
   #isWaking(): boolean {
-    this.#noticeFreeze();
-    return this.monotonic() < this.#wokeAtMs + WAKING_MS;
+    const nowMs = this.monotonic();
+    this.#pauses.check(nowMs, this.#gapMsMax);
+    return nowMs < this.#pauses.resumedAtMs + WAKING_MS;
   }
 
   #compare(): void {

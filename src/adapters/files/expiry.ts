@@ -1,6 +1,8 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import type { RoomStoreHost } from "../../rooms/store.js";
+import { jumpMsBetween, readClocks } from "../../shared/clock-jump.js";
+import { systemClock } from "../../system/clock.js";
 import { removeFile, unless } from "./disk.js";
 
 /** A larger change of the machine's clock is a jump. */
@@ -8,14 +10,12 @@ const JUMP_MS = 1_000;
 
 const cannotWrite = ["ENOENT", "ENOSPC", "EDQUOT", "EROFS", "EACCES", "EPERM"];
 
-/** It changes when the clock of the machine jumps. */
-const processStartMs = () => Date.now() - performance.now();
-
 /** Decides which files of the logs have expired. Their times come from the file system, so the current time does too. */
 export class Expiry {
   readonly #probe: string;
   readonly #host: RoomStoreHost;
-  #processStartMs = processStartMs();
+  /** Of the machine's clock, which stamps the files. The host's clock may be a corrected one. */
+  #lastReading = readClocks(systemClock);
   /** Monotonic. */
   #jumpedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -30,9 +30,9 @@ export class Expiry {
     // A full disk needs its old files removed all the more.
     const nowMs = (await unless(cannotWrite, this.#timeOfFiles())) ?? Date.now();
 
-    const startMs = processStartMs();
-    if (Math.abs(startMs - this.#processStartMs) > JUMP_MS) this.#jumpedAtMs = clock.monotonic();
-    this.#processStartMs = startMs;
+    const reading = readClocks(systemClock);
+    if (jumpMsBetween(this.#lastReading, reading) > JUMP_MS) this.#jumpedAtMs = clock.monotonic();
+    this.#lastReading = reading;
 
     // The time of a file from before a jump says nothing about its age.
     const hasJumpedLately = clock.monotonic() - this.#jumpedAtMs <= logMs;

@@ -1,5 +1,6 @@
 import type { Link, LinkHandler, Network } from "../../cluster/network.js";
 import type { Cancel } from "../../shared/clock.js";
+import { PauseDetector } from "../../shared/pause-detector.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import type { MeshContext } from "./context.js";
 import { Dialer, type Target } from "./dialer.js";
@@ -36,13 +37,11 @@ export class LinkManager implements LinkOwner {
 
     const { clock, settings } = context;
     const { heartbeatPeriodMs } = settings.timing;
-    let lastMs = clock.monotonic();
+    const pauses = new PauseDetector(clock.monotonic());
     this.#cancelTick = clock.every(heartbeatPeriodMs, () => {
-      const nowMs = clock.monotonic();
-      const isLate = nowMs - lastMs > 2 * heartbeatPeriodMs;
-      lastMs = nowMs;
+      const wasPaused = pauses.tick(clock.monotonic(), 2 * heartbeatPeriodMs) > 0;
 
-      for (const link of [...this.links.values()]) link.tick(isLate);
+      for (const link of [...this.links.values()]) link.tick(wasPaused);
       this.#reportAlone();
       settings.certificates?.report(clock.now(), context.logger);
     });

@@ -1,6 +1,7 @@
 import type { Link, LinkHandler } from "../../cluster/network.js";
 import { parseNodeAddress } from "../../cluster/node-address.js";
 import type { Cancel } from "../../shared/clock.js";
+import { PauseDetector } from "../../shared/pause-detector.js";
 import { type MeshContext, randomText } from "./context.js";
 import type { Target } from "./dialer.js";
 import { FrameReader } from "./frame-reader.js";
@@ -116,11 +117,12 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   #limitHandshake(): Cancel {
     const { clock, counters, settings } = this.#context;
     const { handshakeTimeoutMs } = settings.timing;
-    const dueMs = clock.monotonic() + handshakeTimeoutMs;
+    const pauses = new PauseDetector(clock.monotonic());
+    const gapMsMax = handshakeTimeoutMs + handshakeTimeoutMs / busyDivisor;
 
     return clock.after(handshakeTimeoutMs, () => {
       // In a busy process, the hello of the peer may wait behind this timer.
-      const isBusy = clock.monotonic() - dueMs > handshakeTimeoutMs / busyDivisor;
+      const isBusy = pauses.tick(clock.monotonic(), gapMsMax) > 0;
       const isNode = this.target !== undefined || this.#handshake.peer !== undefined;
       const extraMs = isNode || isBusy ? (handshakeTimeoutFactor - 1) * handshakeTimeoutMs : 0;
 
@@ -159,11 +161,11 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     return this.#silentMs >= this.#context.settings.timing.heartbeatTimeoutMs;
   }
 
-  /** Sends a heartbeat, or closes the link if the peer has crashed or does not read. `isLate`: this process was blocked. */
-  tick(isLate: boolean): void {
+  /** Sends a heartbeat, or closes the link if the peer has crashed or does not read. `wasPaused` is about this process. */
+  tick(wasPaused: boolean): void {
     const { clock, counters, settings } = this.#context;
     const { heartbeatTimeoutMs, heartbeatPeriodMs } = settings.timing;
-    if (isLate) this.#lastReceivedMs = clock.monotonic();
+    if (wasPaused) this.#lastReceivedMs = clock.monotonic();
     if (this.#silentMs >= 2 * heartbeatPeriodMs) this.#checkHealth(heartbeatTimeoutMs / 2);
 
     const factor = this.#hasHealthPort ? 1 : timeoutFactorWithoutHealthPort;

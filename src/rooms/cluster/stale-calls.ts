@@ -1,3 +1,4 @@
+import { PauseDetector } from "../../shared/pause-detector.js";
 import { REPEAT_WINDOW_MS } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 
@@ -14,9 +15,7 @@ const WAKING_MS = 2_000;
  */
 export class StaleCalls {
   readonly #context: RoomContext;
-  /** Undefined until the first look at the clock. */
-  #lookedAtMs: number | undefined = undefined;
-  #wokeAtMs = Number.NEGATIVE_INFINITY;
+  readonly #pauses = new PauseDetector();
 
   constructor(context: RoomContext) {
     this.#context = context;
@@ -26,20 +25,17 @@ export class StaleCalls {
   now(): number {
     const { clock, logger, restMs } = this.#context;
     const nowMs = clock.elapsed();
-    const frozenMs = Math.round(nowMs - (this.#lookedAtMs ?? nowMs));
-    this.#lookedAtMs = nowMs;
+    const frozenMs = Math.round(this.#pauses.tick(nowMs, WAIT_MS_MAX + restMs()));
 
-    if (frozenMs > WAIT_MS_MAX + restMs()) {
-      this.#wokeAtMs = nowMs;
+    if (frozenMs > 0)
       logger.warn("node was frozen, so rooms refuse the calls that have waited in it", { frozenMs });
-    }
     return nowMs;
   }
 
   /** Whether a caller that the node has known since this time may have sent its call before or during a freeze. */
   mayPredateFreeze(knownSinceMs: number): boolean {
     this.now();
-    return knownSinceMs < this.#wokeAtMs + WAKING_MS;
+    return knownSinceMs < this.#pauses.resumedAtMs + WAKING_MS;
   }
 
   /** Whether a push has waited for too long, as behind a slow handler. A client repeats no push while its channel lives. */

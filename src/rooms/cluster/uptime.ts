@@ -7,7 +7,11 @@ interface StoreHealth {
   readonly sinceOutageMs: number;
 }
 
-/** For how long members have been able to connect, as far as this node knows. In doubt it is too short, which only delays a leave. */
+/**
+ * For how long members have been able to connect, as far as this node knows. In doubt it is too short, which only delays a leave.
+ *
+ * `PauseDetector` cannot serve: a pause is over when it is noticed, but an outage lasts until a node takes clients again.
+ */
 export class Uptime {
   readonly #clock: RoomContext["clock"];
   readonly #restMs: () => number;

@@ -1,4 +1,5 @@
 import type { Cancel, Clock } from "../../shared/clock.js";
+import { type ClockReading, jumpMsBetween, readClocks } from "../../shared/clock-jump.js";
 import type { Logger } from "../../shared/logger.js";
 import type { RoomStore } from "../store.js";
 
@@ -22,7 +23,7 @@ export class StoreClock implements Clock {
   /** The sum of all changes of the offset. */
   #correctedMs = 0;
   /** When the last answered request began. */
-  #askedAt: { readonly monotonicMs: number; readonly wallMs: number } | undefined = undefined;
+  #askedAt: ClockReading | undefined = undefined;
   #asking: Promise<void> | undefined = undefined;
   #differs = false;
 
@@ -54,9 +55,9 @@ export class StoreClock implements Clock {
     if (this.#ask === undefined) return false;
     if (this.#askedAt === undefined) return true;
 
-    const ageMs = this.monotonic() - this.#askedAt.monotonicMs;
-    const wallAgeMs = this.#own.now() - this.#askedAt.wallMs;
-    return ageMs >= ageMsMax || Math.abs(wallAgeMs - ageMs) > JUMP_MS;
+    const now = readClocks(this.#own);
+    const ageMs = now.monotonicMs - this.#askedAt.monotonicMs;
+    return ageMs >= ageMsMax || jumpMsBetween(this.#askedAt, now) > JUMP_MS;
   }
 
   /** Rejects if the store fails. */
@@ -76,7 +77,7 @@ export class StoreClock implements Clock {
   async #askStore(): Promise<void> {
     if (this.#ask === undefined) return;
 
-    const askedAt = { monotonicMs: this.monotonic(), wallMs: this.#own.now() };
+    const askedAt = readClocks(this.#own);
     const storeMs = await this.#ask();
     if (!Number.isFinite(storeMs))
       throw new TypeError("now() of the store must resolve with a number of milliseconds");

@@ -4,6 +4,7 @@ import { phx } from "../../channels/protocol/message.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
+import { PauseDetector } from "../../shared/pause-detector.js";
 import type { Random } from "../../shared/random.js";
 import {
   type Addressed,
@@ -138,12 +139,10 @@ export class PollRouter implements Subscriber {
 
   #sweepRegularly(): Cancel {
     const { clock } = this.#node;
-    let sweptAtMs = clock.monotonic();
+    const pauses = new PauseDetector(clock.monotonic());
 
     return clock.every(SWEEP_MS, () => {
-      const nowMs = clock.monotonic();
-      const wasPaused = nowMs - sweptAtMs >= 2 * SWEEP_MS;
-      sweptAtMs = nowMs;
+      const wasPaused = pauses.tick(clock.monotonic(), 2 * SWEEP_MS) > 0;
 
       // After a pause of the event loop, recent polls are not handled yet.
       if (wasPaused) return;

@@ -1,4 +1,5 @@
 import type { Clock } from "../../../shared/clock.js";
+import { type ClockReading, jumpMsBetween, readClocks } from "../../../shared/clock-jump.js";
 import { Batcher } from "../../shared/batcher.js";
 import { meaningOf } from "../connection/nats-errors.js";
 
@@ -8,9 +9,7 @@ const TOLERANCE_MS = 5_000;
 /** A clock that has not jumped is compared again after this time. */
 const COMPARE_MS = 600_000;
 
-interface Comparison {
-  readonly wallMs: number;
-  readonly monotonicMs: number;
+interface Comparison extends ClockReading {
   /** What must be added to the wall clock. */
   readonly correctionMs: number;
 }
@@ -42,9 +41,9 @@ export class CheckedTime {
   #needsComparison(): boolean {
     if (this.#last === undefined) return true;
 
-    const elapsedMs = this.#clock.monotonic() - this.#last.monotonicMs;
-    const jumpMs = this.#clock.now() - this.#last.wallMs - elapsedMs;
-    return elapsedMs > COMPARE_MS || Math.abs(jumpMs) > TOLERANCE_MS;
+    const now = readClocks(this.#clock);
+    const ageMs = now.monotonicMs - this.#last.monotonicMs;
+    return ageMs > COMPARE_MS || jumpMsBetween(this.#last, now) > TOLERANCE_MS;
   }
 
   async #compare(): Promise<void> {
@@ -55,11 +54,10 @@ export class CheckedTime {
       return undefined;
     });
 
-    const monotonicMs = this.#clock.monotonic();
+    const { wallMs, monotonicMs } = readClocks(this.#clock);
     const wasSuspended = monotonicMs - askedAtMs > TOLERANCE_MS;
     if (serverMs === undefined || wasSuspended) return;
 
-    const wallMs = this.#clock.now();
     const isRight = Math.abs(serverMs - wallMs) <= TOLERANCE_MS;
     this.#last = { wallMs, monotonicMs, correctionMs: isRight ? 0 : serverMs - wallMs };
   }
