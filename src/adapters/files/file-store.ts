@@ -14,6 +14,7 @@ import type {
 } from "../../rooms/store.js";
 import type { Cancel } from "../../shared/clock.js";
 import { SimurghError, stackOf } from "../../shared/errors.js";
+import { SingleFlight } from "../../shared/single-flight.js";
 import { KeyPages } from "../shared/key-pages.js";
 import { removeFile, syncFolder, unless, unlessMissing, writeSynced } from "./disk.js";
 import { DueIndex } from "./due-index.js";
@@ -128,7 +129,7 @@ class FileRooms implements RoomStore {
   readonly #due: DueIndex;
   readonly #pages: KeyPages;
   readonly #cancelTidying: Cancel;
-  #tidying: Promise<void> | undefined = undefined;
+  readonly #tidying = new SingleFlight();
 
   constructor(root: string, { identity, isNew }: FolderFacts, host: RoomStoreHost) {
     this.identity = identity;
@@ -150,7 +151,7 @@ class FileRooms implements RoomStore {
     );
 
     this.#cancelTidying = host.clock.every(Math.ceil(host.logMs / 5), () => {
-      this.#tidying ??= this.#tidy();
+      void this.#tidying.run(() => this.#tidy());
     });
   }
 
@@ -305,7 +306,7 @@ class FileRooms implements RoomStore {
   async close(): Promise<void> {
     this.#pages.close();
     this.#cancelTidying();
-    await this.#tidying;
+    await this.#tidying.current;
   }
 
   /** Call it when nothing was found. If the disk is not mounted, the store is away, and not empty. */
@@ -332,8 +333,6 @@ class FileRooms implements RoomStore {
       for (const key of await this.#logs.removeExpired()) await this.#folderOf(key).tidy();
     } catch (cause) {
       logger.warn("old files of the store not removed", { folder: this.#root, error: stackOf(cause) });
-    } finally {
-      this.#tidying = undefined;
     }
   }
 }

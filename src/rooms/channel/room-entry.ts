@@ -6,6 +6,7 @@ import { Refusal } from "../../channels/delivery/refusal.js";
 import { REJOIN_PARAM, type RoomRejoin, roomEvents } from "../../channels/protocol/room.js";
 import type { Cancel } from "../../shared/clock.js";
 import { OK, Reply } from "../../shared/result.js";
+import { SingleFlight } from "../../shared/single-flight.js";
 import { failures } from "../failures.js";
 import { isAlive } from "../lives.js";
 import { IDENTITY_BYTES_MAX, identityOf, memberIdOf } from "../members/identity.js";
@@ -50,7 +51,8 @@ export class RoomEntry {
   #unfollow: Cancel | undefined = undefined;
   #member: string | undefined = undefined;
   #releaseMember: Cancel | undefined = undefined;
-  #admitting: Promise<Reply | undefined> | undefined = undefined;
+  /** Undefined until the first call in `join`, which most channels never make. */
+  #admitting: SingleFlight<Reply | undefined> | undefined = undefined;
 
   constructor(rooms: NodeRooms) {
     this.#rooms = rooms;
@@ -86,10 +88,8 @@ export class RoomEntry {
     const upkeep = this.#rooms.open(channel.topic);
     if (upkeep instanceof Reply) return Promise.resolve(upkeep);
 
-    this.#admitting ??= this.#admit(channel, upkeep).finally(() => {
-      this.#admitting = undefined;
-    });
-    return this.#admitting;
+    this.#admitting ??= new SingleFlight();
+    return this.#admitting.run(() => this.#admit(channel, upkeep));
   }
 
   /** Makes sure that the room exists, and that `clients` has a state that is as new as any that the client can have seen. */

@@ -1,6 +1,7 @@
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { type ClockReading, jumpMsBetween, readClocks } from "../../shared/clock-jump.js";
 import type { Logger } from "../../shared/logger.js";
+import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomStore } from "../store.js";
 
 /** If the two clocks of this node differ by more, one has jumped, or has stood still while the machine was suspended. */
@@ -24,7 +25,7 @@ export class StoreClock implements Clock {
   #correctedMs = 0;
   /** When the last answered request began. */
   #askedAt: ClockReading | undefined = undefined;
-  #asking: Promise<void> | undefined = undefined;
+  readonly #asking = new SingleFlight();
   #differs = false;
 
   constructor(own: Clock, logger: Logger) {
@@ -68,10 +69,7 @@ export class StoreClock implements Clock {
   }
 
   #askOnce(): Promise<void> {
-    this.#asking ??= this.#askStore().finally(() => {
-      this.#asking = undefined;
-    });
-    return this.#asking;
+    return this.#asking.run(() => this.#askStore());
   }
 
   async #askStore(): Promise<void> {

@@ -21,6 +21,7 @@ interface Comparison extends ClockReading {
 export class CheckedTime {
   readonly #clock: Clock;
   readonly #server: { now(): Promise<number> };
+  /** Not a `SingleFlight`: a comparison can end without a result, and callers that arrived during it then need their own. */
   readonly #comparisons = new Batcher(async (callers: readonly null[]) => {
     if (this.#needsComparison()) await this.#compare();
     return callers;

@@ -29,7 +29,7 @@ export class ServerCheck {
   #readOnlySinceMs: number | undefined = undefined;
   #nextWriteCheckAtMs: number;
   readonly #checks = new TokenBucket(CHECKS.perS, CHECKS.burst);
-  /** It has not begun yet, so all who ask now can share it. */
+  /** It has not begun yet, so all who ask now can share it. `SingleFlight` would also share a check that began too early. */
   #nextCheck: Promise<void> | undefined = undefined;
 
   constructor(withNewSession: WithNewSession, clock: Clock) {

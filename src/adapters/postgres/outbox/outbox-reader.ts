@@ -1,4 +1,5 @@
 import type { OutboxHost, OutboxStats } from "../../../endpoint/outbox-relay.js";
+import { SingleFlight } from "../../../shared/single-flight.js";
 import { faultOf, rowSecurityFix } from "../connection/postgres-errors.js";
 import { Cursor } from "./cursor.js";
 import type { OutboxTables } from "./outbox-tables.js";
@@ -111,17 +112,14 @@ export class OutboxReader {
 
   /** Waits for `work`, and tells PostgreSQL meanwhile that this node is not suspended. */
   async #keepingAlive<T>(work: Promise<T>): Promise<T> {
-    let unanswered: Promise<void> | undefined;
-    const onAnswer = (): void => {
-      unanswered = undefined;
-    };
+    const keepAlive = new SingleFlight();
     const stop = this.#host.clock.every(keepAliveMs, () => {
       // If it fails, the next statement of the transaction does, too.
-      unanswered ??= this.#tables.keepAlive().then(onAnswer, onAnswer);
+      void keepAlive.run(() => this.#tables.keepAlive().catch(() => {}));
     });
 
     const result = await work.finally(stop);
-    await unanswered;
+    await keepAlive.current;
     return result;
   }
 }

@@ -47,6 +47,7 @@ export class HaproxyBalancer implements Balancer {
   #servers: Servers = new Array(serversMax).fill(undefined);
   /** The servers as HAProxy uses them. */
   #used: (BalancerServer | undefined)[] = [];
+  /** Cleared in the same step as the last check for changes. `SingleFlight` clears later, and would miss a change in between. */
   #updating: Promise<void> | undefined;
   /** HAProxy can log the same error for each connection. */
   readonly #throttled: ThrottledLogger;
