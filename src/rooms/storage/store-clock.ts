@@ -13,6 +13,9 @@ const WARN_FROM_MS = 2_000;
 /**
  * The time of rooms. If the store tells its time, this clock counts on from the last answer, without the node's wall clock. Otherwise
  * it is the clock that it was given.
+ *
+ * `CheckedTime` of the NATS store cannot serve: it follows the wall clock, so it can be seconds off and can jump, and timers would
+ * fire early.
  */
 export class StoreClock implements Clock {
   readonly #own: Clock;
