@@ -35,7 +35,11 @@ export interface StatusContext {
 /** Up to this number of nodes, each one publishes in every period. More nodes take turns, so that the load of a node is limited. */
 const nodesPerPeriod = 16;
 
-/** Publishes the status of this node once per period, and keeps the latest status of each other node. */
+/**
+ * Publishes the status of this node once per period, and keeps the latest status of each other node.
+ *
+ * `Peers` cannot serve as this table: it has only the nodes with rooms in the same store, and a node without rooms has no `Peers`.
+ */
 export class NodeStatuses implements Subscriber {
   readonly #context: StatusContext;
   readonly #others = new Map<string, NodeStatus>();

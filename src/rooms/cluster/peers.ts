@@ -96,7 +96,12 @@ export interface Need {
   readonly jobs?: readonly Job[] | undefined;
 }
 
-/** The other nodes that serve rooms from the same store, and the code that they have. */
+/**
+ * The other nodes that serve rooms from the same store, and the code that they have.
+ *
+ * `NodeStatuses` cannot serve as this table: it forgets a node whose statuses are overdue, but a linked node with older code must prevent
+ * a migration however long it is silent.
+ */
 export class Peers {
   readonly marks: ClusterMarks | undefined;
   readonly #pubsub: PubSub;

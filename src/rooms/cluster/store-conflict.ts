@@ -16,6 +16,9 @@ interface StoreUser {
 /**
  * If linked nodes served rooms from different stores, the same room would exist twice. So only the nodes with the store that has been in
  * use for longest serve rooms. The others stand back, and are not ready.
+ *
+ * The table of `Peers` cannot serve: it leaves out the nodes of other stores, and drops a node with its link. A short break of the link
+ * would then let both stores serve rooms.
  */
 export class StoreConflict {
   readonly #store: string;
