@@ -1,6 +1,6 @@
-import type { Random } from "../shared/random.js";
+import { type Random, randomText } from "../shared/random.js";
 
 /** A new epoch for the positions of a history. */
 export function createEpoch(random: Random): string {
-  return `e${Buffer.from(random.bytes(8)).toString("hex")}`;
+  return `e${randomText(random, 8, "hex")}`;
 }

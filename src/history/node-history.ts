@@ -3,6 +3,7 @@ import { Broadcast, type Payload } from "../channels/delivery/broadcast.js";
 import { traced, traces } from "../metrics/tracing.js";
 import { SimurghError } from "../shared/errors.js";
 import { Fifo } from "../shared/fifo.js";
+import { randomText } from "../shared/random.js";
 import { hasEarlierSender, storedEarlierId } from "./earlier-releases.js";
 import { eraseTopic } from "./erase-topic.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
@@ -80,13 +81,13 @@ export class NodeHistory {
   readonly #deliveries = new Fifo<() => void>();
   /** Number of channels and other subscribers by topic. */
   readonly #users = new Map<string, number>();
-  /** Begins the ids of `createId`. It differs for each start of each node. */
+  /** Begins the ids of `createId`. It differs for each start of each node. The `Ids` of rooms have another stored format. */
   readonly #idPrefix: string;
   #lastId = 0;
 
   constructor(context: HistoryContext) {
     this.#context = context;
-    this.#idPrefix = Buffer.from(context.random.bytes(9)).toString("base64url");
+    this.#idPrefix = randomText(context.random, 9, "base64url");
     this.#listener = {
       keeps: context.keptEventsHash,
       keepsTopic: (topic) => this.has(topic),

@@ -3,7 +3,7 @@ import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
-import type { Random } from "../shared/random.js";
+import { type Random, randomText } from "../shared/random.js";
 import { LeaveDelay } from "./leave-delay.js";
 import type { Entry } from "./state/entry.js";
 import { type Changes, type Message, noProgress, parseMessage } from "./state/message.js";
@@ -99,7 +99,7 @@ export class Tracker implements Subscriber {
     this.topics =
       options.leaveDelayMs > 0 ? new TopicIndex((entry) => this.#leaveDelay.add(entry)) : new TopicIndex();
 
-    const salt = Buffer.from(random.bytes(6)).toString("base64url");
+    const salt = randomText(random, 6, "base64url");
     this.#self = replicaId(pubsub.nodeName, clock.now(), salt);
     this.own = new OwnPresences(this.topics, salt, options.removalsMax);
   }

@@ -2,7 +2,7 @@ import type { ClusterClock } from "../cluster/cluster-clock.js";
 import type { RoomOptions } from "../options/room-options.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
-import type { Random } from "../shared/random.js";
+import { type Random, randomText } from "../shared/random.js";
 import type { RoomMemory } from "./limits/memory.js";
 import type { TaskBudget } from "./limits/task-budget.js";
 import type { StoreClock } from "./storage/store-clock.js";
@@ -46,14 +46,14 @@ export interface RoomContext {
   crashes: unknown[] | undefined;
 }
 
-/** Makes ids that no other process makes. */
+/** Makes ids that no other process makes. `NodeHistory.createId` cannot serve: a node need not have history, and its format differs. */
 export class Ids {
   /** Identifies this process. A node that restarts keeps its name, but not its tasks. */
   readonly process: string;
   #count = 0;
 
   constructor(random: Random) {
-    this.process = Buffer.from(random.bytes(8)).toString("hex");
+    this.process = randomText(random, 8, "hex");
   }
 
   next(): string {

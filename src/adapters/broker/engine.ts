@@ -171,6 +171,7 @@ export class BrokerEngine implements PubSubAdapter {
     const links = new NodeLinks(
       {
         ...host,
+        incarnation: membership.incarnation,
         settings: this.#settings,
         separator: this.#driver.separator,
         bytesMax: () => this.#bytesMax(run),

@@ -1,5 +1,6 @@
 import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
 import { readRecord } from "../../shared/json.js";
+import { randomText } from "../../shared/random.js";
 import type { BrokerTiming } from "../shared/broker-options.js";
 import type { NodeLinks } from "./node-links.js";
 
@@ -27,9 +28,10 @@ interface Member {
 
 /** The nodes of the cluster, as they announce themselves. Brokers do not list their clients. */
 export class Membership {
+  /** Identifies this start of the engine. */
+  readonly incarnation: string;
   readonly #host: PubSubHost;
   readonly #timing: BrokerTiming;
-  readonly #incarnation: string;
   readonly #publish: (data: Uint8Array) => void;
   /** By name. Includes another node with the name of this one. */
   readonly #members = new Map<string, Member>();
@@ -45,7 +47,7 @@ export class Membership {
   constructor(host: PubSubHost, timing: BrokerTiming, publish: (data: Uint8Array) => void) {
     this.#host = host;
     this.#timing = timing;
-    this.#incarnation = Buffer.from(host.random.bytes(8)).toString("hex");
+    this.incarnation = randomText(host.random, 8, "hex");
     this.#publish = publish;
   }
 
@@ -86,7 +88,7 @@ export class Membership {
     const announcement = {
       kind,
       node: this.#host.nodeName,
-      incarnation: this.#incarnation,
+      incarnation: this.incarnation,
       version: wireVersion,
       history: this.links !== undefined,
       ...(idlePeriodMs > 0 && { idlePeriodMs, isNew: this.#listenedPeriods === 0 }),
@@ -123,7 +125,7 @@ export class Membership {
       this.#host.logger.warn("invalid announcement of a node ignored", { bytes: data.length });
       return;
     }
-    if (incarnation === this.#incarnation) return;
+    if (incarnation === this.incarnation) return;
 
     if (kind === "leave") {
       this.#onLeave(node, incarnation);

@@ -56,6 +56,8 @@ interface Peer {
 }
 
 export interface NodeLinksHost extends Pick<PubSubHost, "nodeName" | "clock" | "random"> {
+  /** Identifies this start of the engine. In hex. */
+  readonly incarnation: string;
   readonly settings: BrokerSettings;
   /** Separates the parts of a name at the broker. */
   readonly separator: string;
@@ -94,7 +96,7 @@ export class NodeLinks implements HistoryLinks {
   readonly #host: NodeLinksHost;
   /** Begins the names of all messages between nodes. */
   readonly #prefix: string;
-  /** Identifies this start of the node. */
+  /** The incarnation, shortened because each message has it. */
   readonly #run: string;
   readonly #peers = new Map<string, Peer>();
   #links = 0;
@@ -108,7 +110,7 @@ export class NodeLinks implements HistoryLinks {
     this.copy = host.copy;
     this.#prefix = `${clusterPrefix(host.settings, host.separator)}${host.separator}l${host.separator}`;
     this.names = [this.#prefix + escapeName(host.nodeName), this.#prefix + allNodes];
-    this.#run = Buffer.from(host.random.bytes(6)).toString("hex");
+    this.#run = host.incarnation.slice(0, 12);
     this.frameBytesMax = host.settings.limits.messageBytesMax;
     this.store = new MemoryHistory(host, listener, limits, this);
   }

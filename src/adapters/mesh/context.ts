@@ -1,6 +1,6 @@
 import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
 import type { MemoryHistory } from "../../history/replicated/memory-history.js";
-import type { Random } from "../../shared/random.js";
+import { randomText } from "../../shared/random.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { Counters } from "./counters.js";
 import { InterestSync, RemoteInterest } from "./interest-sync.js";
@@ -9,11 +9,6 @@ import { Turn } from "./outbox.js";
 
 /** State that the parts of a running mesh node share. */
 export type MeshContext = ReturnType<typeof createContext>;
-
-/** Text that no other node has. */
-export function randomText(random: Random): string {
-  return Buffer.from(random.bytes(16)).toString("hex");
-}
 
 export function createContext(
   settings: MeshSettings,
@@ -27,7 +22,7 @@ export function createContext(
     ...host,
     settings,
     /** Identifies this start of the node. */
-    incarnation: randomText(random),
+    incarnation: randomText(random, 16, "hex"),
     log: new ThrottledLogger(logger, clock, machineRate),
     counters,
     turn,

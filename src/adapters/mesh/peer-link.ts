@@ -2,7 +2,8 @@ import type { Link, LinkHandler } from "../../cluster/network.js";
 import { parseNodeAddress } from "../../cluster/node-address.js";
 import type { Cancel } from "../../shared/clock.js";
 import { PauseDetector } from "../../shared/pause-detector.js";
-import { type MeshContext, randomText } from "./context.js";
+import { randomText } from "../../shared/random.js";
+import type { MeshContext } from "./context.js";
 import type { Target } from "./dialer.js";
 import { FrameReader } from "./frame-reader.js";
 import { decodeRefusal, Handshake, type Hello, type Refusal } from "./handshake.js";
@@ -98,7 +99,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
       role: target === undefined ? "acceptor" : "dialer",
       self: {
         version: wireVersion,
-        nonce: randomText(random),
+        nonce: randomText(random, 16, "hex"),
         incarnation,
         frameBytesMax: settings.limits.frameBytesMax,
         name: nodeName,

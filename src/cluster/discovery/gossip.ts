@@ -5,6 +5,7 @@ import { isIPv4 } from "node:net";
 import { readOptions } from "../../options/read-options.js";
 import type { Cancel } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
+import { randomText } from "../../shared/random.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import { formatHostPort } from "../node-address.js";
 import { invalidDiscovery, portNumber } from "./check.js";
@@ -150,7 +151,7 @@ async function run(
 ): Promise<() => Promise<void>> {
   const isWildcard = /^(0\.0\.0\.0|::)$/.test(host.address.host);
   const listensAt = isWildcard ? "" : host.address.host;
-  const incarnation = Buffer.from(random.bytes(16)).toString("hex");
+  const incarnation = randomText(random, 16, "hex");
   const self = { incarnation, name: host.nodeName, host: listensAt, port: host.address.port };
   const log = new ThrottledLogger(host.logger, clock, machineRate);
 

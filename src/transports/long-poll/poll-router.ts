@@ -5,7 +5,7 @@ import type { Cancel, Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { PauseDetector } from "../../shared/pause-detector.js";
-import type { Random } from "../../shared/random.js";
+import { type Random, randomText } from "../../shared/random.js";
 import {
   type Addressed,
   decodePosted,
@@ -85,7 +85,7 @@ export class PollRouter implements Subscriber {
   }
 
   createId(): string {
-    return Buffer.from(this.#node.random.bytes(18)).toString("base64url");
+    return randomText(this.#node.random, 18, "base64url");
   }
 
   /** Passes on a poll. Never rejects. */

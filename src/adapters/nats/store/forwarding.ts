@@ -1,5 +1,6 @@
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import type { Cancel } from "../../../shared/clock.js";
+import { randomText } from "../../../shared/random.js";
 import { type Batch, fitting, listOf, type MessageList, messagesOf, type NewMessage } from "./batch.js";
 import { ExpiringMap } from "./expiring-map.js";
 import { joinHeadAndBody, splitHeadAndBody } from "./head-and-body.js";
@@ -47,7 +48,7 @@ const inboxOf = (node: string) => `writer.${node}`;
  * This only saves work: JetStream still decides which batch counts, and a node that gets no reply writes its messages itself.
  */
 export class Forwarding {
-  /** Names this node in its batches. */
+  /** Names this node in its batches. The engine's incarnation cannot serve, because the store works with any engine. */
   readonly node: string;
 
   readonly #host: StoreHistoryHost;
@@ -62,7 +63,7 @@ export class Forwarding {
 
   /** `write` handles the requests of other nodes. */
   constructor(host: StoreHistoryHost, write: (subject: string, request: WriteRequest) => Promise<Written>) {
-    this.node = Buffer.from(host.random.bytes(9)).toString("base64url");
+    this.node = randomText(host.random, 9, "base64url");
     this.#host = host;
     this.#write = write;
     this.#routes = new ExpiringMap(host.clock, BUSY_MS);
