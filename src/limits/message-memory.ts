@@ -24,7 +24,12 @@ interface Hold {
   readonly account: Account;
 }
 
-/** The memory of the parsed joins and pushes of a node that wait, or whose handlers do. Rooms count their actions themselves. */
+/**
+ * The memory of the parsed joins and pushes of a node that wait, or whose handlers do.
+ *
+ * Rooms count their actions in `WaitingPushes`, which cannot serve here: it measures every push, forgets a push when its turn comes, and
+ * has no account for each connection.
+ */
 export class MessageMemory {
   readonly #bytesMax: number;
   #bytes = 0;

@@ -2,7 +2,12 @@ import type { Message } from "../../channels/protocol/message.js";
 import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../../limits/message-memory.js";
 import type { RoomMemory } from "../limits/memory.js";
 
-/** The pushes of one channel that wait for their turn, as while earlier actions wait for the store. */
+/**
+ * The pushes of one channel that wait for their turn, as while earlier actions wait for the store.
+ *
+ * `MessageMemory` cannot serve: it skips most small messages, but each push here needs its time of arrival, and counts against
+ * `rooms.memoryBytesMax`.
+ */
 export class WaitingPushes {
   readonly #memory: RoomMemory;
   readonly #pushes = new Map<Message, { readonly bytes: number; readonly arrivedAtMs: number }>();
