@@ -1,7 +1,7 @@
 /** Work of rooms that is due and has not begun, for the metrics. */
 
+import { decodeRecord, nameOfFirstDue } from "./codec.js";
 import { endedTopicOf } from "./jobs/last-task-names.js";
-import { parseRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
 import { isOwnName } from "./storage/own-records.js";
@@ -99,14 +99,14 @@ export class Backlog {
 
     // A record that cannot be parsed counts, and fails only this round.
     this.#orphans.set(key, true);
-    const jobs = record === undefined ? [] : parseRecord(record).jobs;
-    const job = jobs.find(({ dueAtMs }) => dueAtMs <= context.clock.now());
-    this.#orphans.set(key, job !== undefined);
-    if (job === undefined) return;
+    const isDue = (dueAtMs: number): boolean => dueAtMs <= context.clock.now();
+    const name = record === undefined ? undefined : nameOfFirstDue(decodeRecord(JSON.parse(record)), isDue);
+    this.#orphans.set(key, name !== undefined);
+    if (name === undefined) return;
 
     context.logger.warn("timer or task without code", {
       topic: endedTopicOf(room) ?? room,
-      name: job.name,
+      name,
       fix: "add its channel again, or run simurgh rooms erase",
     });
   }

@@ -8,10 +8,10 @@ import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
 import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
-import { handOverLastTasks } from "./jobs/last-tasks.js";
+import { handOverFinalTasks } from "./jobs/final-tasks.js";
 import { isLastRecord } from "./lives.js";
 import { isRefusable, type Operation } from "./operations.js";
-import { hasLastTasks, type RoomRecord, type StoredReply } from "./record.js";
+import { hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
 import type { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state/state.js";
@@ -119,7 +119,7 @@ export class Committer {
     const { context, format } = this.#host;
     const { clock } = context;
 
-    if (base !== undefined && hasLastTasks(base)) await handOverLastTasks(topic, base, this.#host);
+    if (base !== undefined && hasFinalTasks(base)) await handOverFinalTasks(topic, base, this.#host);
 
     if (isNewerThanCode(base, definition) || policy.leavesRoomToOlderCode(base, this.queue)) {
       // Their callers retry them on another node.
@@ -276,9 +276,9 @@ export class Committer {
     peers.sawCommit(pubsub.nodeName);
     counters.commits_total++;
     counters.late_timers_total += proposal.lateTimers;
-    counters.given_up_total += proposal.givenUp;
+    counters.given_up_total += proposal.failedJobs;
     memory.logged(entry.length);
-    this.#hasDueWork ||= hasLastTasks(record);
+    this.#hasDueWork ||= hasFinalTasks(record);
 
     await pacer.run(() => {
       if (replica.isClosed) return;

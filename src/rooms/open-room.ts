@@ -308,7 +308,7 @@ export class OpenRoom {
       freeTasks: this.freeTasks,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
       inherits: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
-      chooseHeir: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),
+      chooseSuccessor: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),
       hasOlderCode: (process) => peers.hasOlderCode(process, this.#pattern),
       holdsLease: (id) => tasks.holds(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,

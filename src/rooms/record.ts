@@ -1,6 +1,6 @@
 import type { Json } from "../shared/json.js";
+import type { StoredJob } from "./codec.js";
 import type { Change } from "./state/changes.js";
-import { deepFreeze } from "./state/plain-json.js";
 
 /** The version of what stores hold. Every later release must open records and commits of this format. */
 export const ROOM_FORMAT = 1;
@@ -14,20 +14,26 @@ export const REPEAT_WINDOW_MS = 120_000;
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
 export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
 
-/** The due time of a connected member's leave. */
-export const NEVER_MS = 100_000_000_000_000;
-
-/** All that a room is after one commit. It is immutable. Without `derivation`, this is what the store holds in format 1. */
+/** All that a room is after one commit. It is immutable. `codec.ts` converts it to what the store holds. */
 export interface RoomRecord extends RoomHead {
   readonly state: Json;
   /** Set if the store holds the record in format 2. */
   readonly derivation?: Derivation;
 }
 
-/** Field by field, because V8 is several times slower to copy all fields but some. */
 export function headOf(record: RoomHead): RoomHead {
-  const { format, version, tag, status, epoch, storeEpoch, revision, stateVersion } = record;
-  const { jobs, outbox, committedAtMs, expiresAtMs, lastMembers } = record;
+  return headWith(record, record, record.lastMembers);
+}
+
+/** Field by field, because V8 is several times slower to copy all fields but some. Stores and notices get the fields in this order. */
+export function headWith(
+  fields: Omit<RoomHead, keyof JobsAndMembers | "lastMembers">,
+  { jobs, failedJobs, members, finalTasks, storedOrder }: JobsAndMembers,
+  lastMembers: LastMembers | undefined,
+): RoomHead {
+  const { format, version, tag, status, epoch, storeEpoch, revision, stateVersion } = fields;
+  const { outbox, committedAtMs, expiresAtMs } = fields;
+
   return {
     format,
     version,
@@ -38,6 +44,10 @@ export function headOf(record: RoomHead): RoomHead {
     revision,
     stateVersion,
     jobs,
+    failedJobs,
+    members,
+    finalTasks,
+    storedOrder,
     outbox,
     committedAtMs,
     expiresAtMs,
@@ -46,7 +56,7 @@ export function headOf(record: RoomHead): RoomHead {
 }
 
 /** A record without its state. */
-export interface RoomHead {
+export interface RoomHead extends JobsAndMembers {
   readonly format: typeof ROOM_FORMAT;
   /** Counts the commits. */
   readonly version: number;
@@ -62,15 +72,20 @@ export interface RoomHead {
   readonly revision: number;
   /** The version that the application has given to the shape of its state. */
   readonly stateVersion: number;
-  readonly jobs: readonly Job[];
   /** Broadcasts that the history has not confirmed yet. Whoever writes the room next sends them again. */
   readonly outbox: readonly HistoryBroadcast[];
   /** The time of the commit. */
   readonly committedAtMs: number;
   /** When an open room ends for being idle, or an ended room is removed. Null: never. */
   readonly expiresAtMs: number | null;
-  /** Only after `room.end()`, for the views of the last state. `left`: the members that have left in the same commit. */
-  readonly lastMembers?: { readonly stayed: readonly Job[]; readonly left: readonly Job[] } | undefined;
+  /** Only after `room.end()`, for the views of the last state. */
+  readonly lastMembers?: LastMembers | undefined;
+}
+
+export interface LastMembers {
+  readonly stayed: readonly RoomMember[];
+  /** Those that have left in the commit that ended the room. */
+  readonly left: readonly RoomMember[];
 }
 
 /** Each room has two keys for snapshots. */
@@ -84,7 +99,7 @@ export interface SnapshotName {
   readonly version: number;
 }
 
-/** What the store holds for a room in format 2. */
+/** A record in format 2, before its state is derived. */
 export interface ChangesRecord extends Omit<RoomHead, "format"> {
   readonly format: typeof CHANGES_FORMAT;
   readonly snapshot: SnapshotName;
@@ -100,7 +115,43 @@ export interface Derivation {
   readonly length: number;
 }
 
-/** Work that a room has to do, such as a timer or a task. Its name and key identify it. */
+export interface JobsAndMembers {
+  /** The timers and tasks. */
+  readonly jobs: readonly Job[];
+  /** The oldest first. */
+  readonly failedJobs: readonly FailedJob[];
+  /** In the order of their entry. */
+  readonly members: readonly RoomMember[];
+  /** Of ended rooms. The next commit moves them into rooms of their own. */
+  readonly finalTasks: readonly FinalTasks[];
+  /**
+   * A commit stores the four lists one after the other, but an import or a node of 0.3.0 can mix them. This field then has the position of
+   * each entry, so that commands keep the order.
+   */
+  readonly storedOrder: ReadonlyMap<object, number> | undefined;
+}
+
+export const NO_JOBS_OR_MEMBERS: JobsAndMembers = {
+  jobs: [],
+  failedJobs: [],
+  members: [],
+  finalTasks: [],
+  storedOrder: undefined,
+};
+
+export function orderOf(entries: readonly object[]): JobsAndMembers["storedOrder"] {
+  return new Map(entries.map((entry, position) => [entry, position]));
+}
+
+/** For a stable sort. Entries without a position come first. */
+export function positionOf({ storedOrder }: JobsAndMembers, entry: object): number {
+  return storedOrder?.get(entry) ?? -1;
+}
+
+/**
+ * A timer or a task. Its name and key identify it. The record does not say which of the two a job is: the channel's definition does, and
+ * a node may know neither. A job is stored as it is, so the names of its fields must stay.
+ */
 export interface Job {
   readonly name: string;
   readonly key: string;
@@ -109,26 +160,49 @@ export interface Job {
   /** Attempts that have begun. */
   readonly attempts: number;
   /** Attempts that have thrown, or whose change was refused. Undefined: none. */
-  readonly failedAttempts?: number;
-  /** The latest attempts of a task, in a row, during which its node has died or frozen. Undefined: none. */
-  readonly lostAttempts?: number;
+  readonly failedAttempts?: number | undefined;
   /** Why the latest failed attempt has failed. Only operators read it. */
   readonly lastError?: string | undefined;
-  /** Set if the job was given up. See `given-up.ts`. */
-  readonly givenUpAtMs?: number;
-  /** The running attempt of a task. Only this attempt may commit. */
+
+  // Only tasks have the rest.
+
+  /** The running attempt. Only this attempt may commit. */
   readonly lease?: Lease;
-  /** The node that may take a task before it is due, because a stopping node has left it the task. */
+  /** The latest attempts, in a row, during which the node has died or frozen. Undefined: none. */
+  readonly lostAttempts?: number;
+  /** The successor: a stopping node has handed the task to this node, which may take it before it is due. */
   readonly heir?: string | undefined;
-  /** Set if the job is the leave of a member. See `members.ts`. */
-  readonly member?: StoredMember;
-  /** Set for a member that was connected when it was exported. Its waiting time begins when a node runs the job. */
-  readonly isImported?: boolean;
-  /** Set if the job is to hand over the last tasks of a room. Its key is the tag of the commit that has ended that room. */
-  readonly last?: LastTasks;
 }
 
-export interface StoredMember {
+interface Decoded {
+  /** Only for the codec, which writes back the fields of later releases. Undefined if this node has created the value. */
+  readonly stored?: StoredJob;
+}
+
+/** A timer or task that has used up its retries. */
+export interface FailedJob extends Decoded {
+  readonly name: string;
+  readonly key: string;
+  readonly attempts: number;
+  readonly lastError: string | undefined;
+  readonly failedAtMs: number;
+}
+
+export interface RoomMember extends Decoded {
+  readonly id: string;
+  readonly info: MemberInfo;
+  /** Undefined while the member is connected. */
+  readonly leaveAtMs: number | undefined;
+  /** How often the leave was put off, after an outage or a failure. */
+  readonly postponements: number;
+  /** Leaves that have thrown, or whose change was refused. Undefined: none. */
+  readonly failedLeaves?: number | undefined;
+  /** Set for a member that was connected when it was exported. Its waiting time begins when a node first sees that its leave is due. */
+  readonly isImported?: boolean | undefined;
+}
+
+/** What views can depend on. It is compared by identity, and stored as it is. */
+export interface MemberInfo {
   readonly user?: string;
   /** Those of the join with which the member has entered. */
   readonly assigns: object;
@@ -138,10 +212,16 @@ export interface StoredMember {
   readonly processes: readonly string[];
 }
 
-export interface LastTasks {
-  readonly tasks: readonly Job[];
+/** The tasks that outlive a room. See `final-tasks.ts`. */
+export interface FinalTasks extends Decoded {
+  /** The tag of the commit that has ended the room. */
+  readonly endTag: string;
+  /** When a node should move them into a room of their own. */
+  readonly dueAtMs: number;
+  /** What that room begins with: the tasks that the ending callback has started, and the failed ones. */
+  readonly tasks: JobsAndMembers;
   /** Undefined: the state of the record that has ended the room. */
-  readonly state?: Json | undefined;
+  readonly state: Json | undefined;
   readonly stateVersion: number;
 }
 
@@ -194,40 +274,18 @@ export type StoredReply = readonly [id: string, status: string, response?: Json,
 /** After this time, any node sends the outbox of a room whose writer has died. */
 const OUTBOX_RETRY_MS = 1_000;
 
-/** When a room needs a node, even if no client uses it. Undefined: never. */
-export function dueAtOf(record: Omit<RoomHead, "format">): number | undefined {
-  const times = record.jobs.filter((job) => job.givenUpAtMs === undefined).map((job) => job.dueAtMs);
-  if (record.outbox.length > 0) times.push(record.committedAtMs + OUTBOX_RETRY_MS);
-
-  // A room with members, or with work to do, does not expire.
-  if (times.length === 0) return record.expiresAtMs ?? undefined;
-
-  const firstMs = Math.min(...times);
-  return firstMs === NEVER_MS ? undefined : firstMs;
+/** Undefined if the outbox is empty. */
+export function outboxRetryAtMs({ outbox, committedAtMs }: Omit<RoomHead, "format">): number | undefined {
+  return outbox.length > 0 ? committedAtMs + OUTBOX_RETRY_MS : undefined;
 }
 
-export function hasLastTasks({ jobs }: RoomHead): boolean {
-  return jobs.some(({ last }) => last !== undefined);
+/** Failed jobs do not count. */
+export function hasJobsOrMembers({ jobs, members, finalTasks }: JobsAndMembers): boolean {
+  return jobs.length + members.length + finalTasks.length > 0;
 }
 
-/** Reads a record. Throws if a later release has written it in another format. */
-export function parseRecord(text: string): RoomRecord | ChangesRecord {
-  return toRecord(JSON.parse(text));
-}
-
-/** The same, for a text that is parsed already. */
-export function toRecord(parsed: RoomRecord | ChangesRecord): RoomRecord | ChangesRecord {
-  return deepFreeze(requireFormat(parsed, CHANGES_FORMAT));
-}
-
-/** Reads an entry of the log. Throws like `parseRecord`. */
-export function parseCommit(text: string): Commit {
-  return requireFormat(JSON.parse(text), ROOM_FORMAT);
-}
-
-function requireFormat<Stored extends { readonly format: number }>(stored: Stored, newest: number): Stored {
-  if (stored.format <= newest) return stored;
-  throw new Error(`the store has a room in format ${stored.format}: upgrade Simurgh on this node`);
+export function hasFinalTasks({ finalTasks }: JobsAndMembers): boolean {
+  return finalTasks.length > 0;
 }
 
 /** The commits that lead to a record. */

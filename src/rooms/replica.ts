@@ -2,10 +2,11 @@ import { Fifo } from "../shared/fifo.js";
 import type { Reply } from "../shared/result.js";
 import type { Advance } from "./clients/announcer.js";
 import type { BareNotice, Notice } from "./cluster/wire.js";
+import { decodeHead } from "./codec.js";
 import { failures } from "./failures.js";
 import { isLastRecord, isSameLife } from "./lives.js";
 import { heapBytesOfMembers } from "./members/members.js";
-import { headOf, type RoomRecord } from "./record.js";
+import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
 import { applyChanges } from "./state/changes.js";
 import { sizeAfter } from "./state/state-size.js";
@@ -134,7 +135,10 @@ export class Replica {
 
     const state = applyChanges(base?.state ?? null, changes);
     const derivation = base && snapshot && derive(base, snapshot, changes);
-    const record = Object.assign(headOf(head), derivation === undefined ? { state } : { state, derivation });
+    const record = Object.assign(
+      decodeHead(head),
+      derivation === undefined ? { state } : { state, derivation },
+    );
 
     this.#measure(record);
     return { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } };

@@ -5,8 +5,8 @@ import { compileRoutes, type TopicRoutes } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
 import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
+import { finalTasksDefinition } from "./jobs/final-tasks.js";
 import { endedTopicOf } from "./jobs/last-task-names.js";
-import { lastTasksDefinition } from "./jobs/last-tasks.js";
 
 /** Which topics are rooms. A topic is one room for all sockets, so they must agree on its code. */
 export class RoomRoutes {
@@ -18,7 +18,7 @@ export class RoomRoutes {
     readonly definition: RoomDefinition | undefined;
   }>[];
   /** By the pattern of the channel. */
-  readonly #ofLastTasks = new Map<string, RoomRoute>();
+  readonly #ofFinalTasks = new Map<string, RoomRoute>();
 
   constructor(sockets: readonly SessionHost["socket"][], logger: Logger) {
     const bySocket = sockets.map((socket) =>
@@ -35,9 +35,9 @@ export class RoomRoutes {
         other.pattern === route.pattern && other.definition !== route.definition;
       if (this.all.some(isRival)) throw twoDefinitions(route.pattern);
 
-      this.#ofLastTasks.set(route.pattern, {
+      this.#ofFinalTasks.set(route.pattern, {
         ...route,
-        definition: lastTasksDefinition(route.definition, logger),
+        definition: finalTasksDefinition(route.definition, logger),
       });
     }
   }
@@ -56,7 +56,7 @@ export class RoomRoutes {
     const endedTopic = endedTopicOf(room);
     const route = this.find(endedTopic ?? room);
 
-    return endedTopic === undefined || route === undefined ? route : this.#ofLastTasks.get(route.pattern);
+    return endedTopic === undefined || route === undefined ? route : this.#ofFinalTasks.get(route.pattern);
   }
 
   require(topic: string): RoomRoute {

@@ -2,13 +2,12 @@ import { Refusal } from "../channels/delivery/refusal.js";
 import type { RoomRoute } from "../channels/room-definition.js";
 import type { Cancel } from "../shared/clock.js";
 import type { Reply } from "../shared/result.js";
+import { dueAtOf } from "./codec.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { Alarm } from "./jobs/alarm.js";
 import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./jobs/due-work.js";
 import { Attendance } from "./members/attendance.js";
-import { isMemberJob } from "./members/members.js";
 import { OpenRoom } from "./open-room.js";
-import { dueAtOf } from "./record.js";
 import type { RoomHost } from "./room-host.js";
 
 /** A room that nothing has used for this time is closed on this node. */
@@ -54,7 +53,7 @@ export class Upkeep {
       this.checkedAtMs = clock.monotonic();
       this.attendance?.follow(record);
       if (record?.status !== "open") this.#keepForClients();
-      if (host.isStopping()) this.#tellHeirs();
+      if (host.isStopping()) this.#tellSuccessors();
       this.#setAlarm();
     });
     this.attendance = route.definition.members && new Attendance(this.room, host);
@@ -128,7 +127,7 @@ export class Upkeep {
     const expiresAtMs =
       record.expiresAtMs ?? (definition.idleMs === undefined ? Number.POSITIVE_INFINITY : 0);
     const leftMs = expiresAtMs - clock.now();
-    if (leftMs >= (definition.idleMs ?? 0) || record.jobs.some(isMemberJob)) return undefined;
+    if (leftMs >= (definition.idleMs ?? 0) || record.members.length > 0) return undefined;
 
     const using = this.use();
     // If this commit fails, the next ticks try again.
@@ -214,11 +213,11 @@ export class Upkeep {
   }
 
   /** The store lists an inherited task only when any node may take it. */
-  #tellHeirs(): void {
+  #tellSuccessors(): void {
     const { topic, record } = this.room;
-    const heirs = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
+    const successors = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
 
-    for (const heir of heirs) this.#host.inbox.askToStandBy(heir, topic);
+    for (const successor of successors) this.#host.inbox.askToStandBy(successor, topic);
   }
 
   /** Only for work that is due soon. A later tick sets the alarm for the rest. */

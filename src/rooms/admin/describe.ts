@@ -1,12 +1,11 @@
 /** What `list` and `show` say about a room. */
 
-import { isExpired, isGivenUp, nameOf } from "../jobs/given-up.js";
+import { isExpired, isFailed } from "../jobs/failed-jobs.js";
 import { endedTopicOf } from "../jobs/last-task-names.js";
-import { isMemberJob, type MemberJob, membersOf } from "../members/members.js";
-import type { Job, RoomHead } from "../record.js";
+import { type FailedJob, type Job, positionOf, type RoomHead, type RoomMember } from "../record.js";
 import { sizeOf } from "../state/state-size.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { lastTaskNames } from "./room-names.js";
+import { finalTaskNames } from "./room-names.js";
 import { type FoundRoom, readPage, readRooms } from "./room-pages.js";
 import type {
   JobDetails,
@@ -28,10 +27,10 @@ export async function listRooms(
 
 export async function showRoom(host: AdminHost, topic: string): Promise<RoomDetails | undefined> {
   const nowMs = await nowMsOf(host);
-  const jobs: Job[] = [];
+  const jobs: (Job | FailedJob)[] = [];
   let shown: FoundRoom | undefined;
 
-  for (const name of [topic, ...(await lastTaskNames(host.store, topic))]) {
+  for (const name of [topic, ...(await finalTaskNames(host.store, topic))]) {
     for (const found of await readRooms(host, name)) {
       shown ??= found;
       jobs.push(...timersAndTasksOf(found.record, nowMs));
@@ -42,9 +41,9 @@ export async function showRoom(host: AdminHost, topic: string): Promise<RoomDeta
   // A copy, because records are frozen, and a caller may change the state for `set`.
   return structuredClone({
     ...summaryOf(shown, nowMs),
-    givenUp: jobs.filter(isGivenUp).length,
+    givenUp: jobs.filter(isFailed).length,
     state: shown.record.state,
-    members: membersOf(shown.record).map(memberDetailsOf),
+    members: shown.record.members.map(memberDetailsOf),
     jobs: jobs.map(jobDetailsOf),
   });
 }
@@ -59,26 +58,28 @@ export function summaryOf({ name, record }: FoundRoom, nowMs: number): RoomSumma
     stateVersion: record.stateVersion,
     revision: record.revision,
     changedAtMs: record.committedAtMs,
-    givenUp: timersAndTasksOf(record, nowMs).filter(isGivenUp).length,
+    givenUp: timersAndTasksOf(record, nowMs).filter(isFailed).length,
   };
 }
 
-export function timersAndTasksOf({ jobs }: RoomHead, nowMs: number): Job[] {
-  return jobs.filter((job) => !isMemberJob(job) && job.last === undefined && !isExpired(job, nowMs));
+/** With the failed ones, in the order of the store. */
+export function timersAndTasksOf(record: RoomHead, nowMs: number): (Job | FailedJob)[] {
+  const failedJobs = record.failedJobs.filter((job) => !isExpired(job, nowMs));
+  return [...record.jobs, ...failedJobs].sort((a, b) => positionOf(record, a) - positionOf(record, b));
 }
 
-export function memberDetailsOf({ key: id, member, dueAtMs, isImported }: MemberJob): MemberDetails {
-  const isConnected = member.processes.length > 0 || isImported === true;
-  return { id, user: member.user, assigns: member.assigns, leavesAtMs: isConnected ? null : dueAtMs };
+export function memberDetailsOf({ id, info, leaveAtMs, isImported }: RoomMember): MemberDetails {
+  const leavesAtMs = isImported ? null : (leaveAtMs ?? null);
+  return { id, user: info.user, assigns: info.assigns, leavesAtMs };
 }
 
-export function jobDetailsOf(job: Job): JobDetails {
-  const { key, attempts, lastError = null } = job;
-  return { name: nameOf(job), key, ...progressOf(job), attempts, lastError };
+export function jobDetailsOf(job: Job | FailedJob): JobDetails {
+  const { name, key, attempts, lastError = null } = job;
+  return { name, key, ...progressOf(job), attempts, lastError };
 }
 
-function progressOf(job: Job): Pick<JobDetails, "status" | "atMs"> {
-  if (isGivenUp(job)) return { status: "given up", atMs: job.givenUpAtMs };
+function progressOf(job: Job | FailedJob): Pick<JobDetails, "status" | "atMs"> {
+  if (isFailed(job)) return { status: "given up", atMs: job.failedAtMs };
   if (job.lease !== undefined) return { status: "running", atMs: null };
   return { status: "waiting", atMs: job.dueAtMs };
 }

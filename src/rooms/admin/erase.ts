@@ -1,5 +1,5 @@
 import { pause } from "../../shared/pause.js";
-import { lastTasksName } from "../jobs/last-task-names.js";
+import { finalTasksName } from "../jobs/last-task-names.js";
 import { isLastRecord } from "../lives.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
 import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../storage/ended-rooms.js";
@@ -14,7 +14,7 @@ import {
   replaceAsOperator,
   type StoredRecord,
 } from "./operator-commit.js";
-import { findNames, lastTaskNames } from "./room-names.js";
+import { finalTaskNames, findNames } from "./room-names.js";
 
 /** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
 const STRAGGLERS_MS = 2_000;
@@ -39,8 +39,8 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   await eraseBesideRecord(host, topic, record?.version);
 
   // A node may be about to store these. An empty record in their place prevents that.
-  const coming = base?.jobs.flatMap(({ key, last }) => (last ? [lastTasksName(topic, key)] : [])) ?? [];
-  for (const name of new Set([...coming, ...(await lastTaskNames(store, topic))])) {
+  const coming = base?.finalTasks.map(({ endTag }) => finalTasksName(topic, endTag)) ?? [];
+  for (const name of new Set([...coming, ...(await finalTaskNames(store, topic))])) {
     const emptied = await replaceAsOperator(host, name, async (_, next) => emptyRecord(next, nowMs));
     await eraseBesideRecord(host, name, emptied.record?.version);
   }

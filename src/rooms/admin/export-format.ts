@@ -3,10 +3,16 @@
 import { plainMessageOf } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
 import { idOf } from "../commit/jobs.js";
-import { givenUpJob, nameOf } from "../jobs/given-up.js";
-import { endedTopicOf, endTagOf, lastTasksName } from "../jobs/last-task-names.js";
-import { connectedMember, isMemberJob, membersOf } from "../members/members.js";
-import { type Job, NEVER_MS, type RoomRecord } from "../record.js";
+import { failedJob, isFailed } from "../jobs/failed-jobs.js";
+import { endedTopicOf, endTagOf, finalTasksName } from "../jobs/last-task-names.js";
+import {
+  type FailedJob,
+  type Job,
+  type JobsAndMembers,
+  orderOf,
+  type RoomMember,
+  type RoomRecord,
+} from "../record.js";
 import { jobDetailsOf, memberDetailsOf, timersAndTasksOf } from "./describe.js";
 import { requireExactJson } from "./exact-json.js";
 import {
@@ -24,6 +30,9 @@ import type { FoundRoom } from "./room-pages.js";
 import type { JobDetails, MemberDetails } from "./stored-rooms-types.js";
 
 const EXPORT_FORMAT = 1;
+
+/** About 3,000 years. */
+const IDLE_AFTER_MS_MAX = 100_000_000_000_000;
 
 interface ExportedRoom {
   readonly format: typeof EXPORT_FORMAT;
@@ -47,7 +56,7 @@ export interface ImportedRoom {
   /** In the store. */
   readonly name: string;
   readonly idleAfterMs: number | null;
-  readonly content: Pick<RoomRecord, "state" | "stateVersion" | "jobs">;
+  readonly content: Pick<RoomRecord, "state" | "stateVersion"> & JobsAndMembers;
 }
 
 export function lineOf({ name, record }: FoundRoom, nowMs: number): string {
@@ -59,7 +68,7 @@ export function lineOf({ name, record }: FoundRoom, nowMs: number): string {
     ended: endTagOf(name),
     stateVersion,
     idleAfterMs: expiresAtMs === null ? null : Math.max(expiresAtMs - committedAtMs, 0),
-    members: membersOf(record).map(memberDetailsOf),
+    members: record.members.map(memberDetailsOf),
     jobs: timersAndTasksOf(record, nowMs).map(jobDetailsOf),
     state,
   };
@@ -87,18 +96,15 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
   const content = {
     state: requireState(fields.state),
     stateVersion: requireWhole("stateVersion", stateVersion),
-    jobs: [
-      ...requireArray("jobs", jobs).map((job) => parseJob(job, nowMs)),
-      ...requireArray("members", members).map((member) => parseMember(member, nowMs)),
-    ],
+    ...parseJobsAndMembers(jobs, members, nowMs),
   };
   // An export has the duplicates that release 0.4.0 has imported.
-  if (fields.format === undefined) requireDistinct(content.jobs);
+  if (fields.format === undefined) requireDistinct(content);
 
   return {
     topic,
-    name: ended === undefined ? topic : lastTasksName(topic, requireEndTag(ended)),
-    idleAfterMs: idleAfterMs === null ? null : requireWhole("idleAfterMs", idleAfterMs, 0, NEVER_MS),
+    name: ended === undefined ? topic : finalTasksName(topic, requireEndTag(ended)),
+    idleAfterMs: idleAfterMs === null ? null : requireWhole("idleAfterMs", idleAfterMs, 0, IDLE_AFTER_MS_MAX),
     content,
   };
 }
@@ -113,18 +119,33 @@ function parseJson(line: string): unknown {
   }
 }
 
+function parseJobsAndMembers(givenJobs: unknown, givenMembers: unknown, nowMs: number): JobsAndMembers {
+  const all = requireArray("jobs", givenJobs).map((job) => parseJob(job, nowMs));
+  const members = requireArray("members", givenMembers).map((member) => parseMember(member, nowMs));
+
+  const jobs = all.flatMap((job) => (isFailed(job) ? [] : [job]));
+  const failedJobs = all.filter(isFailed);
+  return { jobs, failedJobs, members, finalTasks: [], storedOrder: orderOf([...all, ...members]) };
+}
+
 /** A node would keep only the last one. */
-function requireDistinct(jobs: readonly Job[]): void {
+function requireDistinct({ jobs, failedJobs, members }: JobsAndMembers): void {
+  const job = findDuplicate(jobs, idOf) ?? findDuplicate(failedJobs, idOf);
+  if (job !== undefined)
+    throw invalidInput(`two jobs have the name "${shortened(job.name)}" and the key "${shortened(job.key)}"`);
+
+  const member = findDuplicate(members, ({ id }) => id);
+  if (member !== undefined) throw invalidInput(`two members have the id "${shortened(member.id)}"`);
+}
+
+function findDuplicate<Item>(items: readonly Item[], identify: (item: Item) => string): Item | undefined {
   const ids = new Set<string>();
 
-  for (const job of jobs) {
-    if (ids.has(idOf(job))) {
-      const key = `"${shortened(job.key)}"`;
-      if (isMemberJob(job)) throw invalidInput(`two members have the id ${key}`);
-      throw invalidInput(`two jobs have the name "${shortened(nameOf(job))}" and the key ${key}`);
-    }
-    ids.add(idOf(job));
+  for (const item of items) {
+    if (ids.has(identify(item))) return item;
+    ids.add(identify(item));
   }
+  return undefined;
 }
 
 function requireEndTag(value: unknown): string {
@@ -133,7 +154,7 @@ function requireEndTag(value: unknown): string {
 }
 
 /** A task that was running starts again. */
-function parseJob(value: unknown, nowMs: number): Job {
+function parseJob(value: unknown, nowMs: number): Job | FailedJob {
   const {
     name,
     key = "",
@@ -152,10 +173,10 @@ function parseJob(value: unknown, nowMs: number): Job {
     attempts: requireWhole("attempts", attempts),
     lastError: lastError === null ? undefined : requireText("lastError", lastError),
   };
-  return status === "given up" ? givenUpJob(job, job.dueAtMs) : job;
+  return status === "given up" ? failedJob(job, job.dueAtMs) : job;
 }
 
-function parseMember(value: unknown, nowMs: number): Job {
+function parseMember(value: unknown, nowMs: number): RoomMember {
   const { id, user, assigns, leavesAtMs } = requireFields("a member", value, MEMBER_FIELDS);
 
   const identity = {
@@ -163,8 +184,9 @@ function parseMember(value: unknown, nowMs: number): Job {
     assigns: requireObject("assigns", assigns),
   };
   const bytes = Buffer.byteLength(JSON.stringify(identity));
-  const job = connectedMember(requireText("the id of a member", id), { ...identity, bytes, processes: [] });
+  const info = { ...identity, bytes, processes: [] };
+  const member = { id: requireText("the id of a member", id), info, postponements: 0 };
 
-  if (leavesAtMs === null) return { ...job, dueAtMs: nowMs, isImported: true };
-  return { ...job, dueAtMs: requireWhole("leavesAtMs", leavesAtMs) };
+  if (leavesAtMs === null) return { ...member, leaveAtMs: nowMs, isImported: true };
+  return { ...member, leaveAtMs: requireWhole("leavesAtMs", leavesAtMs) };
 }

@@ -1,7 +1,8 @@
 /** `idleMs` reaches a room only with a commit. These commands find and erase the rooms that get none any more. */
 
-import { isExpired } from "../jobs/given-up.js";
+import { isExpired } from "../jobs/failed-jobs.js";
 import { endedTopicOf } from "../jobs/last-task-names.js";
+import { hasJobsOrMembers } from "../record.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
 import { summaryOf } from "./describe.js";
 import { eraseIfUnchanged } from "./erase.js";
@@ -61,9 +62,10 @@ async function findIdleRooms(
   return { ...page, rooms: page.rooms.flat() };
 }
 
-/** Members, timers and tasks are all jobs. Those that were given up count as long as an operator can retry them. */
+/** Failed jobs count as work as long as an operator can retry them. */
 function isIdle({ name, record }: FoundRoom, idleForMs: number, nowMs: number): boolean {
   const hasEnded = endedTopicOf(name) !== undefined;
-  const hasWork = record.outbox.length > 0 || record.jobs.some((job) => !isExpired(job, nowMs));
+  const hasFailedJobs = record.failedJobs.some((job) => !isExpired(job, nowMs));
+  const hasWork = record.outbox.length > 0 || hasJobsOrMembers(record) || hasFailedJobs;
   return !hasEnded && !hasWork && nowMs - record.committedAtMs >= idleForMs;
 }

@@ -4,7 +4,7 @@ import { isLastRecord } from "../lives.js";
 import { ROOM_FORMAT, silentCommit } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { markEnded } from "../storage/ended-rooms.js";
-import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { StoredRoom } from "../storage/stored-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
@@ -118,7 +118,7 @@ export class Import {
     if (base.format !== ROOM_FORMAT) return;
 
     if (isLastRecord(base)) await markEnded(store, topic, base.epoch, base.committedAtMs, ids);
-    for (const { name, record } of lastTaskRoomsOf(topic, base, ids)) {
+    for (const { name, record } of finalTaskRoomsOf(topic, base, ids)) {
       if (record !== undefined)
         await new StoredRoom(store, name, this.#host).write(undefined, record, silentCommit(record));
     }

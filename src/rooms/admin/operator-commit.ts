@@ -1,11 +1,11 @@
 import { SimurghError } from "../../shared/errors.js";
+import { decodeRecord, dueAtOf, encode } from "../codec.js";
 import {
   type ChangesRecord,
-  dueAtOf,
+  NO_JOBS_OR_MEMBERS,
   ROOM_FORMAT,
   type RoomRecord,
   silentCommit,
-  toRecord,
 } from "../record.js";
 import { DamagedRoom, parseStored } from "../storage/damaged-room.js";
 import type { AdminHost } from "./admin-host.js";
@@ -14,7 +14,7 @@ import { invalidInput } from "./input-checks.js";
 /** How long a commit competes with those of the nodes. A busy writer takes a break twice a second: see `WriteTurns`. */
 const CONFLICTS_MS_MAX = 30_000;
 
-/** A record as the store has it. Its snapshot is not read, so a room that has lost it can be repaired. */
+/** A record in either format. Its snapshot is not read, so a room that has lost it can be repaired. */
 export type StoredRecord = RoomRecord | ChangesRecord;
 
 /** What the new record must have, or needs if it begins a room. */
@@ -36,7 +36,7 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
 
   while (clock.monotonic() < untilMs) {
     const { record: text, epoch: storeEpoch } = await store.read(room);
-    const base = text === undefined ? undefined : toRecord(await parseStored(room, text, pacer));
+    const base = text === undefined ? undefined : decodeRecord(await parseStored(room, text, pacer));
 
     const record = await revise(base, { version: (base?.version ?? 0) + 1, tag: ids.next(), storeEpoch });
     if (record === undefined) return { base, record };
@@ -74,7 +74,7 @@ export function firstRecord(next: NextHead, nowMs: number): RoomRecord {
     revision: next.version,
     state: null,
     stateVersion: 1,
-    jobs: [],
+    ...NO_JOBS_OR_MEMBERS,
     outbox: [],
     committedAtMs: nowMs,
     expiresAtMs: null,
@@ -87,7 +87,7 @@ function write(
   base: StoredRecord | undefined,
   record: StoredRecord,
 ): Promise<boolean> {
-  const text = JSON.stringify(record);
+  const text = JSON.stringify(encode(record));
   if (Buffer.byteLength(text) > (store.recordBytesMax ?? Number.POSITIVE_INFINITY))
     throw invalidInput(`the room is too large: this store takes ${store.recordBytesMax} bytes`);
 

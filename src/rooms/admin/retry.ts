@@ -1,12 +1,12 @@
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { idOf, waitingJob } from "../commit/jobs.js";
-import { isExpired, isGivenUp, nameOf } from "../jobs/given-up.js";
-import type { Job } from "../record.js";
+import { isExpired } from "../jobs/failed-jobs.js";
+import type { FailedJob } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { requirePattern, requireTopic } from "./input-checks.js";
 import { commitAsOperator } from "./operator-commit.js";
-import { lastTaskNames, matchingNames, PAGE_MAX } from "./room-names.js";
+import { finalTaskNames, matchingNames, PAGE_MAX } from "./room-names.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
 import type { RetryJobsOptions } from "./stored-rooms-types.js";
 
@@ -41,7 +41,7 @@ export async function retryJobs(
 
 async function* pagesOf({ store }: AdminHost, pattern: string): AsyncIterable<string[]> {
   if (!pattern.endsWith("*")) {
-    yield [requireTopic(pattern), ...(await lastTaskNames(store, pattern))];
+    yield [requireTopic(pattern), ...(await finalTaskNames(store, pattern))];
     return;
   }
 
@@ -59,20 +59,21 @@ async function retryIn(
   only: RetryJobsOptions,
   nowMs: number,
 ): Promise<number> {
-  const isWanted = (job: Job): boolean => {
-    const { name = nameOf(job), key = job.key } = only;
-    return isGivenUp(job) && !isExpired(job, nowMs) && name === nameOf(job) && key === job.key;
+  const isWanted = (job: FailedJob): boolean => {
+    const { name = job.name, key = job.key } = only;
+    return !isExpired(job, nowMs) && name === job.name && key === job.key;
   };
 
   const { base } = await commitAsOperator(host, room, async (base, { version, tag }) => {
-    if (base === undefined || !base.jobs.some(isWanted)) return undefined;
+    if (base === undefined || !base.failedJobs.some(isWanted)) return undefined;
 
-    const others = base.jobs.filter((job) => !isWanted(job));
-    const revived = base.jobs.filter(isWanted).map((job) => waitingJob({ ...job, name: nameOf(job) }, nowMs));
     // A node of 0.3.0 may have started the same job again.
-    const taken = new Set(others.map(idOf));
+    const taken = new Set(base.jobs.map(idOf));
+    const retried = base.failedJobs.filter((job) => isWanted(job) && !taken.has(idOf(job)));
 
-    return { ...base, version, tag, jobs: [...revived.filter((job) => !taken.has(idOf(job))), ...others] };
+    const jobs = [...retried.map((job) => waitingJob(job, nowMs)), ...base.jobs];
+    const failedJobs = base.failedJobs.filter((job) => !isWanted(job));
+    return { ...base, version, tag, jobs, failedJobs };
   });
-  return base?.jobs.filter(isWanted).length ?? 0;
+  return base?.failedJobs.filter(isWanted).length ?? 0;
 }

@@ -58,7 +58,7 @@ export async function findNames(
 }
 
 /** The rooms of last tasks that a topic has. None if the store cannot list them. */
-export async function lastTaskNames(store: RoomStore, topic: string): Promise<string[]> {
+export async function finalTaskNames(store: RoomStore, topic: string): Promise<string[]> {
   if (store.list === undefined) return [];
   return findNames(store, LAST_TASKS_PREFIX, (name) => endedTopicOf(name) === topic);
 }

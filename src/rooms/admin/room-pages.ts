@@ -1,7 +1,7 @@
 import { plainMessageOf } from "../../shared/errors.js";
 import type { RoomRecord } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
-import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { StoredRoom } from "../storage/stored-room.js";
 import type { AdminHost } from "./admin-host.js";
 import { requirePattern, requireWhole } from "./input-checks.js";
@@ -31,7 +31,7 @@ export async function readRooms(host: AdminHost, name: string): Promise<FoundRoo
   if (record === undefined) return [];
 
   const found = record.status === "open" ? [{ name, record }] : [];
-  for (const last of lastTaskRoomsOf(name, record, host.ids)) {
+  for (const last of finalTaskRoomsOf(name, record, host.ids)) {
     const [tag] = await host.store.tags([last.name]);
     if (tag === undefined && last.record !== undefined) found.push({ name: last.name, record: last.record });
   }

@@ -158,7 +158,7 @@ export class Clients {
     const continues = known !== undefined && isAlive(record, known.epoch);
     // A node without the code for members does not say who was in the room at its end.
     const lacksMembers = !isOpen && record.lastMembers === undefined;
-    const withMembers = lacksMembers ? { ...record, jobs: known?.jobs ?? [] } : record;
+    const withMembers = lacksMembers ? { ...record, members: known?.members ?? [] } : record;
 
     this.#snapshot = new Snapshot(this.definition, withMembers, this.size > 0 ? knownDiff : undefined);
     for (const [client, shown] of this.#clients) {

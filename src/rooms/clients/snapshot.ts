@@ -2,7 +2,7 @@ import { shared } from "../../channels/delivery/payload.js";
 import type { RoomDiffPayload, RoomStatePayload } from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
-import { isMemberJob, visibleOf } from "../members/members.js";
+import { visibleOf } from "../members/members.js";
 import type { RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
@@ -93,9 +93,10 @@ export class Snapshot {
   }
 }
 
-function viewersOf({ jobs, lastMembers }: RoomRecord): Map<string, Viewer> {
-  const members = Object.freeze((lastMembers?.stayed ?? jobs).filter(isMemberJob).map(visibleOf));
-  const left = lastMembers?.left.filter(isMemberJob).map(visibleOf) ?? [];
+function viewersOf(record: RoomRecord): Map<string, Viewer> {
+  const { lastMembers } = record;
+  const members = Object.freeze((lastMembers?.stayed ?? record.members).map(visibleOf));
+  const left = lastMembers?.left.map(visibleOf) ?? [];
 
   return new Map([...left, ...members].map((member) => [member.id, { member, members }]));
 }

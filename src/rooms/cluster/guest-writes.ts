@@ -1,5 +1,5 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import { runsInCommit } from "../jobs/due-work.js";
+import { leaveAndHandoverTimes } from "../jobs/due-work.js";
 import type { RoomRecord } from "../record.js";
 
 /** A guest leaves a due timer to the first cluster for this time. After that, its own clients would wait in vain. */
@@ -16,6 +16,9 @@ export function awaitsTimer(
 ): boolean {
   if (record?.status !== "open") return false;
 
-  const due = record.jobs.filter((job) => job.dueAtMs <= nowMs && runsInCommit(job, definition));
-  return due.length > 0 && due.every(({ dueAtMs }) => nowMs - dueAtMs < TIMER_WAIT_MS);
+  const timers = record.jobs.filter(({ name }) => definition.timers.has(name));
+  const times = [...timers.map(({ dueAtMs }) => dueAtMs), ...leaveAndHandoverTimes(record, definition)];
+
+  const dueTimes = times.filter((atMs) => atMs <= nowMs);
+  return dueTimes.length > 0 && dueTimes.every((atMs) => nowMs - atMs < TIMER_WAIT_MS);
 }

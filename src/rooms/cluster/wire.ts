@@ -5,6 +5,7 @@ import type { PubSub, Subscriber } from "../../channels/delivery/pubsub.js";
 import { stackOf } from "../../shared/errors.js";
 import { isDense } from "../../shared/json-in-steps.js";
 import type { Logger } from "../../shared/logger.js";
+import { type Encoded, encode } from "../codec.js";
 import type { Forwardable } from "../operations.js";
 import {
   type Commit,
@@ -25,7 +26,7 @@ const inboxTopic = (node: string): string => `phx_rooms:${node}`;
 
 /** What a writer tells the other nodes about its commit. */
 export interface Notice {
-  readonly head: RoomHead;
+  readonly head: Encoded<RoomHead>;
   /** From the state of the record before. */
   readonly changes: readonly Change[];
   /** Set if the store holds the record in format 2. */
@@ -73,7 +74,7 @@ export class CommitLink implements Subscriber {
     const from = this.#pubsub.nodeName;
 
     try {
-      this.#send("changes", { head: headOf(record), changes, snapshot, commit, from });
+      this.#send("changes", { head: encode(headOf(record)), changes, snapshot, commit, from });
     } catch {
       // The notice is too large for the engine.
       this.#send("changed");

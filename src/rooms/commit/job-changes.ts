@@ -1,16 +1,17 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Reply } from "../../shared/result.js";
+import { encodeFailedJob } from "../codec.js";
 import { failures } from "../failures.js";
-import { givenUpJob, nameOf } from "../jobs/given-up.js";
+import { failedJob } from "../jobs/failed-jobs.js";
 import { endedTopicOf } from "../jobs/last-task-names.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
-import type { Job } from "../record.js";
+import type { FailedJob, Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import {
-  INHERITANCE_MS,
   idOf,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
+  RESERVATION_MS,
   ROOM_LEASE_MS,
   renewalAtMs,
   retriedMs,
@@ -34,19 +35,19 @@ export interface JobWriter {
   /** Earlier than the job says, if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
   inherits(job: Job): boolean;
-  /** The node that should continue a task which this one gives up. Undefined: any. */
-  chooseHeir(): string | undefined;
+  /** The node that should continue a task which this one releases. Undefined: any. */
+  chooseSuccessor(): string | undefined;
   hasOlderCode(process: string): boolean;
   holdsLease(id: string): boolean;
 }
 
-/** What one commit does to the attempts of its room's tasks and timers: it leases them, retries them, and gives them up. */
+/** What one commit does to the attempts of its room's tasks and timers: it leases them, retries them, and marks them as failed. */
 export class JobChanges {
   /** Jobs that `leaseTasks` has changed. */
   steps = 0;
   /** See `Proposal`. */
   newTasks = 0;
-  givenUp = 0;
+  failedJobs = 0;
   hasLeases = false;
 
   readonly #room: WorkingCopy;
@@ -97,12 +98,12 @@ export class JobChanges {
     this.#room.jobs.delete(idOf(job));
 
     if (outcome === "failed") this.retryLater({ ...job, lastError: error });
-    if (outcome === "released") this.#releaseTask(job, this.#writer.chooseHeir());
+    if (outcome === "released") this.#releaseTask(job, this.#writer.chooseSuccessor());
   }
 
-  #releaseTask(job: Job, heir: string | undefined): void {
-    const dueAtMs = this.#nowMs + (heir === undefined ? 0 : INHERITANCE_MS);
-    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir });
+  #releaseTask(job: Job, successor: string | undefined): void {
+    const dueAtMs = this.#nowMs + (successor === undefined ? 0 : RESERVATION_MS);
+    this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir: successor });
   }
 
   /** Older code aborts its tasks when the state is migrated, and can no longer say so in the room. */
@@ -128,7 +129,7 @@ export class JobChanges {
         attempts,
         fix: "mend the cause, and run simurgh rooms retry within 7 days",
       });
-      this.#giveUp(job);
+      this.#fail(job);
       return;
     }
 
@@ -136,23 +137,23 @@ export class JobChanges {
     this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), failedAttempts });
   }
 
-  /** The same commit gives the job up and tells the room, so the room is told once. */
-  #giveUp(job: Job): void {
+  /** The same commit marks the job as failed and tells the room, so the room is told once. */
+  #fail(job: Job): void {
     const { name, key } = job;
     const { givenUp } = this.#writer.definition;
 
     this.#room.jobs.delete(idOf(job));
-    this.#room.givenUp.set(idOf(job), givenUpJob(job, this.#nowMs));
-    this.givenUp++;
+    this.#room.failedJobs.set(idOf(job), failedJob(job, this.#nowMs));
+    this.failedJobs++;
 
     if (givenUp !== undefined)
       this.#room.change({ kind: "givenUp", name, input: [key] }, (room) => givenUp(room, { name, key }));
   }
 
-  /** Keeps what fits into the record: first the newest given-up jobs, and then the errors. */
+  /** Keeps what fits into the record: first the newest failed jobs, and then the errors. */
   limitFailures(): void {
-    const { jobs, givenUp } = this.#room;
-    if (givenUp.size === 0 && ![...jobs.values()].some(({ lastError }) => lastError !== undefined)) return;
+    const { jobs, failedJobs } = this.#room;
+    if (failedJobs.size === 0 && ![...jobs.values()].some(({ lastError }) => lastError !== undefined)) return;
 
     let { spareBytes } = this.#room;
     const fits = (value: object): boolean => {
@@ -160,21 +161,21 @@ export class JobChanges {
       return spareBytes >= 0;
     };
 
-    for (const [id, job] of [...givenUp].reverse()) {
-      if (fits({ ...job, lastError: undefined })) continue;
+    for (const [id, job] of [...failedJobs].reverse()) {
+      if (fits(encodeFailedJob({ ...job, lastError: undefined }))) continue;
 
-      givenUp.delete(id);
-      const fields = { topic: this.#topic, name: nameOf(job), key: job.key };
+      failedJobs.delete(id);
+      const fields = { topic: this.#topic, name: job.name, key: job.key };
       this.#context.logger.error("room has no space to keep a given-up timer or task", fields);
     }
 
-    const limitErrors = <Kept extends Job>(kept: Map<string, Kept>): void => {
+    const limitErrors = <Kept extends Job | FailedJob>(kept: Map<string, Kept>): void => {
       for (const [id, job] of kept) {
         const { lastError } = job;
         if (lastError !== undefined && !fits({ lastError })) kept.set(id, { ...job, lastError: undefined });
       }
     };
-    limitErrors(givenUp);
+    limitErrors(failedJobs);
     limitErrors(jobs);
   }
 
@@ -216,7 +217,7 @@ export class JobChanges {
         fix: "check whether the task ends the process, exhausts its memory or blocks it",
       });
       this.steps++;
-      this.#giveUp({ ...job, lastError: LOST_NODE });
+      this.#fail({ ...job, lastError: LOST_NODE });
       return;
     }
 

@@ -11,8 +11,8 @@ export function renewalAtMs({ dueAtMs }: Job): number {
   return dueAtMs - ROOM_LEASE_MS / 2;
 }
 
-/** The heir of a task has this time to take it. Then any node may. */
-export const INHERITANCE_MS = 5_000;
+/** How long a handed-over task is reserved for its successor. Then any node may take it. */
+export const RESERVATION_MS = 5_000;
 
 /** A task is dropped when this many attempts in a row have lost their node: the task may be what kills the nodes. */
 export const LOST_ATTEMPTS_MAX = 5;
@@ -49,7 +49,7 @@ export function lostPauseMs(lostAttempts: number, fraction: number): number {
 
 /** A job that waits for its next attempt. It has no lease, and no lost attempts. */
 export function waitingJob(
-  { name, key, attempts, failedAttempts = 0, lastError }: Job,
+  { name, key, attempts, failedAttempts = 0, lastError }: Omit<Job, "dueAtMs">,
   dueAtMs: number,
 ): Job {
   return { name, key, attempts, failedAttempts, lastError, dueAtMs };

@@ -4,12 +4,12 @@ import { failures } from "../failures.js";
 import {
   bytesOfMembers,
   connectedMember,
-  type MemberJob,
   visibleOf,
   withConnection,
   withoutConnection,
 } from "../members/members.js";
 import type { ConnectionChange, Enter } from "../operations.js";
+import type { RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { retryDelayMs } from "./jobs.js";
 import { DONE, type WorkingCopy } from "./working-copy.js";
@@ -63,47 +63,47 @@ export class MemberChanges {
     const { members } = this.#room;
     const leaveAtMs = Math.ceil(this.#nowMs + this.#context.clock.lagMsMax + this.#afterMs);
 
-    for (const job of id === undefined ? members.values() : [members.get(id)]) {
-      if (job === undefined) continue;
+    for (const member of id === undefined ? members.values() : [members.get(id)]) {
+      if (member === undefined) continue;
 
       members.set(
-        job.key,
-        isConnected ? withConnection(job, process) : withoutConnection(job, process, leaveAtMs),
+        member.id,
+        isConnected ? withConnection(member, process) : withoutConnection(member, process, leaveAtMs),
       );
     }
   }
 
   /** The waiting time of a member is over. */
-  leave(job: MemberJob): void {
+  leave(member: RoomMember): void {
     const { members } = this.#room;
 
-    if (job.isImported) {
-      members.set(job.key, { ...job, isImported: false, dueAtMs: this.#nowMs + this.#afterMs });
+    if (member.isImported) {
+      members.set(member.id, { ...member, isImported: false, leaveAtMs: this.#nowMs + this.#afterMs });
       return;
     }
 
-    const owedMs = job.attempts === 0 ? this.#afterMs : Math.min(this.#afterMs, FURTHER_WAIT_MS_MAX);
+    const owedMs = member.postponements === 0 ? this.#afterMs : Math.min(this.#afterMs, FURTHER_WAIT_MS_MAX);
     const leftMs = Math.floor(owedMs - this.#writer.uptimeMs());
     if (leftMs > 0) {
-      members.set(job.key, this.#postponed(job, Math.max(leftMs, POSTPONEMENT_MS_MIN)));
+      members.set(member.id, this.#postponed(member, Math.max(leftMs, POSTPONEMENT_MS_MIN)));
       return;
     }
 
-    const member = visibleOf(job);
-    const reply = this.#room.change({ kind: "leave", member }, (room) => room.remove(member));
+    const visible = visibleOf(member);
+    const reply = this.#room.change({ kind: "leave", member: visible }, (room) => room.remove(visible));
     if (reply.status === "ok") return;
 
-    // A leave is never given up: the next enter of the member would follow an enter.
-    const failedAttempts = (job.failedAttempts ?? 0) + 1;
-    members.set(job.key, { ...this.#postponed(job, retryDelayMs(failedAttempts)), failedAttempts });
+    // A leave is retried without a limit: otherwise the next enter of the member would follow an enter.
+    const failedLeaves = (member.failedLeaves ?? 0) + 1;
+    members.set(member.id, { ...this.#postponed(member, retryDelayMs(failedLeaves)), failedLeaves });
   }
 
   get #afterMs(): number {
     return this.#writer.definition.members?.afterMs ?? LEAVE_AFTER_MS;
   }
 
-  #postponed(job: MemberJob, delayMs: number): MemberJob {
-    return { ...job, attempts: job.attempts + 1, dueAtMs: this.#nowMs + delayMs };
+  #postponed(member: RoomMember, delayMs: number): RoomMember {
+    return { ...member, postponements: member.postponements + 1, leaveAtMs: this.#nowMs + delayMs };
   }
 
   #refuseIfFull(): Reply | undefined {
@@ -113,7 +113,7 @@ export class MemberChanges {
     return this.#room.refuse(failures.tooManyMembers, "rooms.stateBytesMax", stateBytesMax);
   }
 
-  #runEnter(newcomer: MemberJob): Reply {
+  #runEnter(newcomer: RoomMember): Reply {
     const enter = this.#writer.definition.members?.enter;
     const member = visibleOf(newcomer);
 

@@ -5,17 +5,20 @@ import type { Json } from "../../shared/json.js";
 import { LARGE_FROM_LENGTH, SLICE_MS } from "../../shared/pacer.js";
 import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
-import { keptUntilMs, nameOf } from "../jobs/given-up.js";
+import { keptUntilMs } from "../jobs/failed-jobs.js";
 import { endedTopicOf } from "../jobs/last-task-names.js";
 import { epochAfter, inStoreEpoch, isAlive } from "../lives.js";
-import { isMemberJob, membersOf, visibleOf } from "../members/members.js";
+import { membersOf, visibleOf } from "../members/members.js";
 import type { ActionCall, Operation } from "../operations.js";
 import {
   type Commit,
-  hasLastTasks,
+  type FinalTasks,
+  hasFinalTasks,
   type Job,
   LOG_MS,
+  NO_JOBS_OR_MEMBERS,
   ROOM_FORMAT,
+  type RoomMember,
   type RoomRecord,
   type StoredReply,
 } from "../record.js";
@@ -70,13 +73,16 @@ export interface Proposal {
   /** From the state of the record before. */
   readonly changes: readonly Change[];
   readonly lateTimers: number;
-  /** Timers and tasks that it gives up. */
-  readonly givenUp: number;
+  /** Timers and tasks that fail for good in this commit. */
+  readonly failedJobs: number;
   /** Tasks that this node starts if the commit counts. */
   readonly newTasks: number;
   /** Whether it gives this process a lease, or renews one. */
   readonly hasLeases: boolean;
 }
+
+/** A timer, or the leave of a member. */
+type Due = Job | { readonly dueAtMs: number; readonly leaving: RoomMember };
 
 /**
  * The next commit of a room. It runs the application's callbacks on a copy of the record, and has no other effect. If the store refuses
@@ -155,18 +161,15 @@ export class NextCommit {
     const { jobs, members } = this.#room;
     if (jobs.size + members.size === 0) return;
 
-    const leaves = this.#writer.definition.members === undefined ? [] : members.values();
-    const due = [...jobs.values(), ...leaves].filter((job) => job.dueAtMs <= this.#next.nowMs);
-
-    for (const job of due.sort((a, b) => a.dueAtMs - b.dueAtMs)) {
+    for (const job of this.#findDue()) {
       if (this.#isFull) {
         this.#unfiredSinceMs = this.#beganAtMs - (this.#next.nowMs - job.dueAtMs) - ROUNDING_MS;
         break;
       }
 
-      if (isMemberJob(job)) {
+      if (!("name" in job)) {
         this.#steps++;
-        this.#members.leave(job);
+        this.#members.leave(job.leaving);
         continue;
       }
 
@@ -178,6 +181,18 @@ export class NextCommit {
     }
 
     this.#turn = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
+  }
+
+  /** The earliest first. */
+  #findDue(): Due[] {
+    const { nowMs, definition } = this.#next;
+    const due: Due[] = [...this.#room.jobs.values()].filter(({ dueAtMs }) => dueAtMs <= nowMs);
+
+    for (const member of definition.members === undefined ? [] : this.#room.members.values()) {
+      const { leaveAtMs } = member;
+      if (leaveAtMs !== undefined && leaveAtMs <= nowMs) due.push({ dueAtMs: leaveAtMs, leaving: member });
+    }
+    return due.sort((a, b) => a.dueAtMs - b.dueAtMs);
   }
 
   run(operation: Operation): void {
@@ -217,8 +232,8 @@ export class NextCommit {
     const base = this.#base;
     const { version, tag } = this.#next;
     const { status, broadcasts, outbox, removed } = this.#room;
-    const dropsLastTasks = base !== undefined && hasLastTasks(base);
-    if (this.#steps === 0 && !dropsLastTasks && outbox.length === (base?.outbox.length ?? 0))
+    const dropsFinalTasks = base !== undefined && hasFinalTasks(base);
+    if (this.#steps === 0 && !dropsFinalTasks && outbox.length === (base?.outbox.length ?? 0))
       return undefined;
 
     const commit: Commit = {
@@ -239,7 +254,7 @@ export class NextCommit {
       commit,
       changes,
       lateTimers: this.#lateTimers,
-      givenUp: this.#jobs.givenUp,
+      failedJobs: this.#jobs.failedJobs,
       newTasks: this.#jobs.newTasks,
       hasLeases: this.#jobs.hasLeases,
     };
@@ -390,9 +405,7 @@ export class NextCommit {
   get #haveMembersChanged(): boolean {
     const { members } = this.#room;
     const before = membersOf(this.#base);
-    return (
-      before.length !== members.size || before.some(({ key, member }) => members.get(key)?.member !== member)
-    );
+    return before.length !== members.size || before.some(({ id, info }) => members.get(id)?.info !== info);
   }
 
   /** The record before, if this commit belongs to the same room. An idle room leaves nothing behind. */
@@ -411,7 +424,8 @@ export class NextCommit {
 
   #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
     const { version, tag, nowMs, definition } = this.#next;
-    const { status, jobs, givenUp, members, left, outbox } = this.#room;
+    const { status, jobs, failedJobs, members, left, outbox } = this.#room;
+    const isOpen = status === "open";
     const continued = this.#continued;
     const isMigrated = continued === undefined || this.#room.state !== undefined;
     const endsWithMembers = status === "ending" && definition.members !== undefined;
@@ -420,14 +434,17 @@ export class NextCommit {
       format: ROOM_FORMAT,
       version,
       tag,
-      status: status === "open" ? "open" : "ended",
+      status: isOpen ? "open" : "ended",
       epoch: continued === undefined ? tag : this.#epochAfter(inStoreEpoch(continued, storeEpoch)),
       storeEpoch,
       state,
       revision: continued === undefined || hasChanged ? version : continued.revision,
       stateVersion: isMigrated ? definition.stateVersion : continued.stateVersion,
-      jobs:
-        status === "open" ? [...jobs.values(), ...givenUp.values(), ...members.values()] : this.#lastJobs(),
+      jobs: isOpen ? [...jobs.values()] : [],
+      failedJobs: isOpen ? [...failedJobs.values()] : [],
+      members: isOpen ? [...members.values()] : [],
+      finalTasks: isOpen ? [] : this.#finalTasks(),
+      storedOrder: undefined,
       outbox,
       committedAtMs: nowMs,
       expiresAtMs: this.#expiresAtMs(),
@@ -435,25 +452,24 @@ export class NextCommit {
     };
   }
 
-  #lastJobs(): Job[] {
+  #finalTasks(): FinalTasks[] {
     const { tag, nowMs, definition } = this.#next;
-    const { lastTasks, givenUp, status } = this.#room;
+    const { finalTasks: jobs, status } = this.#room;
     const { writesFormat1, recordBytesMax = Number.POSITIVE_INFINITY } = this.#writer;
 
-    const givenUpTasks = [...givenUp.values()].filter((job) => definition.tasks.has(nameOf(job)));
-    const tasks = [...lastTasks, ...givenUpTasks];
-    if (tasks.length === 0) return [];
+    const failedJobs = [...this.#room.failedJobs.values()].filter(({ name }) => definition.tasks.has(name));
+    if (jobs.length + failedJobs.length === 0) return [];
 
     // An idle room can end without a callback, which would have migrated its state.
     const changed = { state: this.#room.state ?? null, stateVersion: definition.stateVersion };
     const { state, stateVersion } = this.#room.state === undefined ? (this.#base ?? changed) : changed;
 
-    // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the job.
+    // The record of an idle room has no state. A node of 0.3.0 would replace the state, and keep only the tasks.
     const fitsTwice = sizeOf(state).jsonBytes <= recordBytesMax * COPIED_STATE_SHARE;
     const needsState = status === "absent" || (writesFormat1 && fitsTwice);
 
-    const last = { tasks, state: needsState ? state : undefined, stateVersion };
-    return [{ name: "phx_last", key: tag, dueAtMs: nowMs, attempts: 0, last }];
+    const tasks = { ...NO_JOBS_OR_MEMBERS, jobs, failedJobs };
+    return [{ endTag: tag, dueAtMs: nowMs, tasks, state: needsState ? state : undefined, stateVersion }];
   }
 
   /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are away. */
@@ -465,11 +481,11 @@ export class NextCommit {
 
   #expiresAtMs(): number | null {
     const { topic, nowMs, definition } = this.#next;
-    const { status, givenUp } = this.#room;
+    const { status, failedJobs } = this.#room;
     if (status !== "open") return nowMs + LOG_MS;
 
-    // Other rooms pass their given-up tasks on to such a room when they end.
-    if (givenUp.size > 0 && endedTopicOf(topic) !== undefined) return keptUntilMs(givenUp.values());
+    // Other rooms pass their failed tasks on to such a room when they end.
+    if (failedJobs.size > 0 && endedTopicOf(topic) !== undefined) return keptUntilMs(failedJobs.values());
 
     return definition.idleMs === undefined ? null : nowMs + Math.ceil(definition.idleMs * IDLE_MARGIN);
   }

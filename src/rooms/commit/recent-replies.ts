@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import { Fifo } from "../../shared/fifo.js";
 import type { Pacer } from "../../shared/pacer.js";
-import { type Commit, LOG_MS, lineageOf, parseCommit, type StoredReply } from "../record.js";
+import { parseCommit } from "../codec.js";
+import { type Commit, LOG_MS, lineageOf, type StoredReply } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 
 /** The memory for a reply beside its text: its id, and its places in a map and a list. */

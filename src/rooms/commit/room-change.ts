@@ -4,8 +4,8 @@ import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
 import { SimurghError } from "../../shared/errors.js";
 import { requireSync } from "../../shared/result.js";
-import { type MemberJob, visibleOf } from "../members/members.js";
-import type { Job } from "../record.js";
+import { visibleOf } from "../members/members.js";
+import type { Job, RoomMember } from "../record.js";
 import type { Member } from "../room-types.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 
@@ -16,7 +16,7 @@ export interface Effects {
   /** By the id of the job. Undefined cancels it. */
   readonly jobs: Map<string, Job | undefined>;
   /** The members that have left. */
-  readonly left: MemberJob[];
+  readonly left: RoomMember[];
   endsRoom: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface Scene {
   readonly nowMs: number;
   /** How far `nowMs` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
   readonly lagMs: number;
-  readonly members: ReadonlyMap<string, MemberJob>;
+  readonly members: ReadonlyMap<string, RoomMember>;
   readonly member: Member | undefined;
 }
 
@@ -67,12 +67,12 @@ export class RoomChange implements UntypedRoom {
     const { left } = this.#open("remove");
     if (typeof member?.id !== "string") throw new TypeError("room.remove takes one of room.members");
 
-    const job = this.#scene.members.get(member.id);
-    if (job === undefined || left.includes(job)) return;
+    const leaving = this.#scene.members.get(member.id);
+    if (leaving === undefined || left.includes(leaving)) return;
 
-    left.push(job);
+    left.push(leaving);
     this.#members = Object.freeze(this.members.filter(({ id }) => id !== member.id));
-    requireSync("leave", leave?.(this, visibleOf(job)));
+    requireSync("leave", leave?.(this, visibleOf(leaving)));
   }
 
   broadcast(event: string, payload: object): void {

@@ -4,9 +4,9 @@ import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition
 import type { Json } from "../../shared/json.js";
 import { Reply, requireSync, Stop, toReply } from "../../shared/result.js";
 import { failures } from "../failures.js";
-import { type GivenUpJob, isExpired, isGivenUp, nameOf } from "../jobs/given-up.js";
-import { bytesOfMembers, isMemberJob, type MemberJob } from "../members/members.js";
-import type { HistoryBroadcast, Job, RoomBroadcast, RoomRecord } from "../record.js";
+import { isExpired } from "../jobs/failed-jobs.js";
+import { bytesOfMembers } from "../members/members.js";
+import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 import { CopyChoice } from "../state/copy-choice.js";
@@ -26,7 +26,7 @@ export const DONE = new Reply("ok", undefined);
 const RECORD_BYTES = 1_000;
 const JOB_BYTES = 200;
 
-/** For the errors and the given-up jobs of a room together. */
+/** For the errors and the failed jobs of a room together. */
 const FAILURES_BYTES_MAX = 256_000;
 
 /** A state fits into a record twice if it takes up to this share of it. */
@@ -89,15 +89,15 @@ export class WorkingCopy {
   /** The timers and tasks. */
   readonly jobs = new Map<string, Job>();
   /** By the id that each had as a timer or task, the oldest first. */
-  readonly givenUp = new Map<string, GivenUpJob>();
+  readonly failedJobs = new Map<string, FailedJob>();
   /** By id, in the order of their entry. */
-  readonly members = new Map<string, MemberJob>();
+  readonly members = new Map<string, RoomMember>();
   /** The members that have left in this commit. */
-  readonly left: MemberJob[] = [];
+  readonly left: RoomMember[] = [];
   /** The ids of the members that a callback has removed with `room.remove`. */
   readonly removed: string[] = [];
   /** The tasks that the ending callback has started. */
-  lastTasks: readonly Job[] = [];
+  finalTasks: readonly Job[] = [];
   readonly broadcasts: RoomBroadcast[] = [];
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
@@ -128,13 +128,11 @@ export class WorkingCopy {
     this.status = base?.status === "open" ? "open" : "absent";
     this.outbox = outbox;
 
-    // The job with an earlier room's last tasks is dropped, because the writer has just handed them over.
-    for (const job of base?.jobs ?? []) {
-      if (isExpired(job, next.nowMs)) continue;
-
-      if (isMemberJob(job)) this.members.set(job.key, job);
-      else if (isGivenUp(job)) this.givenUp.set(idOf({ name: nameOf(job), key: job.key }), job);
-      else if (job.last === undefined) this.jobs.set(idOf(job), job);
+    // The final tasks of an earlier room are dropped, because the writer has just handed them over.
+    if (base !== undefined) {
+      for (const job of base.jobs) this.jobs.set(idOf(job), job);
+      for (const job of base.failedJobs) if (!isExpired(job, next.nowMs)) this.failedJobs.set(idOf(job), job);
+      for (const member of base.members) this.members.set(member.id, member);
     }
 
     const { recordBytesMax = Number.POSITIVE_INFINITY } = next.limits;
@@ -178,7 +176,7 @@ export class WorkingCopy {
     );
   }
 
-  /** What the record can take of errors and given-up jobs. They never keep the room from growing. */
+  /** What the record can take of errors and failed jobs. They never keep the room from growing. */
   get spareBytes(): number {
     const { recordBytesMax = Number.POSITIVE_INFINITY } = this.#next.limits;
     const stateBytes = sizeOf(this.state ?? this.#base?.state ?? null).jsonBytes;
@@ -263,7 +261,7 @@ export class WorkingCopy {
 
     // A member whose waiting time has run out may rejoin by itself, so it does not count as removed.
     const timedOutId = kind === "leave" ? member?.id : undefined;
-    for (const { key } of effects.left) if (key !== timedOutId) this.removed.push(key);
+    for (const { id } of effects.left) if (id !== timedOutId) this.removed.push(id);
 
     this.outputBytes += outputBytes;
     return reply;
@@ -273,7 +271,7 @@ export class WorkingCopy {
     const { tasks } = this.#next.definition;
 
     this.status = "ending";
-    this.lastTasks = [...jobs.values()].flatMap((job) =>
+    this.finalTasks = [...jobs.values()].flatMap((job) =>
       job !== undefined && tasks.has(job.name) ? [job] : [],
     );
     this.jobs.clear();
@@ -368,7 +366,7 @@ export class WorkingCopy {
     this.state = state;
 
     for (const [id, job] of effects.jobs) {
-      this.givenUp.delete(id);
+      this.failedJobs.delete(id);
       if (job === undefined) this.jobs.delete(id);
       else this.jobs.set(id, job);
     }
@@ -376,9 +374,9 @@ export class WorkingCopy {
     for (const { event, payload } of effects.broadcasts)
       this.#addBroadcast({ event, payload: JSON.parse(payload) });
 
-    for (const job of effects.left) {
-      this.members.delete(job.key);
-      this.left.push(job);
+    for (const member of effects.left) {
+      this.members.delete(member.id);
+      this.left.push(member);
     }
 
     if (effects.endsRoom) this.#end(effects);

@@ -1,12 +1,12 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Need } from "../cluster/peers.js";
+import { nameOfFirstDue } from "../codec.js";
 import { renewalAtMs } from "../commit/jobs.js";
 import type { Writer } from "../commit/next-commit.js";
-import { dueAtOf, type Job, type RoomRecord } from "../record.js";
+import { hasJobsOrMembers, NO_JOBS_OR_MEMBERS, outboxRetryAtMs, type RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomHost } from "../room-host.js";
 import { isNewerThanCode } from "../state/state.js";
-import { isGivenUp } from "./given-up.js";
 
 /** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
 export const TICK_MS = 500;
@@ -41,26 +41,31 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
   let sharedAtMs = Number.POSITIVE_INFINITY;
   if (record === undefined || isNewerThanCode(record, writer.definition)) return { ownAtMs, sharedAtMs };
 
-  const { tasks } = writer.definition;
+  const { tasks, timers } = writer.definition;
   for (const job of record.jobs) {
     const { name, lease } = job;
     const canStart = tasks.has(name) && writer.freeTasks > 0;
 
     if (lease !== undefined && writer.holdsLease(lease.id)) ownAtMs = Math.min(ownAtMs, renewalAtMs(job));
     else if (canStart && writer.inherits(job)) ownAtMs = 0;
-    else if (canStart || runsInCommit(job, writer.definition))
-      sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
+    else if (canStart || timers.has(name)) sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
-  const hasOtherWork = record.outbox.length > 0 || record.jobs.every(isGivenUp);
-  const otherAtMs = hasOtherWork ? dueAtOf({ ...record, jobs: [] }) : undefined;
+  for (const atMs of leaveAndHandoverTimes(record, writer.definition))
+    sharedAtMs = Math.min(sharedAtMs, atMs);
+
+  const expiresAtMs = hasJobsOrMembers(record) ? null : record.expiresAtMs;
+  const otherAtMs = outboxRetryAtMs(record) ?? expiresAtMs;
   return { ownAtMs, sharedAtMs: Math.min(sharedAtMs, otherAtMs ?? sharedAtMs) };
 }
 
-/** Whether a job is no task, and this node has its code. */
-export function runsInCommit({ name, member, last }: Job, { timers, members }: RoomDefinition): boolean {
-  if (member !== undefined) return members !== undefined;
-  return last !== undefined || timers.has(name);
+/** When members leave, if this node has the code for that, and when final tasks are handed over. Like timers, both are part of a commit. */
+export function leaveAndHandoverTimes(record: RoomRecord, definition: RoomDefinition): number[] {
+  const times = record.finalTasks.map(({ dueAtMs }) => dueAtMs);
+  if (definition.members === undefined) return times;
+
+  for (const { leaveAtMs } of record.members) if (leaveAtMs !== undefined) times.push(leaveAtMs);
+  return times;
 }
 
 /** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
@@ -79,12 +84,15 @@ export function turnAtMs(host: RoomHost, need: Need, dueAtMs: number): number {
   return Math.max(dueAtMs, upSinceMs) + turns * TURN_MS;
 }
 
-/** The name of an overdue timer or task for which this node has no code. */
+/** The name of an overdue timer, task or leave for which this node has no code. */
 export function findUnknownJob(
   record: RoomRecord,
   definition: RoomDefinition,
   beforeMs: number,
 ): string | undefined {
-  const isUnknown = (job: Job): boolean => !runsInCommit(job, definition) && !definition.tasks.has(job.name);
-  return record.jobs.find((job) => job.dueAtMs < beforeMs && isUnknown(job))?.name;
+  const jobs = record.jobs.filter(({ name }) => !definition.timers.has(name) && !definition.tasks.has(name));
+  const members = definition.members === undefined ? record.members : [];
+
+  const unknown = { ...NO_JOBS_OR_MEMBERS, jobs, members, storedOrder: record.storedOrder };
+  return nameOfFirstDue(unknown, (dueAtMs) => dueAtMs < beforeMs);
 }

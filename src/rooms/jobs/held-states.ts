@@ -1,7 +1,7 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import type { RoomMemory } from "../limits/memory.js";
-import type { RoomRecord } from "../record.js";
+import { NO_JOBS_OR_MEMBERS, type RoomRecord } from "../record.js";
 import { isList, isObject, ownValue } from "../state/changes.js";
 import { keysOf } from "../state/large-objects.js";
 import { migratedStateOf } from "../state/state.js";
@@ -22,7 +22,7 @@ export class HeldState {
   constructor(definition: RoomDefinition, record: RoomRecord) {
     this.#definition = definition;
     // With a task for each guest, the old lists of jobs would take more than the states.
-    this.#record = { ...record, jobs: [] };
+    this.#record = { ...record, ...NO_JOBS_OR_MEMBERS };
   }
 
   get stored(): Json {

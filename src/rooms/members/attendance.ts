@@ -75,7 +75,9 @@ export class Attendance {
   }
 
   follow(record: RoomRecord | undefined): void {
-    this.#recorded = new Map(membersOf(record).map((job) => [job.key, isConnectedAt(job, this.#process)]));
+    this.#recorded = new Map(
+      membersOf(record).map((member) => [member.id, isConnectedAt(member, this.#process)]),
+    );
     for (const member of this.#recorded.keys()) this.#correct(member);
 
     if (record !== undefined && record.epoch !== this.#checkedEpoch) void this.#checkOtherProcesses(record);
@@ -89,7 +91,7 @@ export class Attendance {
   /** Disconnects the members of a process that has died. Resolves with false if that must be tried again. */
   async disconnectProcess(process: string): Promise<boolean> {
     if ((await this.#room.refresh()) !== undefined) return false;
-    if (!membersOf(this.#room.record).some((job) => isConnectedAt(job, process))) return true;
+    if (!membersOf(this.#room.record).some((member) => isConnectedAt(member, process))) return true;
 
     const reply = await this.#call({ kind: "connection", process, isConnected: false });
     return reply.status === "ok";
@@ -148,7 +150,7 @@ export class Attendance {
   /** A store that has gone back in time can name a process that no longer attends the room, or has stopped long ago. */
   async #checkOtherProcesses(record: RoomRecord): Promise<void> {
     const { inbox, leases, peers, storeHealth } = this.#host;
-    const processes = new Set(membersOf(record).flatMap(({ member }) => member.processes));
+    const processes = new Set(membersOf(record).flatMap(({ info }) => info.processes));
     const mayHaveGoneBack = record.epoch !== lifeOf(record.epoch);
 
     this.#checkedEpoch = record.epoch;

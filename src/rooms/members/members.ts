@@ -1,15 +1,5 @@
-/**
- * The members of a room. The record holds each as a job: the timer of its leave, which is never due while the member is connected. A
- * node of 0.3.0 drops the fields of a record that it does not know, but keeps such jobs as they are.
- */
-
-import { type Job, NEVER_MS, type RoomHead, type StoredMember } from "../record.js";
+import type { MemberInfo, RoomHead, RoomMember } from "../record.js";
 import { deepFreeze } from "../state/plain-json.js";
-
-/** Its key is the id of the member. */
-export interface MemberJob extends Job {
-  readonly member: StoredMember;
-}
 
 /** A member as the application sees it. */
 export interface VisibleMember {
@@ -19,47 +9,45 @@ export interface VisibleMember {
   readonly isConnected: boolean;
 }
 
-export function isMemberJob(job: Job): job is MemberJob {
-  return job.member !== undefined;
-}
-
 /** In the order of their entry. */
-export function membersOf(record: RoomHead | undefined): MemberJob[] {
-  return record?.jobs.filter(isMemberJob) ?? [];
+export function membersOf(record: RoomHead | undefined): readonly RoomMember[] {
+  return record?.members ?? [];
 }
 
-export function connectedMember(id: string, member: StoredMember): MemberJob {
-  return { name: "phx_member", key: id, dueAtMs: NEVER_MS, attempts: 0, member };
+export function connectedMember(id: string, info: MemberInfo): RoomMember {
+  return { id, info, leaveAtMs: undefined, postponements: 0 };
 }
 
-export function isConnectedAt({ member }: MemberJob, process: string): boolean {
-  return member.processes.includes(process);
+export function isConnectedAt({ info }: RoomMember, process: string): boolean {
+  return info.processes.includes(process);
 }
 
-export function withConnection(job: MemberJob, process: string): MemberJob {
-  if (isConnectedAt(job, process)) return job;
-  return connectedMember(job.key, { ...job.member, processes: [...job.member.processes, process] });
+export function withConnection(member: RoomMember, process: string): RoomMember {
+  if (isConnectedAt(member, process)) return member;
+
+  const { id, info } = member;
+  return connectedMember(id, { ...info, processes: [...info.processes, process] });
 }
 
-/** `leaveAtMs` counts if the member has no connection left. */
-export function withoutConnection(job: MemberJob, process: string, leaveAtMs: number): MemberJob {
-  if (!isConnectedAt(job, process)) return job;
+/** `leaveAtMs` applies if the member has no connection left. */
+export function withoutConnection(member: RoomMember, process: string, leaveAtMs: number): RoomMember {
+  if (!isConnectedAt(member, process)) return member;
 
-  const processes = job.member.processes.filter((other) => other !== process);
-  const dueAtMs = processes.length === 0 ? leaveAtMs : job.dueAtMs;
-  return { ...job, dueAtMs, member: { ...job.member, processes } };
+  const processes = member.info.processes.filter((other) => other !== process);
+  const info = { ...member.info, processes };
+  return processes.length === 0 ? { ...member, info, leaveAtMs } : { ...member, info };
 }
 
-const visibles = new WeakMap<StoredMember, VisibleMember>();
+const visibles = new WeakMap<MemberInfo, VisibleMember>();
 
 /** Frozen, and the same object for each call, so that a callback can compare members with `===`. */
-export function visibleOf({ key: id, member }: MemberJob): VisibleMember {
-  const known = visibles.get(member);
+export function visibleOf({ id, info }: RoomMember): VisibleMember {
+  const known = visibles.get(info);
   if (known !== undefined) return known;
 
-  const { user, assigns, processes } = member;
+  const { user, assigns, processes } = info;
   const visible = { id, ...(user !== undefined && { user }), assigns, isConnected: processes.length > 0 };
-  visibles.set(member, deepFreeze(visible));
+  visibles.set(info, deepFreeze(visible));
   return visible;
 }
 
@@ -71,9 +59,9 @@ export function heapBytesOfMembers(record: RoomHead | undefined): number {
 const HEAP_BYTES_PER_BYTE = 4;
 
 /** What members take of their record. */
-export function bytesOfMembers(members: Iterable<MemberJob>): number {
+export function bytesOfMembers(members: Iterable<RoomMember>): number {
   let bytes = 0;
-  for (const { member } of members) bytes += MEMBER_BYTES + member.bytes;
+  for (const { info } of members) bytes += MEMBER_BYTES + info.bytes;
   return bytes;
 }
 

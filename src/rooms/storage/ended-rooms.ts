@@ -1,7 +1,7 @@
+import { decodeRecord, type Encoded, encode } from "../codec.js";
 import { lifeOf } from "../lives.js";
-import { headOf, type RoomRecord } from "../record.js";
+import { headOf, NO_JOBS_OR_MEMBERS, type RoomRecord } from "../record.js";
 import type { Ids, RoomContext } from "../room-context.js";
-import { deepFreeze } from "../state/plain-json.js";
 import type { DueRoom, RoomStore } from "../store.js";
 import { readOwn, removeOwn, writeOwn } from "./own-records.js";
 
@@ -20,6 +20,10 @@ export interface EndedRoom {
   readonly last?: RoomRecord;
 }
 
+interface StoredEndedRoom {
+  readonly last?: Encoded<RoomRecord>;
+}
+
 /** Ended rooms whose topics have other records by now, or none. They serve the clients and nodes that have missed the end. */
 export class EndedRooms {
   readonly #store: RoomStore;
@@ -36,8 +40,8 @@ export class EndedRooms {
   async keep(topic: string, last: RoomRecord): Promise<void> {
     const { ids, memory } = this.#context;
     const hasMemory = (this.#store.heapBytes ?? 0) < memory.bytesMax / 2;
-    const value: EndedRoom = hasMemory
-      ? { last: { ...headOf(last), jobs: [], outbox: [], state: last.state } }
+    const value: StoredEndedRoom = hasMemory
+      ? { last: encode({ ...headOf(last), ...NO_JOBS_OR_MEMBERS, outbox: [], state: last.state }) }
       : {};
     const dueAtMs = last.committedAtMs + KEPT_MS;
 
@@ -55,8 +59,11 @@ export class EndedRooms {
   }
 
   async #read(key: string): Promise<EndedRoom | undefined> {
-    const found = await readOwn<EndedRoom>(this.#store, key);
-    return found && this.#context.pacer.run(() => deepFreeze(found.value));
+    const found = await readOwn<StoredEndedRoom>(this.#store, key);
+    const last = found?.value.last;
+    if (last === undefined) return found && {};
+
+    return { last: await this.#context.pacer.run(() => decodeRecord(last)) };
   }
 
   async removeExpired(due: readonly DueRoom[]): Promise<void> {
@@ -78,7 +85,7 @@ export async function markEnded(
   atMs: number,
   ids: Ids,
 ): Promise<void> {
-  await writeOwn<EndedRoom>(
+  await writeOwn<StoredEndedRoom>(
     store,
     keyOf(topic, epoch),
     undefined,
@@ -88,7 +95,7 @@ export async function markEnded(
 }
 
 export async function eraseLastState(store: RoomStore, key: string, ids: Ids): Promise<void> {
-  const found = await readOwn<EndedRoom>(store, key);
+  const found = await readOwn<StoredEndedRoom>(store, key);
   const last = found?.value.last;
 
   // A conflict means that it has expired, or was erased.

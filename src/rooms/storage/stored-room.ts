@@ -1,19 +1,16 @@
 import type { Json } from "../../shared/json.js";
+import { decodeRecord, dueAtOf, type Encoded, parseCommit, stringifyRecord } from "../codec.js";
 import { inStoreEpoch } from "../lives.js";
 import {
   CHANGES_FORMAT,
   type ChangesRecord,
   type Commit,
-  dueAtOf,
   EMPTY_ENTRY,
-  headOf,
   lineageOf,
-  parseCommit,
   ROOM_FORMAT,
   type RoomRecord,
   type Slot,
   type SnapshotName,
-  toRecord,
 } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { applyChanges, type Change } from "../state/changes.js";
@@ -67,10 +64,10 @@ export class StoredRoom {
       const { record: text, epoch: storeEpoch } = await this.#store.read(this.#topic);
       if (text === undefined) return { record: undefined, storeEpoch };
 
-      const parsed = await parseStored<RoomRecord | ChangesRecord>(this.#topic, text, pacer);
+      const parsed = await parseStored<Encoded<RoomRecord | ChangesRecord>>(this.#topic, text, pacer);
       if (parsed.tag === known?.tag) return { record: known, storeEpoch };
 
-      const stored = await pacer.run(() => toRecord(parsed));
+      const stored = await pacer.run(() => decodeRecord(parsed));
       const record = stored.format === ROOM_FORMAT ? stored : await this.#withState(stored, known);
       if (record !== undefined) return { record: inStoreEpoch(record, storeEpoch), storeEpoch };
 
@@ -123,7 +120,7 @@ export class StoredRoom {
       expectedTag: base?.tag,
       tag: record.tag,
       version: record.version,
-      record: await this.#context.pacer.run(() => JSON.stringify(storedFormOf(record))),
+      record: await this.#context.pacer.run(() => stringifyRecord(record)),
       entry,
       dueAtMs: dueAtOf(record),
     });
@@ -204,11 +201,4 @@ export class StoredRoom {
 function isNeeded(slotTag: string, record: RoomRecord | undefined): boolean {
   if (record === undefined) return false;
   return slotTag === record.derivation?.snapshot.tag || isSnapshotOf(slotTag, record.tag);
-}
-
-function storedFormOf(record: RoomRecord): RoomRecord | ChangesRecord {
-  if (record.derivation === undefined) return record;
-
-  const { snapshot, changes } = record.derivation;
-  return { ...headOf(record), format: CHANGES_FORMAT, snapshot, changes };
 }

@@ -1,5 +1,5 @@
 /**
- * Tasks that outlive their room. The commit that ends the room holds them as one job. Before the next commit drops that job, they move
+ * Tasks that outlive their room. The commit that ends the room holds them in its record. Before the next commit drops them, they move
  * into a room of their own, with the last state. There they have the leases and retries of all tasks, and no successor can reach them.
  */
 
@@ -8,18 +8,18 @@ import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { type RoomRecord, silentCommit } from "../record.js";
 import type { RoomHost } from "../room-host.js";
-import { lastTaskRoomsOf } from "../storage/last-task-rooms.js";
+import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { StoredRoom } from "../storage/stored-room.js";
 import { endedTopicOf } from "./last-task-names.js";
 
-/** The room of last tasks ends this long after its tasks have finished. */
+/** The room of final tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;
 
-/** Stores the rooms of the last tasks that a record holds, and starts them. It can run again. */
-export async function handOverLastTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
+/** Stores the rooms of the final tasks that a record holds, and starts them. It can run again. */
+export async function handOverFinalTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
   const { context, store } = host;
 
-  for (const { name, record: first } of lastTaskRoomsOf(topic, record, context.ids)) {
+  for (const { name, record: first } of finalTaskRoomsOf(topic, record, context.ids)) {
     if (first === undefined) {
       context.logger.error("last tasks dropped, because a node of 0.3.0 has replaced their state", { topic });
       continue;
@@ -31,8 +31,8 @@ export async function handOverLastTasks(topic: string, record: RoomRecord, host:
   }
 }
 
-/** The code of the rooms that run a channel's last tasks. */
-export function lastTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
+/** The code of the rooms that run a channel's final tasks. */
+export function finalTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
   const tasks = [...definition.tasks].map(
     ([name, run]) => [name, (task: UntypedTask) => runLast(name, run, task, logger)] as const,
   );

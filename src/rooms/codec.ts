@@ -1,0 +1,256 @@
+/**
+ * Converts between a record in memory and its JSON in stores and notices. No other module knows the stored form.
+ *
+ * The stored form has one list, `jobs`. Members, failed jobs and final tasks are in that list too, under names for which no application
+ * has code. The reason is rollbacks: a node of 0.3.0 drops unknown fields of a record, but keeps unknown jobs as they are.
+ */
+
+import type { Json } from "../shared/json.js";
+import {
+  CHANGES_FORMAT,
+  type ChangesRecord,
+  type Commit,
+  type FailedJob,
+  type FinalTasks,
+  headOf,
+  headWith,
+  type Job,
+  type JobsAndMembers,
+  type LastMembers,
+  type MemberInfo,
+  NO_JOBS_OR_MEMBERS,
+  orderOf,
+  outboxRetryAtMs,
+  positionOf,
+  ROOM_FORMAT,
+  type RoomHead,
+  type RoomMember,
+  type RoomRecord,
+} from "./record.js";
+import { deepFreeze } from "./state/plain-json.js";
+
+const MEMBER_NAME = "phx_member";
+const FAILED_PREFIX = "phx_given_up:";
+const FINAL_TASKS_NAME = "phx_last";
+
+/** The due time of connected members and failed jobs. */
+const NEVER_MS = 100_000_000_000_000;
+
+/** A timer or task, unless `member`, `givenUpAtMs` or `last` is set. */
+export interface StoredJob extends Job {
+  /** Set for a member. `key` is its id, and `dueAtMs` the time of its leave. */
+  readonly member?: MemberInfo;
+  readonly isImported?: boolean | undefined;
+  /** Set for a failed job. */
+  readonly givenUpAtMs?: number;
+  /** Set for final tasks. `key` is the tag of the commit that ended their room. */
+  readonly last?: StoredFinalTasks;
+}
+
+interface StoredFinalTasks {
+  readonly tasks: readonly StoredJob[];
+  readonly state?: Json | undefined;
+  readonly stateVersion: number;
+}
+
+interface StoredLastMembers {
+  readonly stayed: readonly StoredJob[];
+  readonly left: readonly StoredJob[];
+}
+
+/** The fields that differ between memory and the store. */
+type Lists = JobsAndMembers & { readonly lastMembers?: LastMembers | undefined };
+type StoredLists = {
+  readonly jobs: readonly StoredJob[];
+  readonly lastMembers?: StoredLastMembers | undefined;
+};
+
+/** The stored form of a record or a head. */
+export type Encoded<Head> = Head extends Lists ? Omit<Head, keyof Lists> & StoredLists : never;
+
+// Records.
+
+/** Ready for `JSON.stringify`. The fields keep their order, and unknown ones stay. */
+export function encode<Head extends Lists>(head: Head): Omit<Head, keyof Lists> & StoredLists {
+  return {
+    ...head,
+    jobs: encodeJobs(head),
+    lastMembers: encodeLastMembers(head.lastMembers),
+    // JSON omits these. Leaving them out of the copy would be several times slower.
+    failedJobs: undefined,
+    members: undefined,
+    finalTasks: undefined,
+    storedOrder: undefined,
+  };
+}
+
+/** Takes the parsed text of a record. Throws if a later release has written it in another format. */
+export function decodeRecord(parsed: Encoded<RoomRecord>): RoomRecord;
+export function decodeRecord(parsed: Encoded<RoomRecord | ChangesRecord>): RoomRecord | ChangesRecord;
+export function decodeRecord(parsed: Encoded<RoomRecord | ChangesRecord>): RoomRecord | ChangesRecord {
+  const stored = deepFreeze(requireFormat(parsed, CHANGES_FORMAT));
+  return { ...stored, ...decodeJobs(stored.jobs), lastMembers: decodeLastMembers(stored.lastMembers) };
+}
+
+/** For the head in a notice. Unknown fields of the head are dropped. */
+export function decodeHead(stored: Encoded<RoomHead>): RoomHead {
+  return headWith(stored, decodeJobs(stored.jobs), decodeLastMembers(stored.lastMembers));
+}
+
+/** The text that the store gets: in format 2 if the record has a derivation. */
+export function stringifyRecord(record: RoomRecord): string {
+  if (record.derivation === undefined) return JSON.stringify(encode(record));
+
+  const { snapshot, changes } = record.derivation;
+  return JSON.stringify({ ...encode(headOf(record)), format: CHANGES_FORMAT, snapshot, changes });
+}
+
+/** Reads an entry of the log. Throws like `decodeRecord`. */
+export function parseCommit(text: string): Commit {
+  return requireFormat(JSON.parse(text), ROOM_FORMAT);
+}
+
+function requireFormat<Stored extends { readonly format: number }>(stored: Stored, newest: number): Stored {
+  if (stored.format <= newest) return stored;
+  throw new Error(`the store has a room in format ${stored.format}: upgrade Simurgh on this node`);
+}
+
+/** The due time that the store has for a record: when the room needs a node, even if no client uses it. Undefined: never. */
+export function dueAtOf(record: Omit<RoomHead, "format">): number | undefined {
+  let firstMs = outboxRetryAtMs(record) ?? Number.POSITIVE_INFINITY;
+  for (const { dueAtMs } of record.jobs) firstMs = Math.min(firstMs, dueAtMs);
+  for (const { dueAtMs } of record.finalTasks) firstMs = Math.min(firstMs, dueAtMs);
+  for (const { leaveAtMs = NEVER_MS } of record.members) firstMs = Math.min(firstMs, leaveAtMs);
+
+  // A room with members, or with work to do, does not expire.
+  if (firstMs === Number.POSITIVE_INFINITY) return record.expiresAtMs ?? undefined;
+  return firstMs === NEVER_MS ? undefined : firstMs;
+}
+
+/** For the log: the stored name of the first due job, member or final tasks. */
+export function nameOfFirstDue(
+  lists: JobsAndMembers,
+  isDue: (dueAtMs: number) => boolean,
+): string | undefined {
+  return encodeJobs(lists).find(({ dueAtMs }) => isDue(dueAtMs))?.name;
+}
+
+// The list of jobs.
+
+function decodeJobs(storedJobs: readonly StoredJob[]): JobsAndMembers {
+  if (storedJobs.length === 0) return NO_JOBS_OR_MEMBERS;
+
+  const jobs: Job[] = [];
+  const failedJobs: FailedJob[] = [];
+  const members: RoomMember[] = [];
+  const finalTasks: FinalTasks[] = [];
+
+  const entries = storedJobs.map((stored) => {
+    const { member, givenUpAtMs, last } = stored;
+
+    if (member !== undefined) return append(members, decodeMember(stored, member));
+    if (givenUpAtMs !== undefined) return append(failedJobs, decodeFailedJob(stored, givenUpAtMs));
+    if (last !== undefined) return append(finalTasks, decodeFinalTasks(stored, last));
+    return append(jobs, stored);
+  });
+
+  let position = 0;
+  const isUsualOrder = [jobs, failedJobs, members, finalTasks].every((list) =>
+    list.every((entry) => entry === entries[position++]),
+  );
+  return { jobs, failedJobs, members, finalTasks, storedOrder: isUsualOrder ? undefined : orderOf(entries) };
+}
+
+function append<Item>(list: Item[], item: Item): Item {
+  list.push(item);
+  return item;
+}
+
+function encodeJobs(lists: JobsAndMembers): readonly StoredJob[] {
+  const { jobs, failedJobs, members, finalTasks, storedOrder } = lists;
+  if (failedJobs.length + members.length + finalTasks.length === 0) return jobs;
+
+  const storedJobs = jobs.concat(
+    failedJobs.map(encodeFailedJob),
+    members.map(encodeMember),
+    finalTasks.map(encodeFinalTasks),
+  );
+  if (storedOrder === undefined) return storedJobs;
+
+  const positions = [...jobs, ...failedJobs, ...members, ...finalTasks].map((entry) =>
+    positionOf(lists, entry),
+  );
+  return storedJobs
+    .map((stored, index) => ({ stored, position: positions[index] ?? 0 }))
+    .sort((a, b) => a.position - b.position)
+    .map(({ stored }) => stored);
+}
+
+// Members, failed jobs and final tasks. Timers and tasks need no conversion.
+
+function decodeLastMembers(stored: StoredLastMembers | undefined): LastMembers | undefined {
+  return (
+    stored && { ...stored, stayed: decodeJobs(stored.stayed).members, left: decodeJobs(stored.left).members }
+  );
+}
+
+function encodeLastMembers(last: LastMembers | undefined): StoredLastMembers | undefined {
+  return last && { ...last, stayed: last.stayed.map(encodeMember), left: last.left.map(encodeMember) };
+}
+
+function decodeMember(stored: StoredJob, info: MemberInfo): RoomMember {
+  const { key: id, dueAtMs, attempts: postponements, failedAttempts: failedLeaves, isImported } = stored;
+  const isConnected = info.processes.length > 0 && dueAtMs === NEVER_MS;
+  const leaveAtMs = isConnected ? undefined : dueAtMs;
+
+  return { id, info, leaveAtMs, postponements, failedLeaves, isImported, stored };
+}
+
+function encodeMember(member: RoomMember): StoredJob {
+  const { id, info, leaveAtMs: dueAtMs = NEVER_MS, postponements: attempts, stored } = member;
+  const { failedLeaves: failedAttempts, isImported } = member;
+
+  const fields = { name: MEMBER_NAME, key: id, dueAtMs, attempts, member: info, isImported, failedAttempts };
+  if (stored === undefined) return fields;
+
+  // Each commit encodes all members, and merging is slow.
+  const isUnchanged =
+    stored.member === info &&
+    stored.dueAtMs === dueAtMs &&
+    stored.attempts === attempts &&
+    stored.isImported === isImported &&
+    stored.failedAttempts === failedAttempts;
+  return isUnchanged ? stored : { ...stored, ...fields };
+}
+
+function decodeFailedJob(stored: StoredJob, failedAtMs: number): FailedJob {
+  const { name, key, attempts, lastError } = stored;
+  return { name: name.slice(FAILED_PREFIX.length), key, attempts, lastError, failedAtMs, stored };
+}
+
+export function encodeFailedJob({
+  name,
+  key,
+  attempts,
+  lastError,
+  failedAtMs,
+  stored,
+}: FailedJob): StoredJob {
+  // Only the error of a failed job can change.
+  if (stored !== undefined) return stored.lastError === lastError ? stored : { ...stored, lastError };
+
+  return { name: FAILED_PREFIX + name, key, attempts, lastError, dueAtMs: NEVER_MS, givenUpAtMs: failedAtMs };
+}
+
+function decodeFinalTasks(stored: StoredJob, { tasks, state, stateVersion }: StoredFinalTasks): FinalTasks {
+  const { key: endTag, dueAtMs } = stored;
+  return { endTag, dueAtMs, tasks: decodeJobs(tasks), state, stateVersion, stored };
+}
+
+function encodeFinalTasks({ endTag, dueAtMs, tasks, state, stateVersion, stored }: FinalTasks): StoredJob {
+  // Final tasks never change.
+  if (stored !== undefined) return stored;
+
+  const last = { tasks: encodeJobs(tasks), state, stateVersion };
+  return { name: FINAL_TASKS_NAME, key: endTag, dueAtMs, attempts: 0, last };
+}
