@@ -1,6 +1,6 @@
-import { endedTopicOf } from "../rooms/jobs/last-task-names.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import { sizeOf } from "../rooms/state/state-size.js";
+import { endedTopicOf } from "../rooms/storage/system-keys.js";
 import type { Upkeep } from "../rooms/upkeep.js";
 import type { Clock } from "../shared/clock.js";
 import { textHash } from "../shared/text-hash.js";

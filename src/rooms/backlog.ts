@@ -1,10 +1,9 @@
 /** Work of rooms that is due and has not begun, for the metrics. */
 
 import { decodeRecord, nameOfFirstDue } from "./codec.js";
-import { endedTopicOf } from "./jobs/last-task-names.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
-import { isOwnName } from "./storage/own-records.js";
+import { endedTopicOf, isSystemKey } from "./storage/system-keys.js";
 import type { DueRoom } from "./store.js";
 import { OVERDUE_MS, type Upkeep } from "./upkeep.js";
 
@@ -75,7 +74,7 @@ export class Backlog {
     for (const due of rooms) {
       const { room, dueAtMs } = due;
       if (dueAtMs > nowMs) break;
-      if (isOwnName(endedTopicOf(room) ?? room)) continue;
+      if (isSystemKey(endedTopicOf(room) ?? room)) continue;
       if (this.#routes.findStored(room) !== undefined) return due;
 
       // Another node may have the channel.

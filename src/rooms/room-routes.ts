@@ -6,7 +6,7 @@ import { invalid } from "../options/option-checks.js";
 import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { finalTasksDefinition } from "./jobs/final-tasks.js";
-import { endedTopicOf } from "./jobs/last-task-names.js";
+import { endedTopicOf } from "./storage/system-keys.js";
 
 /** Which topics are rooms. A topic is one room for all sockets, so they must agree on its code. */
 export class RoomRoutes {

@@ -1,9 +1,9 @@
 /** What `list` and `show` say about a room. */
 
 import { isExpired, isFailed } from "../jobs/failed-jobs.js";
-import { endedTopicOf } from "../jobs/last-task-names.js";
 import { type FailedJob, type Job, positionOf, type RoomHead, type RoomMember } from "../record.js";
 import { sizeOf } from "../state/state-size.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { finalTaskNames } from "./room-names.js";
 import { type FoundRoom, readPage, readRooms } from "./room-pages.js";

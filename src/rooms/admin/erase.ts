@@ -1,9 +1,9 @@
 import { pause } from "../../shared/pause.js";
-import { finalTasksName } from "../jobs/last-task-names.js";
 import { isLastRecord } from "../lives.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
-import { ENDED_PREFIX, eraseLastState, markEnded, topicOfEnded } from "../storage/ended-rooms.js";
+import { eraseLastState, markEnded } from "../storage/ended-rooms.js";
 import { StoredRoom } from "../storage/stored-room.js";
+import { ENDED_PREFIX, finalTasksName, topicOfEnded } from "../storage/system-keys.js";
 import type { RoomStore } from "../store.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";

@@ -4,7 +4,6 @@ import { plainMessageOf } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
 import { idOf } from "../commit/jobs.js";
 import { failedJob, isFailed } from "../jobs/failed-jobs.js";
-import { endedTopicOf, endTagOf, finalTasksName } from "../jobs/last-task-names.js";
 import {
   type FailedJob,
   type Job,
@@ -13,6 +12,7 @@ import {
   type RoomMember,
   type RoomRecord,
 } from "../record.js";
+import { endedTopicOf, endTagOf, finalTasksName } from "../storage/system-keys.js";
 import { jobDetailsOf, memberDetailsOf, timersAndTasksOf } from "./describe.js";
 import { requireExactJson } from "./exact-json.js";
 import {

@@ -1,8 +1,8 @@
 /** `idleMs` reaches a room only with a commit. These commands find and erase the rooms that get none any more. */
 
 import { isExpired } from "../jobs/failed-jobs.js";
-import { endedTopicOf } from "../jobs/last-task-names.js";
 import { hasJobsOrMembers } from "../record.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
 import { summaryOf } from "./describe.js";
 import { eraseIfUnchanged } from "./erase.js";

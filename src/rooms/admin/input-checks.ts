@@ -4,7 +4,7 @@ import { patternFault } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { isRecord, type Json } from "../../shared/json.js";
 import { toState } from "../state/state.js";
-import { isOwnName } from "../storage/own-records.js";
+import { isSystemKey } from "../storage/system-keys.js";
 
 const QUOTED_LENGTH_MAX = 40;
 
@@ -54,7 +54,7 @@ export function requireArray(name: string, value: unknown): readonly unknown[] {
 
 export function requireTopic(value: unknown): string {
   const topic = requireText("topic", value);
-  if (isOwnName(topic)) throw invalidInput(`${topic} belongs to the nodes, and is no topic of a room`);
+  if (isSystemKey(topic)) throw invalidInput(`${topic} belongs to the nodes, and is no topic of a room`);
   return topic;
 }
 

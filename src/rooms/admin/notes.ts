@@ -4,10 +4,9 @@ import { stackOf } from "../../shared/errors.js";
 import { announceCommit } from "../cluster/wire.js";
 import type { RoomHost } from "../room-host.js";
 import { readOwn, writeOwn } from "../storage/own-records.js";
+import { ADMIN_REQUEST_PREFIX } from "../storage/system-keys.js";
 import type { DueRoom } from "../store.js";
 import type { AdminHost, Nodes } from "./admin-host.js";
-
-const PREFIX = "phx_note:";
 
 /** If the node that has taken a note does not remove it within this time, another one takes it. */
 const TAKEN_MS = 15_000;
@@ -28,7 +27,7 @@ export async function leaveNote(
   room: string,
   nowMs: number,
 ): Promise<string> {
-  const name = PREFIX + ids.next();
+  const name = ADMIN_REQUEST_PREFIX + ids.next();
   await writeOwn<Note>(
     store,
     name,
@@ -60,7 +59,12 @@ export class Notes {
     const { logger } = this.#host.context;
 
     for (const { room: name } of due) {
-      if (!name.startsWith(PREFIX) || this.#underWay.has(name) || this.#underWay.size >= NOTES_MAX) continue;
+      if (
+        !name.startsWith(ADMIN_REQUEST_PREFIX) ||
+        this.#underWay.has(name) ||
+        this.#underWay.size >= NOTES_MAX
+      )
+        continue;
 
       this.#underWay.add(name);
       void this.#take(name)

@@ -1,8 +1,7 @@
 /** Finds the names of rooms in the store. Those of a pattern are in two places: under their topics, and among the rooms of last tasks. */
 
 import { matches } from "../../channels/routes.js";
-import { endedTopicOf, LAST_TASKS_PREFIX } from "../jobs/last-task-names.js";
-import { isOwnName } from "../storage/own-records.js";
+import { endedTopicOf, FINAL_TASKS_PREFIX, isSystemKey } from "../storage/system-keys.js";
 import type { RoomNames, RoomNamesRequest, RoomStore } from "../store.js";
 import { lacksMethod } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
@@ -19,7 +18,7 @@ export async function matchingNames(
   { cursor = "0", limit }: Omit<RoomNamesRequest, "prefix">,
 ): Promise<RoomNames> {
   const ofTopics = pattern.replace(/\*$/, "");
-  const prefixes = LAST_TASKS_PREFIX.startsWith(ofTopics) ? [ofTopics] : [ofTopics, LAST_TASKS_PREFIX];
+  const prefixes = FINAL_TASKS_PREFIX.startsWith(ofTopics) ? [ofTopics] : [ofTopics, FINAL_TASKS_PREFIX];
 
   const [, index, encoded] = CURSOR.exec(cursor) ?? [];
   const prefix = prefixes[Number(index)];
@@ -30,7 +29,7 @@ export async function matchingNames(
 
   const names = page.names.filter((name) => {
     const topic = endedTopicOf(name) ?? name;
-    return !isOwnName(topic) && matches(pattern, topic);
+    return !isSystemKey(topic) && matches(pattern, topic);
   });
   const unnamed = prefix === ofTopics ? page.unnamed : 0;
 
@@ -60,7 +59,7 @@ export async function findNames(
 /** The rooms of last tasks that a topic has. None if the store cannot list them. */
 export async function finalTaskNames(store: RoomStore, topic: string): Promise<string[]> {
   if (store.list === undefined) return [];
-  return findNames(store, LAST_TASKS_PREFIX, (name) => endedTopicOf(name) === topic);
+  return findNames(store, FINAL_TASKS_PREFIX, (name) => endedTopicOf(name) === topic);
 }
 
 async function listNames(store: RoomStore, request: RoomNamesRequest): Promise<RoomNames> {

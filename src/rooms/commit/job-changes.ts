@@ -3,10 +3,10 @@ import type { Reply } from "../../shared/result.js";
 import { encodeFailedJob } from "../codec.js";
 import { failures } from "../failures.js";
 import { failedJob } from "../jobs/failed-jobs.js";
-import { endedTopicOf } from "../jobs/last-task-names.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { FailedJob, Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 import {
   idOf,
   LOST_ATTEMPTS_MAX,

@@ -10,7 +10,7 @@ import { type RoomRecord, silentCommit } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { StoredRoom } from "../storage/stored-room.js";
-import { endedTopicOf } from "./last-task-names.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 
 /** The room of final tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;

@@ -6,6 +6,7 @@
 import type { RoomContext } from "../room-context.js";
 import { type OwnRecord, readOwn, removeOwn, replaceOwn } from "../storage/own-records.js";
 import type { ProcessLeases } from "../storage/process-leases.js";
+import { attendedRoomsKey } from "../storage/system-keys.js";
 import type { RoomStore } from "../store.js";
 
 /** The list has up to this many records, so that one request finds them all. */
@@ -38,11 +39,9 @@ interface Page {
   writing?: Promise<void> | undefined;
 }
 
-const keyOf = (process: string, page: number): string => `phx_attended:${process}:${page}`;
-
 /** The list of any process. */
 export async function readAttendedRooms(store: RoomStore, process: string): Promise<StoredPage[]> {
-  const keys = Array.from({ length: PAGES }, (_, page) => keyOf(process, page));
+  const keys = Array.from({ length: PAGES }, (_, page) => attendedRoomsKey(process, page));
   const tags = await store.tags(keys);
 
   const pages = await Promise.all(
@@ -125,7 +124,7 @@ export class AttendedRooms {
     if (begun !== undefined) return begun;
 
     if (pages.length < PAGES)
-      pages.push({ key: keyOf(this.#context.ids.process, pages.length), topics: new Set() });
+      pages.push({ key: attendedRoomsKey(this.#context.ids.process, pages.length), topics: new Set() });
     return pages.reduce((smallest, page) => (page.topics.size < smallest.topics.size ? page : smallest));
   }
 

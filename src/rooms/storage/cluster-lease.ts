@@ -2,8 +2,7 @@ import { matches } from "../../channels/routes.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
-
-const KEY = "phx_cluster";
+import { CLUSTER_LEASE_KEY } from "./system-keys.js";
 
 /** One node of the cluster renews the lease after this time, or after the idle period of the engine if that is longer. */
 const PERIOD_MS = 10_000;
@@ -117,7 +116,7 @@ export class ClusterLease {
     await this.#looking;
     // A guest may write in between.
     for (let attempt = 0; attempt < 2 && this.#role.kind === "holder"; attempt++) {
-      const stored = await readOwn<Lease>(this.#store, KEY);
+      const stored = await readOwn<Lease>(this.#store, CLUSTER_LEASE_KEY);
       if (stored === undefined || !marks.has(stored.value.mark) || !isLastNode()) return;
       if (await this.#write(stored, { ...stored.value, isReleased: true })) return;
     }
@@ -125,7 +124,7 @@ export class ClusterLease {
 
   async #look(marks: NonNullable<LeaseUser["marks"]>): Promise<void> {
     const { clock } = this.#context;
-    const stored = await readOwn<Lease>(this.#store, KEY);
+    const stored = await readOwn<Lease>(this.#store, CLUSTER_LEASE_KEY);
     this.#startedAtMs ??= clock.now();
 
     if (stored === undefined || marks.has(stored.value.mark)) {
@@ -233,7 +232,7 @@ export class ClusterLease {
   }
 
   async #write(base: OwnRecord<Lease> | undefined, value: Lease): Promise<boolean> {
-    return (await writeOwn(this.#store, KEY, base, { value }, this.#context.ids)) !== undefined;
+    return (await writeOwn(this.#store, CLUSTER_LEASE_KEY, base, { value }, this.#context.ids)) !== undefined;
   }
 }
 

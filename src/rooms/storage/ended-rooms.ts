@@ -4,8 +4,7 @@ import { headOf, NO_JOBS_OR_MEMBERS, type RoomRecord } from "../record.js";
 import type { Ids, RoomContext } from "../room-context.js";
 import type { DueRoom, RoomStore } from "../store.js";
 import { readOwn, removeOwn, writeOwn } from "./own-records.js";
-
-export const ENDED_PREFIX = "phx_ended:";
+import { ENDED_PREFIX, endedKey } from "./system-keys.js";
 
 /** How long a client that was away is told that its room has ended. */
 const KEPT_MS = 3_600_000;
@@ -103,10 +102,6 @@ export async function eraseLastState(store: RoomStore, key: string, ids: Ids): P
     await writeOwn(store, key, found, { value: {}, dueAtMs: last.committedAtMs + KEPT_MS }, ids);
 }
 
-export function topicOfEnded(key: string): string {
-  return key.slice(key.indexOf(":", ENDED_PREFIX.length) + 1);
-}
-
 function keyOf(topic: string, epoch: string): string {
-  return `${ENDED_PREFIX}${lifeOf(epoch)}:${topic}`;
+  return endedKey(topic, lifeOf(epoch));
 }

@@ -1,7 +1,7 @@
 import { keptUntilMs } from "../jobs/failed-jobs.js";
-import { finalTasksName } from "../jobs/last-task-names.js";
 import { headOf, type RoomRecord } from "../record.js";
 import type { Ids } from "../room-context.js";
+import { finalTasksName } from "./system-keys.js";
 
 export interface FinalTaskRoom {
   readonly name: string;

@@ -1,16 +1,8 @@
-/** Small values that the nodes keep in the store for themselves. The store takes each for a room. */
+/** Small values that the nodes keep in the store for themselves. `system-keys.ts` lists them. */
 
 import { EMPTY_ENTRY } from "../record.js";
 import type { Ids } from "../room-context.js";
 import type { RoomStore } from "../store.js";
-
-/** An application can have rooms under other names that begin with `phx_`. */
-const OWN_NAME = /^phx_(format|cluster|process|attended|ended|last|snapshot|note)(:|$)/;
-
-/** Whether the nodes use a name in the store for themselves. */
-export function isOwnName(name: string): boolean {
-  return OWN_NAME.test(name);
-}
 
 export interface OwnRecord<Value> {
   readonly value: Value;

@@ -3,8 +3,7 @@ import type { Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { DueRoom, RoomStore } from "../store.js";
 import { type OwnRecord, readOwn, replaceOwn } from "./own-records.js";
-
-const PREFIX = "phx_process:";
+import { PROCESS_LEASE_PREFIX } from "./system-keys.js";
 
 /** A process renews its lease after this time. */
 const RENEW_MS = 1_500;
@@ -43,7 +42,7 @@ export class ProcessLeases {
   constructor(store: RoomStore, context: RoomContext) {
     this.#store = store;
     this.#context = context;
-    this.#key = PREFIX + context.ids.process;
+    this.#key = PROCESS_LEASE_PREFIX + context.ids.process;
   }
 
   /** The end of each lease that has run out, by its process. */
@@ -52,12 +51,12 @@ export class ProcessLeases {
   }
 
   read(process: string): Promise<OwnRecord<number> | undefined> {
-    return readOwn(this.#store, PREFIX + process);
+    return readOwn(this.#store, PROCESS_LEASE_PREFIX + process);
   }
 
   /** Call it no sooner than `ROOM_LEASE_MS` after the end of the lease. By then, its leases in rooms have run out by themselves. */
   remove(process: string, { tag }: OwnRecord<number>): Promise<void> {
-    return this.#store.remove(PREFIX + process, tag);
+    return this.#store.remove(PROCESS_LEASE_PREFIX + process, tag);
   }
 
   /** When a node should run a timer or task. */
@@ -99,11 +98,11 @@ export class ProcessLeases {
   async review(due: readonly DueRoom[]): Promise<boolean> {
     const nowMs = this.#context.clock.now();
     const overdue = due.filter(
-      ({ room, dueAtMs }) => room.startsWith(PREFIX) && room !== this.#key && dueAtMs <= nowMs,
+      ({ room, dueAtMs }) => room.startsWith(PROCESS_LEASE_PREFIX) && room !== this.#key && dueAtMs <= nowMs,
     );
     const processes = new Set([
       ...this.#lost.keys(),
-      ...overdue.map(({ room }) => room.slice(PREFIX.length)),
+      ...overdue.map(({ room }) => room.slice(PROCESS_LEASE_PREFIX.length)),
     ]);
 
     const news = await Promise.all([...processes].map((process) => this.#review(process, nowMs)));
@@ -116,7 +115,7 @@ export class ProcessLeases {
     this.#looks = new Map();
     if (processes.length === 0) return [];
 
-    const tags = await this.#store.tags(processes.map((process) => PREFIX + process));
+    const tags = await this.#store.tags(processes.map((process) => PROCESS_LEASE_PREFIX + process));
     const atMs = this.#context.clock.monotonic();
 
     for (const [index, process] of processes.entries()) {

@@ -41,20 +41,6 @@ export function isTooLong(length: number, stateBytes: number): boolean {
   return length * 3 > stateBytes;
 }
 
-/** Snapshots are due at this time, which never comes. So the store's list of due rooms can name them. */
-export const SNAPSHOTS_DUE_AT_MS = 200_000_000_000_000;
-
-/** No client can join a topic with this prefix. */
-const SLOT_PREFIX = "phx_snapshot:";
-
-export function slotKey(topic: string, slot: Slot): string {
-  return `${SLOT_PREFIX}${slot}:${topic}`;
-}
-
-export function topicOfSlot(key: string): string | undefined {
-  return key.startsWith(SLOT_PREFIX) ? key.slice(slotKey("", 0).length) : undefined;
-}
-
 /**
  * The tag of a slot has three parts: how often the slot was written, the tag of the record whose state it has, and an id of this write.
  * So a writer learns all that it needs without reading the snapshot.

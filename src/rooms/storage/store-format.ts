@@ -3,8 +3,7 @@
 import type { Ids, RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
-
-const KEY = "phx_format";
+import { FORMAT_KEY } from "./system-keys.js";
 
 /** A node reads the setting after this time. */
 const REFRESH_MS = 4_000;
@@ -25,7 +24,7 @@ export interface FormatSetting {
 
 /** Undefined if no node of 0.4.0 or later has used the store. */
 export function readFormat(store: RoomStore): Promise<OwnRecord<FormatSetting> | undefined> {
-  return readOwn(store, KEY);
+  return readOwn(store, FORMAT_KEY);
 }
 
 /** Resolves with false if the setting has changed since `base` was read. */
@@ -35,7 +34,7 @@ export async function writeFormat(
   value: FormatSetting,
   ids: Ids,
 ): Promise<boolean> {
-  return (await writeOwn(store, KEY, base, { value }, ids)) !== undefined;
+  return (await writeOwn(store, FORMAT_KEY, base, { value }, ids)) !== undefined;
 }
 
 /** What one node knows of the setting. */

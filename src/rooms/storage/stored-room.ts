@@ -25,10 +25,9 @@ import {
   isTooLong,
   nextSlotTag,
   SLOTS,
-  SNAPSHOTS_DUE_AT_MS,
-  slotKey,
   slotVersionOf,
 } from "./snapshots.js";
+import { SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
 
 /** What the store has for a room. */
 export interface Reading {

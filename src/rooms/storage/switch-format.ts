@@ -6,9 +6,9 @@ import { pause } from "../../shared/pause.js";
 import { headOf, type RoomRecord, silentCommit } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
-import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "./snapshots.js";
 import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./store-format.js";
 import { StoredRoom } from "./stored-room.js";
+import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "./system-keys.js";
 
 /** Within this time, each running node reads the setting. */
 const NOTICE_MS = FORMAT_AGE_MS_MAX + 1_000;

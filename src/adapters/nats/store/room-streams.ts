@@ -1,4 +1,4 @@
-import { SNAPSHOTS_DUE_AT_MS } from "../../../rooms/storage/snapshots.js";
+import { SNAPSHOTS_DUE_AT_MS } from "../../../rooms/storage/system-keys.js";
 import type { RoomStoreHost, RoomWrite } from "../../../rooms/store.js";
 import type { Clock } from "../../../shared/clock.js";
 import { topicNames, unescapeName } from "../../shared/topic-names.js";

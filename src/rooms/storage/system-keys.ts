@@ -1,0 +1,72 @@
+/** The keys under which the nodes keep their own data. The store takes each for a room. */
+
+import type { Slot } from "../record.js";
+
+/** An application can have rooms under other names that begin with `phx_`. */
+const SYSTEM_KEY = /^phx_(format|cluster|process|attended|note|ended|snapshot|last)(:|$)/;
+
+export function isSystemKey(name: string): boolean {
+  return SYSTEM_KEY.test(name);
+}
+
+/** The format in which nodes write large rooms. It is never removed. See `store-format.ts`. */
+export const FORMAT_KEY = "phx_format";
+
+/** The lease of the cluster that does the due work. It is never removed. See `cluster-lease.ts`. */
+export const CLUSTER_LEASE_KEY = "phx_cluster";
+
+/** With the id of a process: when its lease ends. The process removes it, or another node after its loss. See `process-leases.ts`. */
+export const PROCESS_LEASE_PREFIX = "phx_process:";
+
+/** One page of the rooms in which a process may have members. It is removed like the lease. See `attended-rooms.ts`. */
+export function attendedRoomsKey(process: string, page: number): string {
+  return `phx_attended:${process}:${page}`;
+}
+
+/** With a unique id: the request of a command to the nodes. The node that fulfils it removes it. See `notes.ts`. */
+export const ADMIN_REQUEST_PREFIX = "phx_note:";
+
+export const ENDED_PREFIX = "phx_ended:";
+
+/** The last state of an ended room, for clients that have missed the end. It stays for an hour. See `ended-rooms.ts`. */
+export function endedKey(topic: string, life: string): string {
+  return `${ENDED_PREFIX}${life}:${topic}`;
+}
+
+export function topicOfEnded(key: string): string {
+  return key.slice(key.indexOf(":", ENDED_PREFIX.length) + 1);
+}
+
+const SLOT_PREFIX = "phx_snapshot:";
+
+/** Snapshots are due at this time, which never comes. So the store's list of due rooms can name them. */
+export const SNAPSHOTS_DUE_AT_MS = 200_000_000_000_000;
+
+/** An earlier state of a large room. It stays until it is replaced, or the room ends or becomes small. See `snapshots.ts`. */
+export function slotKey(topic: string, slot: Slot): string {
+  return `${SLOT_PREFIX}${slot}:${topic}`;
+}
+
+export function topicOfSlot(key: string): string | undefined {
+  return key.startsWith(SLOT_PREFIX) ? key.slice(slotKey("", 0).length) : undefined;
+}
+
+export const FINAL_TASKS_PREFIX = "phx_last:";
+
+/**
+ * A real room, which runs the final tasks of an ended one. It ends when they have finished, or their failures have expired. `endTag` is
+ * the tag of the commit that has ended the first room. See `final-tasks.ts`.
+ */
+export function finalTasksName(topic: string, endTag: string): string {
+  return `${FINAL_TASKS_PREFIX}${endTag}:${topic}`;
+}
+
+/** The topic of the ended room. Undefined if `name` is no room of final tasks. */
+export function endedTopicOf(name: string): string | undefined {
+  const endTag = endTagOf(name);
+  return endTag === undefined ? undefined : name.slice(finalTasksName("", endTag).length);
+}
+
+export function endTagOf(name: string): string | undefined {
+  return name.startsWith(FINAL_TASKS_PREFIX) ? name.split(":", 2)[1] : undefined;
+}
