@@ -144,21 +144,30 @@ function decodeJobs(storedJobs: readonly StoredJob[]): JobsAndMembers {
   const failedJobs: FailedJob[] = [];
   const members: RoomMember[] = [];
   const finalTasks: FinalTasks[] = [];
+  const entries: object[] = [];
 
-  const entries = storedJobs.map((stored) => {
+  // Loops without callbacks, because each node runs them for each notice.
+  for (const stored of storedJobs) {
     const { member, givenUpAtMs, last } = stored;
 
-    if (member !== undefined) return append(members, decodeMember(stored, member));
-    if (givenUpAtMs !== undefined) return append(failedJobs, decodeFailedJob(stored, givenUpAtMs));
-    if (last !== undefined) return append(finalTasks, decodeFinalTasks(stored, last));
-    return append(jobs, stored);
-  });
+    if (member !== undefined) entries.push(append(members, decodeMember(stored, member)));
+    else if (givenUpAtMs !== undefined)
+      entries.push(append(failedJobs, decodeFailedJob(stored, givenUpAtMs)));
+    else if (last !== undefined) entries.push(append(finalTasks, decodeFinalTasks(stored, last)));
+    else entries.push(append(jobs, stored));
+  }
 
-  let position = 0;
-  const isUsualOrder = [jobs, failedJobs, members, finalTasks].every((list) =>
-    list.every((entry) => entry === entries[position++]),
-  );
+  const isUsualOrder = isConcatenation(entries, [jobs, failedJobs, members, finalTasks]);
   return { jobs, failedJobs, members, finalTasks, storedOrder: isUsualOrder ? undefined : orderOf(entries) };
+}
+
+function isConcatenation(entries: readonly object[], lists: readonly (readonly object[])[]): boolean {
+  let position = 0;
+
+  for (const list of lists) {
+    for (const entry of list) if (entry !== entries[position++]) return false;
+  }
+  return true;
 }
 
 function append<Item>(list: Item[], item: Item): Item {
@@ -210,17 +219,17 @@ function encodeMember(member: RoomMember): StoredJob {
   const { id, info, leaveAtMs: dueAtMs = NEVER_MS, postponements: attempts, stored } = member;
   const { failedLeaves: failedAttempts, isImported } = member;
 
-  const fields = { name: MEMBER_NAME, key: id, dueAtMs, attempts, member: info, isImported, failedAttempts };
-  if (stored === undefined) return fields;
+  // Each commit encodes all members. Undefined fields and merging would slow that down.
+  const required = { name: MEMBER_NAME, key: id, dueAtMs, attempts, member: info };
+  if (stored === undefined && isImported === undefined && failedAttempts === undefined) return required;
 
-  // Each commit encodes all members, and merging is slow.
   const isUnchanged =
-    stored.member === info &&
+    stored?.member === info &&
     stored.dueAtMs === dueAtMs &&
     stored.attempts === attempts &&
     stored.isImported === isImported &&
     stored.failedAttempts === failedAttempts;
-  return isUnchanged ? stored : { ...stored, ...fields };
+  return isUnchanged ? stored : { ...stored, ...required, isImported, failedAttempts };
 }
 
 function decodeFailedJob(stored: StoredJob, failedAtMs: number): FailedJob {
