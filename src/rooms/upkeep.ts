@@ -2,6 +2,7 @@ import { Refusal } from "../channels/delivery/refusal.js";
 import type { RoomRoute } from "../channels/room-definition.js";
 import type { Cancel } from "../shared/clock.js";
 import type { Reply } from "../shared/result.js";
+import { SingleFlight } from "../shared/single-flight.js";
 import { dueAtOf } from "./codec.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { Alarm } from "./jobs/alarm.js";
@@ -36,7 +37,7 @@ export class Upkeep {
   readonly #alarm: Alarm;
   #usedAtMs: number;
   /** The operation `use` that is under way. It serves all clients of this node. */
-  #using: Promise<Reply> | undefined = undefined;
+  readonly #using = new SingleFlight<Reply>();
   /** During a rest, ticks are too rare to postpone the idle end for the clients. So the end is held back until a client goes. */
   #holdsEnd = false;
 
@@ -111,10 +112,7 @@ export class Upkeep {
     const epoch = record?.status === "open" ? record.epoch : undefined;
     this.markUsed();
 
-    this.#using ??= this.room.call({ kind: "use", id: ids.next(), deadlineMs, epoch }).finally(() => {
-      this.#using = undefined;
-    });
-    return this.#using;
+    return this.#using.run(() => this.room.call({ kind: "use", id: ids.next(), deadlineMs, epoch }));
   }
 
   /** Lets an open room stay for `idleMs` from now. If the end is near, waits for the commit, and resolves with the reason if that fails. */

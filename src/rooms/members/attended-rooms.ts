@@ -3,6 +3,7 @@
  * nodes where to look. So a quiet room needs no write to show that its members are still there.
  */
 
+import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomContext } from "../room-context.js";
 import { type OwnRecord, readOwn, removeOwn, replaceOwn } from "../storage/own-records.js";
 import type { ProcessLeases } from "../storage/process-leases.js";
@@ -36,7 +37,7 @@ interface Page {
     readonly atMs: number;
     readonly storeEpoch: string;
   };
-  writing?: Promise<void> | undefined;
+  readonly writing: SingleFlight;
 }
 
 /** The list of any process. */
@@ -62,7 +63,7 @@ export class AttendedRooms {
   #pages: Page[] = [];
   /** Monotonic. */
   #usedAtMs = 0;
-  #removing: Promise<void> | undefined = undefined;
+  readonly #removing = new SingleFlight();
 
   constructor(store: RoomStore, leases: ProcessLeases, context: RoomContext) {
     this.#store = store;
@@ -77,7 +78,7 @@ export class AttendedRooms {
 
   /** Resolves when the store has the topic in the list. Call it right before each operation that connects a member. */
   async add(topic: string, storeEpoch: string): Promise<void> {
-    if (this.#removing !== undefined) await this.#removing;
+    if (this.#removing.current !== undefined) await this.#removing.current;
 
     const page = this.#pageOfTopic.get(topic) ?? this.#pageWithSpace();
     page.topics.add(topic);
@@ -87,10 +88,7 @@ export class AttendedRooms {
     let isDoubtful = page.stored?.storeEpoch !== storeEpoch;
 
     while (isDoubtful || !this.#isTrusted(page, topic)) {
-      page.writing ??= this.#write(page, storeEpoch).finally(() => {
-        page.writing = undefined;
-      });
-      await page.writing;
+      await page.writing.run(() => this.#write(page, storeEpoch));
       isDoubtful = false;
     }
   }
@@ -107,10 +105,7 @@ export class AttendedRooms {
       this.#pageOfTopic.size === 0 && this.#context.clock.monotonic() - this.#usedAtMs >= unusedMs;
     if (!this.isStored || !isUnused) return;
 
-    this.#removing ??= this.#remove().finally(() => {
-      this.#removing = undefined;
-    });
-    await this.#removing;
+    await this.#removing.run(() => this.#remove());
   }
 
   #isTrusted({ stored }: Page, topic: string): boolean {
@@ -123,8 +118,10 @@ export class AttendedRooms {
     const begun = pages.find(({ topics }) => topics.size < PAGE_TOPICS);
     if (begun !== undefined) return begun;
 
-    if (pages.length < PAGES)
-      pages.push({ key: attendedRoomsKey(this.#context.ids.process, pages.length), topics: new Set() });
+    if (pages.length < PAGES) {
+      const key = attendedRoomsKey(this.#context.ids.process, pages.length);
+      pages.push({ key, topics: new Set(), writing: new SingleFlight() });
+    }
     return pages.reduce((smallest, page) => (page.topics.size < smallest.topics.size ? page : smallest));
   }
 

@@ -1,4 +1,5 @@
 import { matches } from "../../channels/routes.js";
+import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
@@ -73,7 +74,7 @@ export class ClusterLease {
   #startedAtMs: number | undefined = undefined;
   /** Monotonic. */
   #nextLookAtMs = Number.NEGATIVE_INFINITY;
-  #looking: Promise<void> | undefined = undefined;
+  readonly #looking = new SingleFlight();
 
   constructor(store: RoomStore, context: RoomContext, user: LeaseUser) {
     this.#store = store;
@@ -94,17 +95,14 @@ export class ClusterLease {
   async keep(): Promise<void> {
     const { marks } = this.#user;
     const isTime = this.#context.clock.monotonic() >= this.#nextLookAtMs;
-    if (marks === undefined || this.#looking !== undefined || !isTime) return;
+    if (marks === undefined || this.#looking.current !== undefined || !isTime) return;
 
     try {
-      this.#looking = this.#look(marks);
-      await this.#looking;
+      await this.#looking.run(() => this.#look(marks));
     } catch (cause) {
       // The holder may be unable to write, too.
       if (this.#role.kind === "guest") this.#role.silentMs = 0;
       throw cause;
-    } finally {
-      this.#looking = undefined;
     }
   }
 
@@ -113,7 +111,7 @@ export class ClusterLease {
     const { marks } = this.#user;
     if (marks === undefined) return;
 
-    await this.#looking;
+    await this.#looking.current;
     // A guest may write in between.
     for (let attempt = 0; attempt < 2 && this.#role.kind === "holder"; attempt++) {
       const stored = await readOwn<Lease>(this.#store, CLUSTER_LEASE_KEY);

@@ -1,3 +1,4 @@
+import { SingleFlight } from "../../shared/single-flight.js";
 import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
 import type { Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
@@ -34,7 +35,7 @@ export class ProcessLeases {
   #own: OwnRecord<number> | undefined = undefined;
   /** Undefined while this process needs no lease. Monotonic. */
   #usedAtMs: number | undefined = undefined;
-  #changing: Promise<void> | undefined = undefined;
+  readonly #changing = new SingleFlight();
   readonly #lost = new Map<string, number>();
   /** For `findDead`, by process. */
   #looks = new Map<string, Look>();
@@ -70,28 +71,28 @@ export class ProcessLeases {
   /** Resolves when this process has a lease. Call it before a commit gives the process a task. */
   async hold(): Promise<void> {
     this.#usedAtMs = this.#context.clock.monotonic();
-    while (this.#leftMs < RENEW_MS) await this.#change(() => this.#renew());
+    while (this.#leftMs < RENEW_MS) await this.#changing.run(() => this.#renew());
   }
 
   /** Call it regularly. Rejects if the store fails. */
   async keep(isNeeded: boolean): Promise<void> {
     const nowMs = this.#context.clock.monotonic();
     if (isNeeded) this.#usedAtMs = nowMs;
-    if (this.#usedAtMs === undefined || this.#changing !== undefined) return;
+    if (this.#usedAtMs === undefined || this.#changing.current !== undefined) return;
 
     if (nowMs - this.#usedAtMs > UNUSED_MS) await this.release();
-    else if (this.#leftMs <= PROCESS_LEASE_MS - RENEW_MS) await this.#change(() => this.#renew());
+    else if (this.#leftMs <= PROCESS_LEASE_MS - RENEW_MS) await this.#changing.run(() => this.#renew());
   }
 
   /** Call it only if the process has no task and no member. */
   async release(): Promise<void> {
     const own = this.#own;
     if (own === undefined) this.#usedAtMs = undefined;
-    if (own === undefined || this.#changing !== undefined) return;
+    if (own === undefined || this.#changing.current !== undefined) return;
 
     this.#own = undefined;
     this.#usedAtMs = undefined;
-    await this.#change(() => this.#store.remove(this.#key, own.tag));
+    await this.#changing.run(() => this.#store.remove(this.#key, own.tag));
   }
 
   /** Compares the leases that the store lists as due, and those that were lost before. Resolves with true if a further one is lost. */
@@ -140,14 +141,6 @@ export class ProcessLeases {
 
   get #leftMs(): number {
     return this.#own === undefined ? 0 : this.#own.value - this.#context.clock.now();
-  }
-
-  /** Joins the request that is under way, if there is one. */
-  #change(request: () => Promise<void>): Promise<void> {
-    this.#changing ??= request().finally(() => {
-      this.#changing = undefined;
-    });
-    return this.#changing;
   }
 
   async #renew(): Promise<void> {

@@ -1,5 +1,6 @@
 /** The format in which the nodes write large rooms. It is a setting in the store. Every node reads both formats. */
 
+import { SingleFlight } from "../../shared/single-flight.js";
 import type { Ids, RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
@@ -44,7 +45,7 @@ export class StoreFormat {
   #format: RoomFormat = 1;
   /** Monotonic. */
   #readAtMs = Number.NEGATIVE_INFINITY;
-  #reading: Promise<void> | undefined = undefined;
+  readonly #reading = new SingleFlight();
 
   constructor(store: RoomStore, context: RoomContext) {
     this.#store = store;
@@ -69,12 +70,7 @@ export class StoreFormat {
     const tooOldAtMs = this.#context.clock.monotonic() - ageMsMax;
 
     // A read that is under way may have begun too early.
-    while (this.#readAtMs <= tooOldAtMs) {
-      this.#reading ??= this.#read().finally(() => {
-        this.#reading = undefined;
-      });
-      await this.#reading;
-    }
+    while (this.#readAtMs <= tooOldAtMs) await this.#reading.run(() => this.#read());
   }
 
   async #read(): Promise<void> {
