@@ -1,6 +1,6 @@
 import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../channels/protocol/room.js";
 import { applyChanges } from "../rooms/state/changes.js";
-import { keepEqualParts } from "../rooms/state/equal-parts.js";
+import { keepEqualContainers } from "../rooms/state/equal-containers.js";
 import { deepFreeze } from "../rooms/state/plain-json.js";
 import type { Json } from "../shared/json.js";
 import { OptimisticChanges, type Updater } from "./optimistic.js";
@@ -151,7 +151,7 @@ export class TopicRoom {
 
   #show(next: Json): Json {
     // A whole state, a `set` and a moved item all arrive as new objects, also where nothing has changed.
-    const state = deepFreeze(keepEqualParts(this.#shown, next));
+    const state = deepFreeze(keepEqualContainers(this.#shown, next));
 
     this.#owesState ||= state !== this.#shown;
     this.#shown = state;

@@ -1,7 +1,7 @@
+import type { RoomMaintenance } from "../rooms/maintenance.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import { sizeOf } from "../rooms/state/state-size.js";
 import { endedTopicOf } from "../rooms/storage/system-keys.js";
-import type { Upkeep } from "../rooms/upkeep.js";
 import type { Clock } from "../shared/clock.js";
 import { textHash } from "../shared/text-hash.js";
 import { LISTED_ROOMS_MAX, type RankedRoom, type RoomsInUse } from "./protocol.js";
@@ -31,7 +31,7 @@ interface Figures {
 export class RoomReporter {
   readonly #rooms: NodeRooms;
   readonly #clock: Pick<Clock, "monotonic">;
-  readonly #figures = new WeakMap<Upkeep, Figures>();
+  readonly #figures = new WeakMap<RoomMaintenance, Figures>();
   #lastPeriodFromMs = Number.NEGATIVE_INFINITY;
   #thisPeriodFromMs = Number.NEGATIVE_INFINITY;
   #last: { readonly report: RoomsInUse; readonly untilMs: number } | undefined = undefined;
@@ -57,12 +57,12 @@ export class RoomReporter {
     const seconds = Math.max(1, (nowMs - this.#lastPeriodFromMs) / 1_000);
     const all: Figures[] = [];
 
-    for (const upkeep of this.#rooms.openRooms()) {
-      const { topic, record } = upkeep.room;
+    for (const maintenance of this.#rooms.openRooms()) {
+      const { topic, record } = maintenance.room;
       if (record?.status !== "open" || endedTopicOf(topic) !== undefined) continue;
 
-      const figures = this.#figuresOf(upkeep);
-      figures.inBothPeriods = upkeep.operations - figures.beforeLastPeriod;
+      const figures = this.#figuresOf(maintenance);
+      figures.inBothPeriods = maintenance.operations - figures.beforeLastPeriod;
       figures.bytes = sizeOf(record.state).jsonBytes;
       all.push(figures);
     }
@@ -82,18 +82,18 @@ export class RoomReporter {
     this.#lastPeriodFromMs = hasPaused ? nowMs : this.#thisPeriodFromMs;
     this.#thisPeriodFromMs = nowMs;
 
-    for (const upkeep of this.#rooms.openRooms()) {
-      const figures = this.#figuresOf(upkeep);
-      figures.beforeLastPeriod = hasPaused ? upkeep.operations : figures.beforeThisPeriod;
-      figures.beforeThisPeriod = upkeep.operations;
+    for (const maintenance of this.#rooms.openRooms()) {
+      const figures = this.#figuresOf(maintenance);
+      figures.beforeLastPeriod = hasPaused ? maintenance.operations : figures.beforeThisPeriod;
+      figures.beforeThisPeriod = maintenance.operations;
     }
   }
 
-  #figuresOf(upkeep: Upkeep): Figures {
-    const known = this.#figures.get(upkeep);
+  #figuresOf(maintenance: RoomMaintenance): Figures {
+    const known = this.#figures.get(maintenance);
     if (known !== undefined) return known;
 
-    const { topic } = upkeep.room;
+    const { topic } = maintenance.room;
     const figures = {
       topic,
       hash: textHash(topic),
@@ -102,7 +102,7 @@ export class RoomReporter {
       inBothPeriods: 0,
       bytes: 0,
     };
-    this.#figures.set(upkeep, figures);
+    this.#figures.set(maintenance, figures);
     return figures;
   }
 }

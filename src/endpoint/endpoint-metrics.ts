@@ -137,7 +137,7 @@ function presenceMetrics({ presences }: EndpointCore): readonly Metric[] {
 }
 
 function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
-  const stats = rooms && { ...rooms.stats(), ...rooms.backlogStats() };
+  const stats = rooms && { ...rooms.stats(), ...rooms.dueWorkStats() };
   const samplesOf = (name: keyof NonNullable<typeof stats>) =>
     stats === undefined ? [] : [{ value: stats[name] }];
 

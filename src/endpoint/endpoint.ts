@@ -211,7 +211,7 @@ export class EndpointCore {
       options: roomOptions,
       hasOwnStateLimit,
       restMs: clock.restMs,
-      clusterMark: options.store?.name === "memory" ? undefined : options.clusterMark,
+      clusterId: options.store?.name === "memory" ? undefined : options.clusterMark,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
@@ -280,7 +280,7 @@ export class EndpointCore {
 
   #measure(processLoad: ProcessLoad): OwnStatus {
     // Other nodes must not count on a node that stands back to take their clients.
-    const state = this.#state === "ready" && this.rooms?.standsBack ? "starting" : this.#state;
+    const state = this.#state === "ready" && this.rooms?.isFenced ? "starting" : this.#state;
     const stage = state === "ready" || state === "starting" ? state : "draining";
 
     let queuedBytes = 0;
@@ -340,9 +340,7 @@ export class EndpointCore {
 
   /** Whether the node accepts new connections, regardless of the PubSub engine. */
   get readyLocally(): boolean {
-    return (
-      this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true && !this.rooms?.standsBack
-    );
+    return this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true && !this.rooms?.isFenced;
   }
 
   /**

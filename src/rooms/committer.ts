@@ -1,22 +1,22 @@
 import type { RoomDefinition } from "../channels/room-definition.js";
 import { pause } from "../shared/pause.js";
-import type { Advance } from "./clients/announcer.js";
+import type { Advance } from "./clients/commit-fanout.js";
 import type { HistorySender } from "./clients/history-sender.js";
-import { GUEST_LOOK_MS } from "./cluster/guest-writes.js";
+import { SECONDARY_POLL_MS } from "./cluster/secondary-writes.js";
 import type { CommitLink } from "./cluster/wire.js";
 import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
 import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
-import { handOverFinalTasks } from "./jobs/final-tasks.js";
-import { isLastRecord } from "./lives.js";
+import { isLastRecord } from "./instances.js";
+import { moveFinalTasks } from "./jobs/final-tasks.js";
 import { isRefusable, type Operation } from "./operations.js";
 import { hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
 import type { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state/state.js";
 import { inStoreFormat, isLarge } from "./storage/record-format.js";
-import type { StoredRoom } from "./storage/stored-room.js";
+import type { RoomStorage } from "./storage/room-storage.js";
 import type { WritePolicy } from "./write-policy.js";
 
 /** The pause after the store has failed. */
@@ -35,7 +35,7 @@ interface CommittedRoom {
 
 export interface CommitterParts {
   readonly replica: Replica;
-  readonly stored: StoredRoom;
+  readonly storage: RoomStorage;
   readonly link: CommitLink;
   readonly historySender: HistorySender;
   readonly policy: WritePolicy;
@@ -119,7 +119,7 @@ export class Committer {
     const { context, format } = this.#host;
     const { clock } = context;
 
-    if (base !== undefined && hasFinalTasks(base)) await handOverFinalTasks(topic, base, this.#host);
+    if (base !== undefined && hasFinalTasks(base)) await moveFinalTasks(topic, base, this.#host);
 
     if (isNewerThanCode(base, definition) || policy.leavesRoomToOlderCode(base, this.queue)) {
       // Their callers retry them on another node.
@@ -155,7 +155,7 @@ export class Committer {
     const { context, storeHealth } = this.#host;
 
     try {
-      return await readReplies(await this.#parts.stored.wholeLog(), context.pacer);
+      return await readReplies(await this.#parts.storage.wholeLog(), context.pacer);
     } catch (cause) {
       if (this.#parts.replica.isClosed) return undefined;
 
@@ -179,7 +179,7 @@ export class Committer {
     if (next === "awaits other cluster") {
       this.queue.dropExpired();
       this.#parts.replica.markStale();
-      await pause(clock, GUEST_LOOK_MS);
+      await pause(clock, SECONDARY_POLL_MS);
       return undefined;
     }
 
@@ -204,7 +204,7 @@ export class Committer {
       // Deduplication: a retry gets the reply of its first commit, and does not run.
       const earlierReply = this.replies.get(operation.id);
       if (earlierReply === undefined) next.run(operation);
-      else next.repeat(earlierReply);
+      else next.replayReply(earlierReply);
 
       // All operations run again after the load.
       if (this.firstState.isLoading) return "awaits first state";
@@ -235,7 +235,7 @@ export class Committer {
 
   async #remove(record: RoomRecord): Promise<void> {
     if (isLastRecord(record)) await this.#host.endedRooms.keep(this.#room.topic, record);
-    await this.#parts.stored.remove(record);
+    await this.#parts.storage.remove(record);
     this.#parts.replica.markStale();
   }
 
@@ -243,16 +243,16 @@ export class Committer {
 
   /** Resolves with undefined if `base` is no longer the record in the store. */
   async #compareAndSwap(base: RoomRecord | undefined, proposal: Proposal): Promise<Written | undefined> {
-    const { policy, stored } = this.#parts;
+    const { policy, storage } = this.#parts;
     const { context, endedRooms, leases } = this.#host;
 
     if (proposal.hasLeases) await leases.hold();
     if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.#room.topic, base);
 
     const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
-    const record = mayUseChanges ? await inStoreFormat(base, proposal, stored, this.#host) : proposal.record;
+    const record = mayUseChanges ? await inStoreFormat(base, proposal, storage, this.#host) : proposal.record;
 
-    const entry = await policy.watch(stored.write(base, record, proposal.commit));
+    const entry = await policy.watch(storage.write(base, record, proposal.commit));
     if (entry !== undefined) return { record, entry };
 
     // Without an operation in the queue, this node would end its turn before the alarm asks again.
@@ -268,7 +268,7 @@ export class Committer {
     proposal: Proposal,
     { record, entry }: Written,
   ): Promise<void> {
-    const { historySender, link, policy, replica, stored } = this.#parts;
+    const { historySender, link, policy, replica, storage } = this.#parts;
     const { context, peers, pubsub } = this.#host;
     const { counters, memory, pacer } = context;
     const { commit, changes } = proposal;
@@ -291,7 +291,7 @@ export class Committer {
       policy.endTurn();
       historySender.send(record.outbox);
     });
-    if (base !== undefined && isLarge(base) && !isLarge(record)) await stored.removeSnapshots(record);
+    if (base !== undefined && isLarge(base) && !isLarge(record)) await storage.removeSnapshots(record);
   }
 
   /** Notes the replies of new commits, whichever node has written them. */

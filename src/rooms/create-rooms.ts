@@ -11,7 +11,7 @@ import type { Store } from "./store.js";
 
 type NodeParts = Pick<
   RoomContext,
-  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs" | "clusterMark"
+  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs" | "clusterId"
 >;
 
 /** The rooms of a node, if one of its channels has state. */

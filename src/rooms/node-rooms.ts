@@ -8,20 +8,21 @@ import { SimurghError } from "../shared/errors.js";
 import { pauseWhile } from "../shared/pause.js";
 import { Reply } from "../shared/result.js";
 import type { AdminHost } from "./admin/admin-host.js";
-import { nodesOf } from "./admin/notes.js";
-import { Backlog } from "./backlog.js";
+import { nodesOf } from "./admin/admin-requests.js";
 import { ClientLimits } from "./channel/client-limits.js";
-import { type Need, Peers } from "./cluster/peers.js";
+import { Peers, type Requirements } from "./cluster/peers.js";
 import { StaleCalls } from "./cluster/stale-calls.js";
 import { Uptime } from "./cluster/uptime.js";
-import { Inbox, type InboxListener } from "./cluster/wire.js";
-import { CommitGatherer } from "./commit/commit-gatherer.js";
+import { RequestLink, type RequestListener } from "./cluster/wire.js";
+import { GroupCommit } from "./commit/group-commit.js";
+import { DueWorkMonitor } from "./due-work-monitor.js";
 import { failures } from "./failures.js";
 import { horizonMsOf, SEARCHING_NODES, TICK_MS, turnAtMs } from "./jobs/due-work.js";
 import { StoreWatch, type Watched } from "./jobs/store-watch.js";
 import type { RoomMemory } from "./limits/memory.js";
-import { AttendedRooms } from "./members/attended-rooms.js";
+import { RoomMaintenance } from "./maintenance.js";
 import { LostProcesses } from "./members/lost-processes.js";
+import { RoomsWithMembers } from "./members/rooms-with-members.js";
 import type { OpenRoom } from "./open-room.js";
 import type { ActionCall, Forwardable } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
@@ -35,7 +36,6 @@ import { ProcessLeases } from "./storage/process-leases.js";
 import { StoreFormat } from "./storage/store-format.js";
 import { StoreHealth } from "./storage/store-health.js";
 import type { RoomStore, Store } from "./store.js";
-import { Upkeep } from "./upkeep.js";
 
 /** No more due rooms are opened while this many are waiting for the store, as after an outage of all nodes. */
 const BUSY_ROOMS_MAX = 2_000;
@@ -67,7 +67,7 @@ export interface RoomStats extends Readonly<Omit<RoomCounters, "given_up_total">
 }
 
 /** The rooms of one node. It opens a room when something needs it, and closes it afterwards. */
-export class NodeRooms implements Watched, InboxListener {
+export class NodeRooms implements Watched, RequestListener {
   readonly context: RoomContext;
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
@@ -75,13 +75,13 @@ export class NodeRooms implements Watched, InboxListener {
   readonly memory: RoomMemory;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
-  readonly #rooms = new Map<string, Upkeep>();
+  readonly #rooms = new Map<string, RoomMaintenance>();
   /** Subscriptions that began before the start, by a function that begins them for real. */
   readonly #earlyFollowers = new Set<() => void>();
 
   /** Undefined before the start, and after the stop. */
   #host: RoomHost | undefined = undefined;
-  #backlog: Backlog | undefined = undefined;
+  #dueWorkMonitor: DueWorkMonitor | undefined = undefined;
   #opening: Promise<RoomStore> | undefined = undefined;
   #starting: Promise<void> | undefined = undefined;
   #isStopping = false;
@@ -136,31 +136,31 @@ export class NodeRooms implements Watched, InboxListener {
       this.routes.all,
       uptime,
     );
-    const inbox = new Inbox(pubsub, context.logger, this);
+    const requestLink = new RequestLink(pubsub, context.logger, this);
 
     const format = new StoreFormat(store, context);
     const leases = new ProcessLeases(store, context);
     const isStopping = (): boolean => this.#isStopping;
-    const gatherer = new CommitGatherer(context, this.hasCostlyCommits);
+    const groupCommit = new GroupCommit(context, this.hasCostlyCommits);
     const host = {
       context,
       store,
-      gatherer,
+      groupCommit,
       storeHealth,
       format,
       leases,
       clusterLease: new ClusterLease(store, context, {
         node: pubsub.nodeName,
         patterns: this.routes.all.map(({ pattern }) => pattern),
-        marks: peers.marks,
+        clusterIds: peers.clusterIds,
         idlePeriodMs: () => pubsub.idlePeriodMs,
       }),
       endedRooms: new EndedRooms(store, context),
-      attendedRooms: new AttendedRooms(store, leases, context),
+      roomsWithMembers: new RoomsWithMembers(store, leases, context),
       uptime,
       pubsub,
       peers,
-      inbox,
+      requestLink,
       isStopping,
       runDueWork: (room: string) => this.#openStored(room)?.runDueWork(),
     };
@@ -171,19 +171,19 @@ export class NodeRooms implements Watched, InboxListener {
     await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
     this.staleCalls.now();
 
-    await inbox.open();
+    await requestLink.open();
     await peers.start();
     await keepClusterLease(host);
     for (const begin of this.#earlyFollowers) begin();
     this.#earlyFollowers.clear();
 
-    this.#backlog = new Backlog(host, this.routes);
-    const watch = new StoreWatch(host, this, this.#backlog);
+    this.#dueWorkMonitor = new DueWorkMonitor(host, this.routes);
+    const watch = new StoreWatch(host, this, this.#dueWorkMonitor);
     const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
-      if (host.clusterLease.isGuestIn(this.routes.require(topic).pattern)) return undefined;
+      if (host.clusterLease.isSecondaryFor(this.routes.require(topic).pattern)) return undefined;
 
       const opened = this.open(topic);
-      return opened instanceof Reply ? undefined : opened.attendance;
+      return opened instanceof Reply ? undefined : opened.memberConnections;
     });
 
     this.#cancels.push(
@@ -211,9 +211,9 @@ export class NodeRooms implements Watched, InboxListener {
     await this.#lastCommits(host);
 
     this.#host = undefined;
-    this.#backlog = undefined;
+    this.#dueWorkMonitor = undefined;
     host.peers.close();
-    host.inbox.close();
+    host.requestLink.close();
     host.storeHealth.close();
     for (const room of this.#rooms.values()) room.close();
     this.#rooms.clear();
@@ -244,7 +244,7 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   /** Whether an older node has another store. */
-  get standsBack(): boolean {
+  get isFenced(): boolean {
     return this.#host?.peers.haveCommonStore === false;
   }
 
@@ -269,15 +269,15 @@ export class NodeRooms implements Watched, InboxListener {
   }
 
   /** The work that is due and has not begun. */
-  backlogStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
+  dueWorkStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
     return {
-      tasks_waiting: this.#backlog?.countWaitingTasks(this.#rooms.values()) ?? 0,
-      overdue_seconds: Math.round(this.#backlog?.overdueMs ?? 0) / 1_000,
+      tasks_waiting: this.#dueWorkMonitor?.countWaitingTasks(this.#rooms.values()) ?? 0,
+      overdue_seconds: Math.round(this.#dueWorkMonitor?.overdueMs ?? 0) / 1_000,
     };
   }
 
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
-  open(topic: string): Upkeep | Reply {
+  open(topic: string): RoomMaintenance | Reply {
     const host = this.#host;
     if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
 
@@ -291,12 +291,12 @@ export class NodeRooms implements Watched, InboxListener {
     return failures.busy;
   }
 
-  #openAt(topic: string, route: RoomRoute, host: RoomHost): Upkeep {
+  #openAt(topic: string, route: RoomRoute, host: RoomHost): RoomMaintenance {
     const known = this.#rooms.get(topic);
     known?.markUsed();
     if (known !== undefined) return known;
 
-    const room = new Upkeep(topic, route, host);
+    const room = new RoomMaintenance(topic, route, host);
     this.#rooms.set(topic, room);
     this.#busyRooms++;
     return room;
@@ -368,7 +368,7 @@ export class NodeRooms implements Watched, InboxListener {
   adminHost(): AdminHost {
     const host = this.#host;
     if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
-    if (this.standsBack) throw new SimurghError("room_unavailable", "an older node has another store");
+    if (this.isFenced) throw new SimurghError("room_unavailable", "an older node has another store");
 
     const { clock, ids, pacer } = this.context;
     return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };
@@ -400,25 +400,25 @@ export class NodeRooms implements Watched, InboxListener {
 
   /** Whether a linked node has code for a room that this node is too old for. */
   hasNewerPeer(room: OpenRoom): boolean {
-    return (this.#host?.peers.rank(room.need()).length ?? 0) > 0;
+    return (this.#host?.peers.rank(room.requirements()).length ?? 0) > 0;
   }
 
   #tick(host: RoomHost, watch: StoreWatch, lostProcesses: LostProcesses): void {
-    const { attendedRooms, leases, peers, storeHealth, uptime } = host;
+    const { roomsWithMembers, leases, peers, storeHealth, uptime } = host;
     if (peers.haveReadyNode) uptime.markServing();
     this.#busyRooms = 0;
     this.staleCalls.now();
 
-    for (const [topic, upkeep] of this.#rooms) {
-      if (upkeep.isUnused) {
-        upkeep.close();
+    for (const [topic, maintenance] of this.#rooms) {
+      if (maintenance.isUnused) {
+        maintenance.close();
         this.#rooms.delete(topic);
         this.clientLimits.roomClosed(topic);
         continue;
       }
 
-      upkeep.tick();
-      if (upkeep.room.isBusy) this.#busyRooms++;
+      maintenance.tick();
+      if (maintenance.room.isBusy) this.#busyRooms++;
     }
 
     const { memory, taskBudget } = this.context;
@@ -426,8 +426,10 @@ export class NodeRooms implements Watched, InboxListener {
     this.clientLimits.forgetRested();
 
     const onFailure = (cause: unknown): void => storeHealth.failed(cause);
-    leases.keep(taskBudget.count > 0 || attendedRooms.isStored || peers.haveOtherVersions).catch(onFailure);
-    attendedRooms.removeIfUnused().catch(onFailure);
+    leases
+      .keep(taskBudget.count > 0 || roomsWithMembers.isStored || peers.haveOtherVersions)
+      .catch(onFailure);
+    roomsWithMembers.removeIfUnused().catch(onFailure);
     void keepClusterLease(host);
     lostProcesses.tick();
     void watch.round();
@@ -460,23 +462,31 @@ export class NodeRooms implements Watched, InboxListener {
 
   // For the watch of the store.
 
-  openRooms(): Iterable<Upkeep> {
+  openRooms(): Iterable<RoomMaintenance> {
     return this.#rooms.values();
   }
 
   onDue(topic: string, dueAtMs: number): boolean {
     const horizonMs = horizonMsOf(this.context);
-    return this.#check(topic, dueAtMs, (host, need) => turnAtMs(host, need, dueAtMs) <= horizonMs);
+    return this.#check(
+      topic,
+      dueAtMs,
+      (host, requirements) => turnAtMs(host, requirements, dueAtMs) <= horizonMs,
+    );
   }
 
   onSuspected(topic: string, dueAtMs: number): boolean {
-    return this.#check(topic, dueAtMs, ({ peers, pubsub }, need) =>
-      peers.rank(need).slice(0, SEARCHING_NODES).includes(pubsub.nodeName),
+    return this.#check(topic, dueAtMs, ({ peers, pubsub }, requirements) =>
+      peers.rank(requirements).slice(0, SEARCHING_NODES).includes(pubsub.nodeName),
     );
   }
 
   /** Opens a room that the store lists, if it is this node's turn. Returns false if the node is too busy for that. */
-  #check(topic: string, dueAtMs: number, isOwnTurn: (host: RoomHost, need: Need) => boolean): boolean {
+  #check(
+    topic: string,
+    dueAtMs: number,
+    isOwnTurn: (host: RoomHost, requirements: Requirements) => boolean,
+  ): boolean {
     const route = this.routes.findStored(topic);
     const host = this.#host;
     if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
@@ -497,11 +507,11 @@ async function keepClusterLease({ clusterLease, peers, storeHealth }: RoomHost):
 }
 
 /** If a task or a member could not be released, the lease must run out, so that another node finds it. */
-async function releaseProcessLease({ attendedRooms, context, leases }: RoomHost): Promise<void> {
+async function releaseProcessLease({ roomsWithMembers, context, leases }: RoomHost): Promise<void> {
   if (context.taskBudget.count > 0) return;
 
-  await attendedRooms.removeIfUnused(0);
-  if (!attendedRooms.isStored) await leases.release();
+  await roomsWithMembers.removeIfUnused(0);
+  if (!roomsWithMembers.isStored) await leases.release();
 }
 
 /** Without a spread, which V8 is slow to extend. */

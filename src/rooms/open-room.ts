@@ -2,11 +2,11 @@ import type { RoomDefinition, RoomRoute } from "../channels/room-definition.js";
 import { isStoreRefusal } from "../shared/errors.js";
 import { pause } from "../shared/pause.js";
 import type { Reply } from "../shared/result.js";
-import { type Advance, Announcer } from "./clients/announcer.js";
 import { Clients } from "./clients/clients.js";
+import { type Advance, CommitFanout } from "./clients/commit-fanout.js";
 import { HistorySender } from "./clients/history-sender.js";
 import { Calls } from "./cluster/calls.js";
-import type { Need } from "./cluster/peers.js";
+import type { Requirements } from "./cluster/peers.js";
 import { type BareNotice, CommitLink, type Notice } from "./cluster/wire.js";
 import type { Writer } from "./commit/next-commit.js";
 import { Committer, RETRY_MS } from "./committer.js";
@@ -19,7 +19,7 @@ import type { RoomHost } from "./room-host.js";
 import { Router } from "./router.js";
 import { isNewerThanCode } from "./state/state.js";
 import type { EndedRoom } from "./storage/ended-rooms.js";
-import { StoredRoom } from "./storage/stored-room.js";
+import { RoomStorage } from "./storage/room-storage.js";
 import { WritePolicy } from "./write-policy.js";
 
 /**
@@ -27,7 +27,7 @@ import { WritePolicy } from "./write-policy.js";
  *
  * 1. `Calls` remembers the caller, and the `Router` sends the operation to the owner of the room.
  * 2. There, the `Committer` runs it and writes the result, when the `WritePolicy` allows.
- * 3. On each node, the `Replica` takes the new record. The `Announcer` gives the changes to the clients, and then the reply to its caller.
+ * 3. On each node, the `Replica` takes the new record. The `CommitFanout` gives the changes to the clients, and then the reply to its caller.
  *
  * One loop does one thing at a time, and only this loop changes the record. So a notice never overtakes a read.
  */
@@ -46,13 +46,13 @@ export class OpenRoom {
   readonly #committer: Committer;
   readonly #policy: WritePolicy;
   readonly #link: CommitLink;
-  readonly #announcer: Announcer;
+  readonly #fanout: CommitFanout;
   readonly #historySender: HistorySender;
   #loop: "idle" | "running" | "closed" = "idle";
 
   constructor(topic: string, route: RoomRoute, host: RoomHost, onAdvance: (advance: Advance) => void) {
     const { context, pubsub, store } = host;
-    const stored = new StoredRoom(store, topic, context);
+    const storage = new RoomStorage(store, topic, context);
     this.topic = topic;
     this.definition = route.definition;
     this.#pattern = route.pattern;
@@ -64,11 +64,11 @@ export class OpenRoom {
       update: (update) => this.call(update),
       end: (end) => this.submit([end]),
     });
-    this.#announcer = new Announcer(topic, this.clients, host);
+    this.#fanout = new CommitFanout(topic, this.clients, host);
     this.#historySender = new HistorySender(topic, pubsub.history, context.logger);
 
-    this.#replica = new Replica(topic, stored, host, {
-      onAdvance: (advance, entry) => this.#announce(advance, entry),
+    this.#replica = new Replica(topic, storage, host, {
+      onAdvance: (advance, entry) => this.#deliver(advance, entry),
       onFirstRead: () => this.#routeAgainIfNeeded(),
     });
     this.#policy = new WritePolicy(this, host, (claim) => this.#link.claim(claim));
@@ -81,7 +81,7 @@ export class OpenRoom {
     this.#calls = new Calls(context, (operations, silence) => this.#router.send(operations, silence));
     this.#committer = new Committer(this, host, {
       replica: this.#replica,
-      stored,
+      storage,
       link: this.#link,
       historySender: this.#historySender,
       policy: this.#policy,
@@ -148,11 +148,11 @@ export class OpenRoom {
     if (this.#loop === "closed") return failures.timeout;
 
     // No commit after the read may be missed.
-    await this.#link.announced;
+    await this.#link.subscribed;
     const read = this.#replica.readers.wait();
     this.#start();
 
-    return (await read) ?? new Promise((resolve) => this.#announcer.whenSent(() => resolve(undefined)));
+    return (await read) ?? new Promise((resolve) => this.#fanout.whenSent(() => resolve(undefined)));
   }
 
   /** Reads the store soon. */
@@ -173,9 +173,9 @@ export class OpenRoom {
     this.#start();
   }
 
-  #announce(advance: Advance, entry: string | undefined): void {
+  #deliver(advance: Advance, entry: string | undefined): void {
     this.#committer.follow(advance, entry);
-    this.#announcer.announce(advance, () => {
+    this.#fanout.deliver(advance, () => {
       for (const { replies } of advance.commits) for (const reply of replies) this.#calls.answer(reply);
     });
     this.tasks.follow(advance.record);
@@ -270,7 +270,7 @@ export class OpenRoom {
   }
 
   get hasUnsentOutput(): boolean {
-    return !this.#announcer.isIdle;
+    return !this.#fanout.isIdle;
   }
 
   /** How many recent replies this node holds. It forgets the expired ones first. */
@@ -282,9 +282,9 @@ export class OpenRoom {
   }
 
   /** What a node must have to write this room. */
-  need(actions?: readonly string[]): Need {
+  requirements(capabilities?: readonly string[]): Requirements {
     const stateVersion = this.record?.status === "open" ? this.record.stateVersion : 0;
-    return { topic: this.topic, pattern: this.#pattern, stateVersion, actions, jobs: this.record?.jobs };
+    return { topic: this.topic, pattern: this.#pattern, stateVersion, capabilities, jobs: this.record?.jobs };
   }
 
   /** This node as the writer of the next commit. */
@@ -296,7 +296,7 @@ export class OpenRoom {
       topic,
       definition,
       hasClients: this.clients.size > 0,
-      isGuest: this.isGuest,
+      isSecondary: this.isSecondary,
       hasStoreFailedLately: storeHealth.hasFailedLately,
       writesFormat1: !format.writesChanges,
       firstState: () => this.#committer.firstState.get(),
@@ -307,8 +307,8 @@ export class OpenRoom {
       isStoreFull: context.memory.isFull(store),
       freeTasks: this.freeTasks,
       dueAtMsOf: (job) => leases.dueAtMsOf(job),
-      inherits: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
-      chooseSuccessor: () => (this.#host.isStopping() ? peers.youngest(this.need()) : undefined),
+      isSuccessorFor: (job) => job.heir === pubsub.nodeName && job.lease === undefined,
+      chooseSuccessor: () => (this.#host.isStopping() ? peers.youngest(this.requirements()) : undefined),
       hasOlderCode: (process) => peers.hasOlderCode(process, this.#pattern),
       holdsLease: (id) => tasks.holds(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
@@ -318,11 +318,11 @@ export class OpenRoom {
   }
 
   get freeTasks(): number {
-    return this.#host.isStopping() || this.isGuest ? 0 : this.tasks.free;
+    return this.#host.isStopping() || this.isSecondary ? 0 : this.tasks.free;
   }
 
-  get isGuest(): boolean {
-    return this.#host.clusterLease.isGuestIn(this.#pattern);
+  get isSecondary(): boolean {
+    return this.#host.clusterLease.isSecondaryFor(this.#pattern);
   }
 
   close(): void {
@@ -332,7 +332,7 @@ export class OpenRoom {
     this.#committer.close();
 
     // First the replies that the store has, then failures for the other calls.
-    this.#announcer.close();
+    this.#fanout.close();
     this.#calls.abandon();
   }
 }

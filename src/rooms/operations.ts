@@ -96,10 +96,10 @@ export function heapBytesOf(operation: Operation): number {
   if (operation.kind !== "action") return OPERATION_BYTES;
 
   const { payload, assigns } = operation;
-  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + PART_BYTES * countPartsIn(payload);
+  return OPERATION_BYTES + 2 * (payload.length + assigns.length) + CONTAINER_BYTES * countPartsIn(payload);
 }
 
 const OPERATION_BYTES = 500;
 
 /** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
-const PART_BYTES = 32;
+const CONTAINER_BYTES = 32;

@@ -9,10 +9,10 @@ export const ROOM_FORMAT = 1;
 export const CHANGES_FORMAT = 2;
 
 /** A push that is repeated within this time counts once. */
-export const REPEAT_WINDOW_MS = 120_000;
+export const DEDUPLICATION_WINDOW_MS = 120_000;
 
 /** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
-export const LOG_MS = REPEAT_WINDOW_MS + 30_000;
+export const LOG_MS = DEDUPLICATION_WINDOW_MS + 30_000;
 
 /** All that a room is after one commit. It is immutable. `codec.ts` converts it to what the store holds. */
 export interface RoomRecord extends RoomHead {
@@ -64,7 +64,7 @@ export interface RoomHead extends JobsAndMembers {
   readonly tag: string;
   /** A room that has ended keeps its record for `LOG_MS`, so that a repeated push still finds its reply. */
   readonly status: "open" | "ended";
-  /** Changes when the room begins anew, and after its store may have lost commits. Revisions are comparable within one epoch. See `lives.ts`. */
+  /** Changes when the room begins anew, and after its store may have lost commits. Revisions are comparable within one epoch. See `instances.ts`. */
   readonly epoch: string;
   /** The epoch of the store at the last change of `epoch`. */
   readonly storeEpoch: string;

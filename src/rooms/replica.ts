@@ -1,10 +1,10 @@
 import { Fifo } from "../shared/fifo.js";
 import type { Reply } from "../shared/result.js";
-import type { Advance } from "./clients/announcer.js";
+import type { Advance } from "./clients/commit-fanout.js";
 import type { BareNotice, Notice } from "./cluster/wire.js";
 import { decodeHead } from "./codec.js";
 import { failures } from "./failures.js";
-import { isLastRecord, isSameLife } from "./lives.js";
+import { isLastRecord, isSameInstance } from "./instances.js";
 import { heapBytesOfMembers } from "./members/members.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
@@ -12,8 +12,8 @@ import { applyChanges } from "./state/changes.js";
 import { sizeAfter } from "./state/state-size.js";
 import type { EndedRoom } from "./storage/ended-rooms.js";
 import { Readers } from "./storage/readers.js";
+import type { RoomStorage } from "./storage/room-storage.js";
 import { derive } from "./storage/snapshots.js";
-import type { StoredRoom } from "./storage/stored-room.js";
 
 /** Maximum notices that wait. A node that is further behind reads the store instead. */
 const NOTICES_MAX = 1_000;
@@ -35,7 +35,7 @@ export class Replica {
 
   readonly #topic: string;
   readonly #host: RoomHost;
-  readonly #stored: StoredRoom;
+  readonly #storage: RoomStorage;
   readonly #listener: ReplicaListener;
   readonly #notices = new Fifo<Notice | BareNotice>();
 
@@ -46,9 +46,9 @@ export class Replica {
   #isClosed = false;
   #bytes = 0;
 
-  constructor(topic: string, stored: StoredRoom, host: RoomHost, listener: ReplicaListener) {
+  constructor(topic: string, storage: RoomStorage, host: RoomHost, listener: ReplicaListener) {
     this.#topic = topic;
-    this.#stored = stored;
+    this.#storage = storage;
     this.#host = host;
     this.#listener = listener;
     this.readers = new Readers(host.context);
@@ -168,7 +168,7 @@ export class Replica {
     const { memory, pacer } = this.#host.context;
 
     return memory.loadState(async () => {
-      const { record, storeEpoch } = await this.#stored.read();
+      const { record, storeEpoch } = await this.#storage.read();
       await pacer.run(() => {
         this.#freshness = "current";
         this.advance({ record, commits: [], hasGap: false });
@@ -184,9 +184,9 @@ export class Replica {
     // Set first: if the replica is marked as stale during this read, it needs another one.
     this.#freshness = "current";
 
-    const { record, storeEpoch } = await this.#stored.read(known);
+    const { record, storeEpoch } = await this.#storage.read(known);
     if (record?.tag !== known?.tag) {
-      const steps = await this.#stored.stepsBetween(known, record);
+      const steps = await this.#storage.stepsBetween(known, record);
       const missedEnd = await this.#findMissedEnd(known, record);
       await pacer.run(() => this.#measure(record));
       await pacer.run(() => this.advance({ record, ...steps, missedEnd }));
@@ -200,7 +200,7 @@ export class Replica {
     known: RoomRecord | undefined,
     record: RoomRecord | undefined,
   ): Promise<EndedRoom | undefined> {
-    if (known?.status !== "open" || (record !== undefined && isSameLife(record, known.epoch)))
+    if (known?.status !== "open" || (record !== undefined && isSameInstance(record, known.epoch)))
       return undefined;
 
     return this.#host.endedRooms.find(this.#topic, known.epoch);
@@ -209,7 +209,7 @@ export class Replica {
   /** The room of an epoch, if `room.end()` has ended it. Resolves with the reason if the store does not tell. */
   async findEnded(epoch: string): Promise<EndedRoom | Reply | undefined> {
     const last = this.#record;
-    if (last !== undefined && isLastRecord(last) && isSameLife(last, epoch)) return { last };
+    if (last !== undefined && isLastRecord(last) && isSameInstance(last, epoch)) return { last };
 
     try {
       return await this.#host.endedRooms.find(this.#topic, epoch);

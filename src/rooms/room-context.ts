@@ -41,7 +41,7 @@ export interface RoomContext {
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;
   /** What tells this cluster from others in a store. Undefined: no other cluster can reach the store. */
-  readonly clusterMark?: ((store: string) => string) | undefined;
+  readonly clusterId?: ((store: string) => string) | undefined;
   /** What callbacks have thrown. Only a test sets it. */
   crashes: unknown[] | undefined;
 }

@@ -1,7 +1,7 @@
 import type { RoomDefinition } from "../channels/room-definition.js";
 import type { Reply } from "../shared/result.js";
 import type { Silence } from "./cluster/calls.js";
-import { codeFor, type Need } from "./cluster/peers.js";
+import { capabilitiesFor, type Requirements } from "./cluster/peers.js";
 import type { CommitLink } from "./cluster/wire.js";
 import { failures } from "./failures.js";
 import { isForwardable, type Operation } from "./operations.js";
@@ -11,7 +11,7 @@ import type { RoomHost } from "./room-host.js";
 interface RoutedRoom {
   readonly topic: string;
   readonly definition: RoomDefinition;
-  need(actions: readonly string[]): Need;
+  requirements(capabilities: readonly string[]): Requirements;
   submit(operations: readonly Operation[]): boolean;
 }
 
@@ -31,18 +31,18 @@ export class Router {
 
   /** Returns the name of the node that gets the operations, or their reply if none takes them. */
   send(operations: readonly Operation[], silence: Silence | undefined): string | Reply {
-    const { peers, inbox, pubsub } = this.#host;
+    const { peers, requestLink, pubsub } = this.#host;
     const submitHere = () => (this.#room.submit(operations) ? pubsub.nodeName : failures.busy);
     if (!operations.every(isForwardable)) return submitHere();
 
-    const owner = peers.chooseWriter(this.#room.need(codeFor(operations)), silence);
+    const owner = peers.chooseWriter(this.#room.requirements(capabilitiesFor(operations)), silence);
     if (owner === undefined) return this.refuseAsOutdated();
     if (owner === pubsub.nodeName) return submitHere();
 
     // The reply comes with a commit, which this node must not miss.
-    const send = (): void => inbox.send(owner, this.#room.topic, operations);
-    if (this.#replica.hasBeenRead && this.#link.isAnnounced) send();
-    else void Promise.all([this.#replica.readers.first, this.#link.announced]).then(send);
+    const send = (): void => requestLink.send(owner, this.#room.topic, operations);
+    if (this.#replica.hasBeenRead && this.#link.isSubscribed) send();
+    else void Promise.all([this.#replica.readers.first, this.#link.subscribed]).then(send);
     return owner;
   }
 

@@ -1,8 +1,8 @@
 import type { RoomDefinition } from "../channels/room-definition.js";
 import { pause } from "../shared/pause.js";
 import { type Claim, Claims } from "./cluster/claims.js";
-import { awaitsTimer } from "./cluster/guest-writes.js";
-import { codeFor, codeOf, type Need } from "./cluster/peers.js";
+import { capabilitiesFor, capabilitiesOf, type Requirements } from "./cluster/peers.js";
+import { awaitsTimer } from "./cluster/secondary-writes.js";
 import type { OperationQueue } from "./commit/operation-queue.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
@@ -14,8 +14,8 @@ const TURN_POLL_MS = 5;
 interface PolicyRoom {
   readonly definition: RoomDefinition;
   readonly clients: { readonly size: number };
-  readonly isGuest: boolean;
-  need(actions: readonly string[]): Need;
+  readonly isSecondary: boolean;
+  requirements(capabilities: readonly string[]): Requirements;
 }
 
 /**
@@ -43,18 +43,18 @@ export class WritePolicy {
     const { definition } = this.#room;
 
     const wouldMigrate = base?.status === "open" && base.stateVersion < definition.stateVersion;
-    if (wouldMigrate && (peers.awaitsAnnouncements || this.#room.isGuest)) return true;
+    if (wouldMigrate && (peers.awaitsAnnouncements || this.#room.isSecondary)) return true;
     if (!peers.haveOtherVersions) return false;
 
-    const own = codeOf(definition);
-    const needed = codeFor([...queue.unexpired()].map(({ operation }) => operation));
+    const own = capabilitiesOf(definition);
+    const needed = capabilitiesFor([...queue.unexpired()].map(({ operation }) => operation));
     const known = needed.filter((name) => own.includes(name));
-    return !peers.rank(this.#room.need(known)).includes(pubsub.nodeName);
+    return !peers.rank(this.#room.requirements(known)).includes(pubsub.nodeName);
   }
 
   /** Waits for a good moment to write. Resolves with false if another node goes first: the caller then follows its commit, and asks again. */
   async awaitTurn(queue: OperationQueue): Promise<boolean> {
-    const { context, gatherer, peers } = this.#host;
+    const { context, groupCommit, peers } = this.#host;
     const { clock } = context;
 
     if (this.#claims.mustWait(clock.monotonic())) {
@@ -67,21 +67,21 @@ export class WritePolicy {
 
     // Other clients may have sent operations, too, which then share the commit.
     const hasOtherClients = this.#room.clients.size > 1 || !peers.isAlone;
-    if (hasOtherClients) await gatherer.gather(queue);
+    if (hasOtherClients) await groupCommit.waitForBatch(queue);
     return true;
   }
 
   /** Whether a commit at this moment would fire a timer that belongs to another cluster. */
   leavesTimerToOtherCluster(base: RoomRecord | undefined): boolean {
-    return this.#room.isGuest && awaitsTimer(base, this.#room.definition, this.#host.context.clock.now());
+    return this.#room.isSecondary && awaitsTimer(base, this.#room.definition, this.#host.context.clock.now());
   }
 
   /** Watches a compare-and-swap, which resolves with undefined after a conflict. */
   async watch<Written>(write: Promise<Written | undefined>): Promise<Written | undefined> {
-    const { context, gatherer } = this.#host;
+    const { context, groupCommit } = this.#host;
     const beganAtMs = context.clock.monotonic();
 
-    const written = await gatherer.track(write);
+    const written = await groupCommit.track(write);
 
     const endedAtMs = context.clock.monotonic();
     if (written === undefined) this.#claims.lost(endedAtMs - beganAtMs);

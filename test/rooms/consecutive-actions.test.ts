@@ -307,11 +307,11 @@ describe("after store unavailable", () => {
     await pass(700);
     ada.session.onClose();
 
-    const repeated = add(again, [1, 2]);
+    const retried = add(again, [1, 2]);
     await pass(1_310);
     for (const node of [owner, second, third]) node.storeAccess = "ok";
 
-    expect(countsOf(await settled(repeated))).toEqual([1, 2]);
+    expect(countsOf(await settled(retried))).toEqual([1, 2]);
   });
 });
 

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { applyChanges, type Change } from "../../src/rooms/state/changes.js";
 import { diff } from "../../src/rooms/state/diff.js";
-import { keepEqualParts } from "../../src/rooms/state/equal-parts.js";
+import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import type { Json } from "../../src/shared/json.js";
 
@@ -244,8 +244,8 @@ describe("keeping equal parts", () => {
   it("leaves the text of the new state as it is, and returns the old state for an equal one", () => {
     fc.assert(
       fc.property(pairs, ([before, after]) => {
-        expect(JSON.stringify(keepEqualParts(before, overTheWire(after)))).toBe(JSON.stringify(after));
-        expect(keepEqualParts(before, overTheWire(before))).toBe(before);
+        expect(JSON.stringify(keepEqualContainers(before, overTheWire(after)))).toBe(JSON.stringify(after));
+        expect(keepEqualContainers(before, overTheWire(before))).toBe(before);
       }),
       { numRuns: 1_000 },
     );

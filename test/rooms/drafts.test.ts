@@ -168,7 +168,7 @@ describe("the state of a callback", () => {
           expect(JSON.stringify(next)).toBe(expected);
           deepStrictEqual(next, JSON.parse(expected));
           expect(sizeAfter(state, next).jsonBytes).toBe(Buffer.byteLength(expected));
-          expect(sizeAfter(state, next).parts).toBe(expected.match(/[[{]/g)?.length);
+          expect(sizeAfter(state, next).containers).toBe(expected.match(/[[{]/g)?.length);
           expect(sizeAfter(state, next).heapBytes).toBe(sizeOf(JSON.parse(expected)).heapBytes);
           expect(JSON.stringify(applyChanges(state, diff(state, next)))).toBe(expected);
           state = next;

@@ -3,9 +3,9 @@ import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { LOG_MS } from "../../src/rooms/record.js";
 import { Ids } from "../../src/rooms/room-context.js";
+import { RoomStorage } from "../../src/rooms/storage/room-storage.js";
 import { SLOTS } from "../../src/rooms/storage/snapshots.js";
 import type { RoomFormat } from "../../src/rooms/storage/store-format.js";
-import { StoredRoom } from "../../src/rooms/storage/stored-room.js";
 import { switchFormat } from "../../src/rooms/storage/switch-format.js";
 import { slotKey } from "../../src/rooms/storage/system-keys.js";
 import { Pacer } from "../../src/shared/pacer.js";
@@ -503,7 +503,7 @@ describe("writers in a split that pause, fail and die between any two requests",
     /** A reader that knows nothing, at this very moment. */
     async function readAfresh(): Promise<void> {
       const expected = [...answered];
-      const fault = await new StoredRoom(store, topic, newContext())
+      const fault = await new RoomStorage(store, topic, newContext())
         .read()
         .then(({ record }) => faultOf(record?.state, expected), String);
       if (fault !== undefined) faults.add(fault);

@@ -10,7 +10,7 @@ function setUp() {
     hasClients: true,
     isFollowed: true,
     misordered: () => sent.push("told"),
-    repeated: () => sent.push("told"),
+    redelivered: () => sent.push("told"),
   });
   const idOf = (version: number) => historyIdOf({ version, index: 1 }, "tag");
 

@@ -27,7 +27,7 @@ describe("the size of a state", () => {
   it("counts its bytes, parts and values", () => {
     expect(sizeOf({ players: ["Constructor", "é", {}], constructor: 1 })).toMatchObject({
       jsonBytes: 51,
-      parts: 3,
+      containers: 3,
       values: 5,
     });
   });

@@ -8,8 +8,8 @@ import {
   type StoredRooms,
 } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
+import { postAdminRequest } from "../../src/rooms/admin/admin-requests.js";
 import { parseLine } from "../../src/rooms/admin/export-format.js";
-import { leaveNote } from "../../src/rooms/admin/notes.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { systemRandom } from "../../src/system/random.js";
 import { stateAt } from "../support/room-calls.js";
@@ -633,12 +633,17 @@ describe("a note that a command leaves for the nodes", () => {
   it("belongs to the node that took it for 15 s, and then passes to another", async () => {
     const first = await cluster().start(notes());
     const store = await cluster().open();
-    const note = await leaveNote({ store, ids: new Ids(systemRandom) }, "eraseHistory", "room:1", Date.now());
+    const request = await postAdminRequest(
+      { store, ids: new Ids(systemRandom) },
+      "eraseHistory",
+      "room:1",
+      Date.now(),
+    );
 
     const taken = deferred();
     first.writeFault = (write, passOn) =>
       passOn().finally(() => {
-        if (write.room !== note) return;
+        if (write.room !== request) return;
         first.kill();
         taken.resolve();
       });
@@ -647,9 +652,9 @@ describe("a note that a command leaves for the nodes", () => {
 
     await cluster().start(notes());
     await pass(takenAtMs + 14_900 - Date.now());
-    expect((await store.read(note)).record).toBeDefined();
+    expect((await store.read(request)).record).toBeDefined();
 
     await pass(5_000);
-    expect((await store.read(note)).record).toBeUndefined();
+    expect((await store.read(request)).record).toBeUndefined();
   });
 });

@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { hostWithoutNode } from "../../adapters/shared/host-without-node.js";
 import { type AdminHost, type Nodes, nowMsOf } from "../../rooms/admin/admin-host.js";
-import { leaveNote } from "../../rooms/admin/notes.js";
+import { postAdminRequest } from "../../rooms/admin/admin-requests.js";
 import { Ids } from "../../rooms/room-context.js";
 import { readFormat, writeFormat } from "../../rooms/storage/store-format.js";
 import type { RoomStore, Store } from "../../rooms/store.js";
@@ -53,7 +53,7 @@ async function withStore(whole: Store, work: Work): Promise<void> {
   const store = await whole.rooms(hostWithoutNode);
 
   const ask = async (request: keyof Nodes, room: string) =>
-    leaveNote(host, request, room, await nowMsOf(host));
+    postAdminRequest(host, request, room, await nowMsOf(host));
   const nodes: Nodes = {
     tellOfCommit: async (room) => void (await ask("tellOfCommit", room)),
 

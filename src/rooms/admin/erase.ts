@@ -1,8 +1,8 @@
 import { pause } from "../../shared/pause.js";
-import { isLastRecord } from "../lives.js";
+import { isLastRecord } from "../instances.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
 import { eraseLastState, markEnded } from "../storage/ended-rooms.js";
-import { StoredRoom } from "../storage/stored-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
 import { ENDED_PREFIX, finalTasksName, topicOfEnded } from "../storage/system-keys.js";
 import type { RoomStore } from "../store.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
@@ -102,5 +102,5 @@ async function eraseBesideRecord(
   beforeVersion = Number.MAX_SAFE_INTEGER,
 ): Promise<void> {
   await host.store.eraseLog?.(room, beforeVersion);
-  await new StoredRoom(host.store, room, host).removeSnapshots(undefined);
+  await new RoomStorage(host.store, room, host).removeSnapshots(undefined);
 }

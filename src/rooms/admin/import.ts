@@ -1,11 +1,11 @@
 import { matches } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
-import { isLastRecord } from "../lives.js";
+import { isLastRecord } from "../instances.js";
 import { ROOM_FORMAT, silentCommit } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { markEnded } from "../storage/ended-rooms.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
-import { StoredRoom } from "../storage/stored-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
 import { requirePattern } from "./input-checks.js";
@@ -109,7 +109,7 @@ export class Import {
 
     this.#counts[record === undefined ? "skipped" : "imported"]++;
     if (record === undefined && this.#skippedTopics.length < NAMED_MAX) this.#skippedTopics.push(topic);
-    if (replace) await new StoredRoom(host.store, name, host).removeSnapshots(undefined);
+    if (replace) await new RoomStorage(host.store, name, host).removeSnapshots(undefined);
   }
 
   /** Does what a node does before it replaces the record of an ended room. */
@@ -120,7 +120,7 @@ export class Import {
     if (isLastRecord(base)) await markEnded(store, topic, base.epoch, base.committedAtMs, ids);
     for (const { name, record } of finalTaskRoomsOf(topic, base, ids)) {
       if (record !== undefined)
-        await new StoredRoom(store, name, this.#host).write(undefined, record, silentCommit(record));
+        await new RoomStorage(store, name, this.#host).write(undefined, record, silentCommit(record));
     }
   }
 }

@@ -2,7 +2,7 @@ import { plainMessageOf } from "../../shared/errors.js";
 import type { RoomRecord } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
-import { StoredRoom } from "../storage/stored-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
 import type { AdminHost } from "./admin-host.js";
 import { requirePattern, requireWhole } from "./input-checks.js";
 import { matchingNames, PAGE_MAX } from "./room-names.js";
@@ -27,13 +27,14 @@ export interface FoundRoom {
 
 /** The room of a name if it is open, and the last tasks in its record that no node has moved to a room of their own yet. */
 export async function readRooms(host: AdminHost, name: string): Promise<FoundRoom[]> {
-  const { record } = await new StoredRoom(host.store, name, host).read();
+  const { record } = await new RoomStorage(host.store, name, host).read();
   if (record === undefined) return [];
 
   const found = record.status === "open" ? [{ name, record }] : [];
-  for (const last of finalTaskRoomsOf(name, record, host.ids)) {
-    const [tag] = await host.store.tags([last.name]);
-    if (tag === undefined && last.record !== undefined) found.push({ name: last.name, record: last.record });
+  for (const final of finalTaskRoomsOf(name, record, host.ids)) {
+    const [tag] = await host.store.tags([final.name]);
+    if (tag === undefined && final.record !== undefined)
+      found.push({ name: final.name, record: final.record });
   }
   return found;
 }

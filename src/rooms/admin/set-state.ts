@@ -1,6 +1,6 @@
 import { SimurghError } from "../../shared/errors.js";
 import { headOf, ROOM_FORMAT } from "../record.js";
-import { StoredRoom } from "../storage/stored-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { requireState, requireWhole } from "./input-checks.js";
 import { commitAsOperator } from "./operator-commit.js";
@@ -37,7 +37,7 @@ export async function setState(
   });
   if (record === undefined) throw roomNotFound(topic);
 
-  await new StoredRoom(host.store, topic, host).removeSnapshots(undefined);
+  await new RoomStorage(host.store, topic, host).removeSnapshots(undefined);
   return { revision: record.revision };
 }
 

@@ -14,7 +14,7 @@ type Results = Map<Call, MaybePromise<HandlerResult>>;
 
 interface BatchedRoom {
   /** Resolves when no further push is worth waiting for. Undefined: none is. */
-  gatherPushes(): Promise<void> | undefined;
+  waitForPushes(): Promise<void> | undefined;
   releasePush(push: Message): void;
   /**
    * Runs `callActions`, which MUST NOT throw. The actions that it calls commit in their order, and share commits.
@@ -41,7 +41,7 @@ export class ActionBatcher {
     this.#running = { releaseFrames: undefined };
 
     // Even without a pause, the other messages of the same packet reach the mailbox meanwhile.
-    await this.#room.gatherPushes();
+    await this.#room.waitForPushes();
 
     const results: Results = new Map();
     let crash: Crash | undefined;

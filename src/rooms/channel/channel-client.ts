@@ -44,9 +44,9 @@ export class ChannelClient implements Client {
   }
 
   /** Through the mailbox, because the pushes that run or wait are meant for the room before. */
-  changeEpoch(epoch: string, isNewLife: boolean): void {
+  changeEpoch(epoch: string, isNewInstance: boolean): void {
     // Only `simurgh/client` holds pushes back while it is joined.
-    if (isNewLife && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});
+    if (isNewInstance && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});
 
     this.#channel.post(() => {
       this.epoch = epoch;

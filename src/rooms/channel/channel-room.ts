@@ -8,12 +8,12 @@ import type { Message } from "../../channels/protocol/message.js";
 import { OPTIMISTIC_SUFFIX, roomEvents } from "../../channels/protocol/room.js";
 import { OK, Reply, stop } from "../../shared/result.js";
 import { failures } from "../failures.js";
-import { isAlive } from "../lives.js";
+import { isAlive } from "../instances.js";
 import type { ActionRequest, EncodedAction, NodeRooms } from "../node-rooms.js";
 import { idOfPushedCall } from "../operations.js";
 import { ActionBatcher } from "./action-batcher.js";
+import { BatchDelay } from "./batch-delay.js";
 import { ChannelClient } from "./channel-client.js";
-import { PushGatherer } from "./push-gatherer.js";
 import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
@@ -24,15 +24,15 @@ import { WaitingPushes } from "./waiting-pushes.js";
 const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
 
 /** A push with an id, which its client may also have sent to another node. */
-interface Repeatable {
+interface Retryable {
   readonly id: string;
   readonly arrivedAtMs: number;
-  readonly isRepetition: boolean;
+  readonly isRetry: boolean;
 }
 
 /** An action that a client has pushed, until its reply. */
 interface PushedAction {
-  readonly push: Repeatable | undefined;
+  readonly push: Retryable | undefined;
   readonly action: EncodedAction;
   readonly resolve: (reply: Reply) => void;
 }
@@ -41,7 +41,7 @@ interface PushedAction {
 export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   readonly #rooms: NodeRooms;
   readonly #waiting: WaitingPushes;
-  readonly #gatherer: PushGatherer | undefined;
+  readonly #batchDelay: BatchDelay | undefined;
   readonly #batcher = new ActionBatcher(this);
   readonly #entry: RoomEntry;
   readonly #createdAtMs: number;
@@ -55,8 +55,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     super();
     this.#rooms = rooms;
     this.#waiting = new WaitingPushes(rooms.memory);
-    this.#gatherer = rooms.hasCostlyCommits
-      ? new PushGatherer(rooms.context.clock, this.#waiting)
+    this.#batchDelay = rooms.hasCostlyCommits
+      ? new BatchDelay(rooms.context.clock, this.#waiting)
       : undefined;
     this.#entry = new RoomEntry(rooms);
     this.#createdAtMs = rooms.staleCalls.now();
@@ -106,7 +106,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
     if (!this.#waiting.add(push, frame, this.#rooms.staleCalls.now())) return failures.busy;
 
-    this.#gatherer?.arrived();
+    this.#batchDelay?.arrived();
     return undefined;
   }
 
@@ -118,8 +118,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     return this.#batcher.run(channel, first);
   }
 
-  gatherPushes(): Promise<void> | undefined {
-    return this.#gatherer?.pause();
+  waitForPushes(): Promise<void> | undefined {
+    return this.#batchDelay?.pause();
   }
 
   releasePush(push: Message): void {
@@ -142,7 +142,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
         ? this.#callAlone(channel, request)
         : this.#collect(channel, request, collected);
 
-    this.#reportWhenCounted(channel, request, reply);
+    this.#reportWhenCommitted(channel, request, reply);
     return reply;
   }
 
@@ -162,7 +162,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   /** The new state precedes the reply. Without this event, the client would apply its optimistic change to a state that has it already. */
-  #reportWhenCounted(channel: AttachedChannel, { id }: ActionRequest, reply: Promise<Reply>): void {
+  #reportWhenCommitted(channel: AttachedChannel, { id }: ActionRequest, reply: Promise<Reply>): void {
     const { room } = this.#entry;
     const pushId = channel.call?.pushId;
     const isOptimistic = channel.session.clientName !== undefined && pushId?.endsWith(OPTIMISTIC_SUFFIX);
@@ -202,18 +202,18 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     return clientLimits.admitAction(session) ?? clientLimits.admitToRoom(session, topic);
   }
 
-  #runningPush({ call }: AttachedChannel): Repeatable | undefined {
+  #runningPush({ call }: AttachedChannel): Retryable | undefined {
     return call?.pushId === undefined
       ? undefined
-      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isRepetition: call.isLate };
+      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isRetry: call.isLate };
   }
 
   /** Returns true if the push must not run. After a freeze of the node, it also ends the channel. */
-  #refuseIfStale(channel: AttachedChannel, push: Repeatable | undefined): boolean {
+  #refuseIfStale(channel: AttachedChannel, push: Retryable | undefined): boolean {
     const { staleCalls } = this.#rooms;
     if (push === undefined) return false;
     if (!staleCalls.mayPredateFreeze(this.#createdAtMs))
-      return staleCalls.isTooOld(push.arrivedAtMs, push.isRepetition, channel.alive);
+      return staleCalls.isTooOld(push.arrivedAtMs, push.isRetry, channel.alive);
 
     // Old pushes may still be on their way. After a new join, their join_ref is outdated.
     channel.end({ kind: "stopped", reason: "node was frozen" });
@@ -259,7 +259,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       }
     }
 
-    if (laterReply === undefined) this.#gatherer?.answered(count, beganAtMs);
+    if (laterReply === undefined) this.#batchDelay?.answered(count, beganAtMs);
     else for (const { resolve } of unanswered) resolve(laterReply);
     return laterReply;
   }

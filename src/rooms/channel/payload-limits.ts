@@ -4,7 +4,7 @@
  */
 
 import { bytesOf } from "../../channels/delivery/payload.js";
-import { isPart } from "../state/plain-json.js";
+import { isContainer } from "../state/plain-json.js";
 
 /** For objects, lists and keys together. If objects have the same keys in the same order, those keys count once. */
 export const PAYLOAD_PIECES_MAX = 30_000;
@@ -22,21 +22,23 @@ function shapeOf(key: string): Shape {
 
 /** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
 export function hasTooManyPieces(payload: unknown): boolean {
-  if (!isPart(payload) || bytesOf(payload) !== undefined) return false;
+  if (!isContainer(payload) || bytesOf(payload) !== undefined) return false;
 
-  const parts = [payload];
+  const containers = [payload];
   const emptyShape = shapeOf("");
   let keyCount = 0;
 
-  for (const part of parts) {
-    const keys = Array.isArray(part) ? [] : Object.keys(part);
+  for (const container of containers) {
+    const keys = Array.isArray(container) ? [] : Object.keys(container);
     if (keys.length > PAYLOAD_PIECES_MAX) return true;
     keyCount += addShape(emptyShape, keys);
 
     // `Object.values` would sort the keys of a large object again.
-    for (const value of Array.isArray(part) ? part : keys.map((key) => Reflect.get(part, key))) {
-      if (isPart(value)) parts.push(value);
-      if (parts.length + keyCount > PAYLOAD_PIECES_MAX) return true;
+    for (const value of Array.isArray(container)
+      ? container
+      : keys.map((key) => Reflect.get(container, key))) {
+      if (isContainer(value)) containers.push(value);
+      if (containers.length + keyCount > PAYLOAD_PIECES_MAX) return true;
     }
   }
   return false;

@@ -8,7 +8,8 @@ import type { Cancel } from "../../shared/clock.js";
 import { OK, Reply } from "../../shared/result.js";
 import { SingleFlight } from "../../shared/single-flight.js";
 import { failures } from "../failures.js";
-import { isAlive } from "../lives.js";
+import { isAlive } from "../instances.js";
+import type { RoomMaintenance } from "../maintenance.js";
 import { IDENTITY_BYTES_MAX, identityOf, memberIdOf } from "../members/identity.js";
 import type { NodeRooms } from "../node-rooms.js";
 import type { OpenRoom } from "../open-room.js";
@@ -16,7 +17,6 @@ import { idOfPushedCall } from "../operations.js";
 import { twoDefinitions } from "../room-routes.js";
 import { isNewerThanCode } from "../state/state.js";
 import type { EndedRoom } from "../storage/ended-rooms.js";
-import type { Upkeep } from "../upkeep.js";
 import { moveToAnotherNode, sendRoomEvent } from "./channel-client.js";
 import { takeRejoin } from "./rejoin-param.js";
 
@@ -34,7 +34,7 @@ type Rejoin = Omit<RoomRejoin, "pushes">;
 type UnansweredPushes = NonNullable<RoomRejoin["pushes"]>;
 
 /** What has become of the room that a client was in before this join. */
-type Fate =
+type RejoinOutcome =
   | { readonly kind: "none" | "invalid" }
   /** `alive`: as far as the join knows yet. `gone`: the client goes on in the next room. */
   | { readonly kind: "alive" | "gone"; readonly rejoin: Rejoin }
@@ -45,7 +45,7 @@ export class RoomEntry {
   /** Undefined until `prepare`. */
   room: OpenRoom | undefined = undefined;
   readonly #rooms: NodeRooms;
-  #fate: Fate = { kind: "none" };
+  #outcome: RejoinOutcome = { kind: "none" };
   /** Empty from `prepare` on: the client chooses their size, and this object lives as long as the channel. */
   #unanswered: UnansweredPushes = [];
   #unfollow: Cancel | undefined = undefined;
@@ -60,8 +60,8 @@ export class RoomEntry {
 
   /** Set if the join is meant only for the room of this epoch. */
   get epoch(): string | undefined {
-    const fate = this.#fate;
-    return fate.kind === "alive" || fate.kind === "ended" ? fate.rejoin.epoch : undefined;
+    const outcome = this.#outcome;
+    return outcome.kind === "alive" || outcome.kind === "ended" ? outcome.rejoin.epoch : undefined;
   }
 
   /** The id of the channel's member. Undefined if the channel has no members. */
@@ -75,9 +75,9 @@ export class RoomEntry {
     const { rejoin, params } = takeRejoin(given);
 
     if (rejoin === "invalid") {
-      this.#fate = { kind: "invalid" };
+      this.#outcome = { kind: "invalid" };
     } else if (rejoin !== undefined) {
-      this.#fate = { kind: "alive", rejoin: { epoch: rejoin.epoch, anew: rejoin.anew } };
+      this.#outcome = { kind: "alive", rejoin: { epoch: rejoin.epoch, anew: rejoin.anew } };
       this.#unanswered = rejoin.pushes;
     }
     return params;
@@ -85,11 +85,11 @@ export class RoomEntry {
 
   /** A call in `join` can begin the room. Several calls share one check, and keep their order. */
   admitCall(channel: AttachedChannel): Promise<Reply | undefined> {
-    const upkeep = this.#rooms.open(channel.topic);
-    if (upkeep instanceof Reply) return Promise.resolve(upkeep);
+    const maintenance = this.#rooms.open(channel.topic);
+    if (maintenance instanceof Reply) return Promise.resolve(maintenance);
 
     this.#admitting ??= new SingleFlight();
-    return this.#admitting.run(() => this.#admit(channel, upkeep));
+    return this.#admitting.run(() => this.#admit(channel, maintenance));
   }
 
   /** Makes sure that the room exists, and that `clients` has a state that is as new as any that the client can have seen. */
@@ -98,16 +98,17 @@ export class RoomEntry {
     this.#unanswered = [];
 
     const { session, topic } = channel;
-    const upkeep = this.#rooms.clientLimits.admitToRoom(session, topic) ?? this.#rooms.open(topic);
-    if (upkeep instanceof Reply) return upkeep;
+    const maintenance = this.#rooms.clientLimits.admitToRoom(session, topic) ?? this.#rooms.open(topic);
+    if (maintenance instanceof Reply) return maintenance;
 
-    const { room } = upkeep;
+    const { room } = maintenance;
     if (room.definition !== channel.callbacks.room) throw twoDefinitions(channel.topic);
     this.room = room;
-    this.#unfollow = upkeep.follow();
+    this.#unfollow = maintenance.follow();
 
     await this.#rooms.openHistory(channel.topic);
-    const refusal = (await this.#admit(channel, upkeep)) ?? (await this.#tellFate(channel, room, pushes));
+    const refusal =
+      (await this.#admit(channel, maintenance)) ?? (await this.#sendOutcome(channel, room, pushes));
     if (refusal !== undefined) return refusal;
 
     if (isNewerThanCode(room.record, room.definition)) {
@@ -118,17 +119,17 @@ export class RoomEntry {
     }
 
     const beginsRoom = room.record?.status !== "open" && this.epoch === undefined;
-    const reply = beginsRoom ? await upkeep.use() : OK;
+    const reply = beginsRoom ? await maintenance.use() : OK;
     if (reply.status !== "ok") return reply;
 
-    const enterRefusal = await this.#enter(channel, upkeep);
+    const enterRefusal = await this.#enter(channel, maintenance);
     if (enterRefusal !== undefined) return enterRefusal;
 
     await room.clients.prepareToAdd();
-    if (this.#fate.kind !== "alive") return undefined;
+    if (this.#outcome.kind !== "alive") return undefined;
 
     // The room may have ended while the join waited for its turn.
-    return (await this.#findFate(room)) ?? this.#tellFate(channel, room, pushes);
+    return (await this.#findOutcome(room)) ?? this.#sendOutcome(channel, room, pushes);
   }
 
   close(): void {
@@ -137,9 +138,12 @@ export class RoomEntry {
   }
 
   /** Makes the client a member, if the channel has members. Resolves with the refusal, if there is one. */
-  async #enter(channel: AttachedChannel, { attendance, room }: Upkeep): Promise<Reply | undefined> {
+  async #enter(
+    channel: AttachedChannel,
+    { memberConnections, room }: RoomMaintenance,
+  ): Promise<Reply | undefined> {
     const member = this.memberOf(channel);
-    if (attendance === undefined || member === undefined || !channel.alive) return undefined;
+    if (memberConnections === undefined || member === undefined || !channel.alive) return undefined;
 
     const { clientLimits, context } = this.#rooms;
     const { session, topic } = channel;
@@ -157,13 +161,13 @@ export class RoomEntry {
     }
 
     const epoch = this.epoch ?? room.record?.epoch ?? NO_EPOCH;
-    this.#releaseMember = attendance.hold(member);
-    const reply = await attendance.enter(member, identity, epoch);
+    this.#releaseMember = memberConnections.hold(member);
+    const reply = await memberConnections.enter(member, identity, epoch);
     clientLimits.countReply(session, reply);
 
     if (reply.status === "ok") {
       // From now on, the client belongs to this room, even if that ends before the reply to the join.
-      this.#fate = { kind: "alive", rejoin: { epoch } };
+      this.#outcome = { kind: "alive", rejoin: { epoch } };
       return undefined;
     }
 
@@ -172,42 +176,45 @@ export class RoomEntry {
   }
 
   /** Reads the room. If it does not exist, this client may be about to begin it. Resolves with the refusal, if there is one. */
-  async #admit({ session, topic }: AttachedChannel, upkeep: Upkeep): Promise<Reply | undefined> {
-    if (this.#fate.kind === "invalid") return INVALID_REJOIN;
+  async #admit(
+    { session, topic }: AttachedChannel,
+    maintenance: RoomMaintenance,
+  ): Promise<Reply | undefined> {
+    if (this.#outcome.kind === "invalid") return INVALID_REJOIN;
 
-    const { room } = upkeep;
+    const { room } = maintenance;
     const failure =
       (await room.refresh()) ??
       // Again after the read: other joins of this client may have read large rooms meanwhile.
       this.#rooms.clientLimits.admitToRoom(session, topic) ??
-      (await upkeep.postponeEnd()) ??
-      (await this.#findFate(room));
+      (await maintenance.postponeEnd()) ??
+      (await this.#findOutcome(room));
     if (failure !== undefined || room.record?.status === "open" || this.epoch !== undefined) return failure;
 
     return room.definition.onlyExisting ? failures.notFound : this.#rooms.clientLimits.admitNewRoom(session);
   }
 
-  async #findFate(room: OpenRoom): Promise<Reply | undefined> {
-    if (this.#fate.kind !== "alive") return undefined;
+  async #findOutcome(room: OpenRoom): Promise<Reply | undefined> {
+    if (this.#outcome.kind !== "alive") return undefined;
 
-    const { rejoin } = this.#fate;
+    const { rejoin } = this.#outcome;
     if (isAlive(room.record, rejoin.epoch)) return undefined;
 
     const ended = rejoin.anew ? undefined : await room.findEnded(rejoin.epoch);
     if (ended instanceof Reply) return ended;
 
-    this.#fate = ended === undefined ? { kind: "gone", rejoin } : { kind: "ended", rejoin, ended };
+    this.#outcome = ended === undefined ? { kind: "gone", rejoin } : { kind: "ended", rejoin, ended };
     return undefined;
   }
 
   /** Before the reply to the join, upon which clients send their waiting pushes. Resolves with the refusal, if there is one. */
-  async #tellFate(
+  async #sendOutcome(
     channel: AttachedChannel,
     room: OpenRoom,
     pushes: UnansweredPushes,
   ): Promise<Reply | undefined> {
-    const fate = this.#fate;
-    if (fate.kind !== "gone" && fate.kind !== "ended") return undefined;
+    const outcome = this.#outcome;
+    if (outcome.kind !== "gone" && outcome.kind !== "ended") return undefined;
 
     const { topic, writer, context } = channel;
     const replies = await Promise.all(
@@ -217,7 +224,7 @@ export class RoomEntry {
     );
     if (replies.some(({ reply }) => reply === failures.timeout)) return failures.timeout;
 
-    const last = fate.kind === "ended" ? fate.ended.last : undefined;
+    const last = outcome.kind === "ended" ? outcome.ended.last : undefined;
     // A refused join gets no messages of the history.
     const recovered = channel.callbacks.history === undefined;
     const client = { assigns: context.assigns, member: this.memberOf(channel) };
@@ -228,7 +235,7 @@ export class RoomEntry {
 
     if (lastState !== undefined) sendRoomEvent(channel, roomEvents.state, lastState);
     for (const { ref, reply } of replies) writer.reply(channel, ref, reply);
-    if (fate.kind === "ended") return failures.ended;
+    if (outcome.kind === "ended") return failures.ended;
 
     writer.push(channel, roomEvents.lost, {});
     return undefined;

@@ -4,27 +4,27 @@ import type { Json, JsonObject } from "../../shared/json.js";
 import { isList } from "../state/changes.js";
 import { INHERITED_NAMES, prototypeWithout } from "../state/inherited-names.js";
 import { keysOf } from "../state/large-objects.js";
-import { isPart, isPlainObject } from "../state/plain-json.js";
+import { isContainer, isPlainObject } from "../state/plain-json.js";
 
 /** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged parts. */
 class BareStates {
   readonly #prototype: object;
-  readonly #parts = new WeakMap<object, Json>();
+  readonly #containers = new WeakMap<object, Json>();
 
   constructor(hidden: readonly string[]) {
     this.#prototype = prototypeWithout(hidden);
   }
 
   of(state: Json): Json {
-    if (!isPart(state)) return state;
+    if (!isContainer(state)) return state;
 
-    const known = this.#parts.get(state);
+    const known = this.#containers.get(state);
     if (known !== undefined) return known;
 
     const bare = Object.freeze(
       isList(state) ? [...state].map((item) => this.of(item)) : this.#objectOf(state),
     );
-    this.#parts.set(state, bare);
+    this.#containers.set(state, bare);
     return bare;
   }
 
@@ -46,7 +46,7 @@ const EXACTLY_A_NAME = new RegExp(`^(?:${INHERITED_NAMES.join("|")})$`, "i");
 /** Whether a key or a text of plain data is an inherited name, in any case of letters, down to this many levels. */
 export function hasInheritedName(value: unknown, levels = Number.POSITIVE_INFINITY): boolean {
   if (typeof value === "string") return value.length >= "valueOf".length && EXACTLY_A_NAME.test(value);
-  if (!isPart(value) || levels === 0) return false;
+  if (!isContainer(value) || levels === 0) return false;
   if (Array.isArray(value)) return [...value].some((item) => hasInheritedName(item, levels - 1));
 
   return (

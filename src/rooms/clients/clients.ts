@@ -4,11 +4,11 @@ import type { Cancel } from "../../shared/clock.js";
 import type { Json } from "../../shared/json.js";
 import type { Pacer } from "../../shared/pacer.js";
 import { reportCrash } from "../commit/crashes.js";
-import { isAlive, isSameLife } from "../lives.js";
+import { isAlive, isSameInstance } from "../instances.js";
 import type { Commit, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { sizeOf } from "../state/state-size.js";
-import { type KnownDiff, Snapshot } from "./snapshot.js";
+import { type KnownDiff, StatePayloads } from "./state-payloads.js";
 
 /** A node encodes and sends about this much of a state in a millisecond. */
 const BYTES_PER_MS = 200_000;
@@ -30,7 +30,7 @@ export interface Client {
   readonly isBehind: boolean;
   send(event: string, payload: object): void;
   /** The next state has another epoch. */
-  changeEpoch(epoch: string, isNewLife: boolean): void;
+  changeEpoch(epoch: string, isNewInstance: boolean): void;
   /** `view` or `migrate` has thrown. The client joins again. */
   crash(cause: unknown): void;
   /** `view` has thrown for the client's first state, so another join would not help. */
@@ -58,7 +58,7 @@ export class Clients {
   /** By the id of the action. */
   readonly #watchers = new Map<string, () => void>();
   /** Undefined while the room is not open. */
-  #snapshot: Snapshot | undefined = undefined;
+  #payloads: StatePayloads | undefined = undefined;
   #followers = 0;
   #isCatchingUp = false;
 
@@ -90,7 +90,7 @@ export class Clients {
 
   /** The record whose state a client gets if it joins now. */
   get record(): RoomRecord | undefined {
-    return this.#snapshot?.record;
+    return this.#payloads?.record;
   }
 
   /** The payload of `room_state` for a client that has missed the end of its room. Undefined if there is none for this client. */
@@ -102,11 +102,11 @@ export class Clients {
     if (last.stateVersion > this.definition.stateVersion) return undefined;
 
     await this.#pacer.reserve(sizeOf(last.state).jsonBytes / BYTES_PER_MS);
-    const snapshot = new Snapshot(this.definition, last, undefined);
-    if (!mayShow(snapshot, client)) return undefined;
+    const payloads = new StatePayloads(this.definition, last, undefined);
+    if (!mayShow(payloads, client)) return undefined;
 
     try {
-      return snapshot.whole(viewOf(snapshot, client), recovered);
+      return payloads.whole(viewOf(payloads, client), recovered);
     } catch (cause) {
       reportCrash(this.#context, { kind: "view", cause }, { topic: this.#topic });
       return undefined;
@@ -118,8 +118,8 @@ export class Clients {
    * with what `migrate` throws, so that the join fails with a reason.
    */
   async prepareToAdd(): Promise<void> {
-    await this.#pacer.run(() => this.#snapshot?.views());
-    await this.#pacer.reserve(sizeOf(this.#snapshot?.record.state ?? null).jsonBytes / BYTES_PER_MS);
+    await this.#pacer.run(() => this.#payloads?.views());
+    await this.#pacer.reserve(sizeOf(this.#payloads?.record.state ?? null).jsonBytes / BYTES_PER_MS);
   }
 
   add(client: Client, hasGap: boolean): void {
@@ -133,16 +133,16 @@ export class Clients {
     this.#behind.delete(client);
   }
 
-  /** Calls `onCounted` when an action has counted, before any client gets a state with it. A repetition replaces the earlier watcher. */
-  watch(id: string, onCounted: () => void): Cancel {
-    this.#watchers.set(id, onCounted);
+  /** Calls `onCommitted` when an action has counted, before any client gets a state with it. A repetition replaces the earlier watcher. */
+  watch(id: string, onCommitted: () => void): Cancel {
+    this.#watchers.set(id, onCommitted);
 
     return () => {
-      if (this.#watchers.get(id) === onCounted) this.#watchers.delete(id);
+      if (this.#watchers.get(id) === onCommitted) this.#watchers.delete(id);
     };
   }
 
-  reportCounted({ replies }: Commit): void {
+  reportCommitted({ replies }: Commit): void {
     if (this.#watchers.size === 0) return;
 
     for (const [id, status] of replies) if (status === "ok") this.#watchers.get(id)?.();
@@ -150,7 +150,7 @@ export class Clients {
 
   /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
   show(record: RoomRecord, knownDiff?: KnownDiff): void {
-    const known = this.#snapshot?.record;
+    const known = this.#payloads?.record;
     const isOpen = record.status === "open";
     if (isOpen && known?.revision === record.revision && known.epoch === record.epoch) return;
 
@@ -160,10 +160,10 @@ export class Clients {
     const lacksMembers = !isOpen && record.lastMembers === undefined;
     const withMembers = lacksMembers ? { ...record, members: known?.members ?? [] } : record;
 
-    this.#snapshot = new Snapshot(this.definition, withMembers, this.size > 0 ? knownDiff : undefined);
+    this.#payloads = new StatePayloads(this.definition, withMembers, this.size > 0 ? knownDiff : undefined);
     for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
-      const maySkip = continues && !shown.hasGap && mayShow(this.#snapshot, client);
+      const maySkip = continues && !shown.hasGap && mayShow(this.#payloads, client);
       const needsTurn = this.size > 1 || client.isBehind;
       if (maySkip && needsTurn) this.#behind.add(client);
       else this.#update(client, shown);
@@ -173,7 +173,7 @@ export class Clients {
 
   /** The next state says that the clients have missed something. */
   reportGap(): void {
-    this.#snapshot = undefined;
+    this.#payloads = undefined;
     for (const shown of this.#clients.values()) shown.hasGap = true;
   }
 
@@ -204,7 +204,7 @@ export class Clients {
     const clients = [...this.#clients.keys()];
     this.#clients.clear();
     this.#behind.clear();
-    this.#snapshot = undefined;
+    this.#payloads = undefined;
 
     for (const client of clients) client.dismiss(reason);
   }
@@ -222,17 +222,17 @@ export class Clients {
   }
 
   #update(client: Client, shown: Shown): void {
-    const snapshot = this.#snapshot;
-    if (snapshot === undefined) return;
+    const payloads = this.#payloads;
+    if (payloads === undefined) return;
 
-    if (!mayShow(snapshot, client)) {
-      this.#dismissOne(client, snapshot.record.status === "open" ? "lost" : "ended");
+    if (!mayShow(payloads, client)) {
+      this.#dismissOne(client, payloads.record.status === "open" ? "lost" : "ended");
       return;
     }
 
     this.#behind.delete(client);
     try {
-      this.#send(client, shown, snapshot);
+      this.#send(client, shown, payloads);
     } catch (cause) {
       this.remove(client);
       if (shown.sent === undefined) this.#refuse(client, cause);
@@ -251,41 +251,41 @@ export class Clients {
     client.refuse(cause);
   }
 
-  #send(client: Client, shown: Shown, snapshot: Snapshot): void {
-    const { epoch } = snapshot.record;
+  #send(client: Client, shown: Shown, payloads: StatePayloads): void {
+    const { epoch } = payloads.record;
     const { sent, hasGap } = shown;
-    const state = viewOf(snapshot, client);
+    const state = viewOf(payloads, client);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
 
     if (sent !== undefined && sent.epoch !== epoch) {
-      const isNewLife = !isSameLife(snapshot.record, sent.epoch);
-      client.changeEpoch(epoch, isNewLife);
-      client.send(roomEvents.state, snapshot.whole(state, !hasGap && !isNewLife));
+      const isNewInstance = !isSameInstance(payloads.record, sent.epoch);
+      client.changeEpoch(epoch, isNewInstance);
+      client.send(roomEvents.state, payloads.whole(state, !hasGap && !isNewInstance));
       return;
     }
 
     if (sent === undefined || hasGap) {
-      client.send(roomEvents.state, snapshot.whole(state, !hasGap));
+      client.send(roomEvents.state, payloads.whole(state, !hasGap));
       return;
     }
 
     const changes =
-      this.size > 1 ? snapshot.sharedChanges(sent.state, state) : snapshot.changes(sent.state, state);
+      this.size > 1 ? payloads.sharedChanges(sent.state, state) : payloads.changes(sent.state, state);
     // A change that the client may not see must not even be noticed.
     if (changes === undefined) return;
 
     if (client.takesDiffs) client.send(roomEvents.diff, changes);
-    else client.send(roomEvents.state, snapshot.whole(state, true));
+    else client.send(roomEvents.state, payloads.whole(state, true));
   }
 }
 
 /** Only members get the state of a room that has members. */
-function mayShow(snapshot: Snapshot, { member }: Pick<Client, "member">): boolean {
-  return member === undefined || snapshot.viewerOf(member) !== undefined;
+function mayShow(payloads: StatePayloads, { member }: Pick<Client, "member">): boolean {
+  return member === undefined || payloads.viewerOf(member) !== undefined;
 }
 
-function viewOf(snapshot: Snapshot, { assigns, member }: Pick<Client, "assigns" | "member">): Json {
-  return snapshot.views().of(assigns, member === undefined ? undefined : snapshot.viewerOf(member));
+function viewOf(payloads: StatePayloads, { assigns, member }: Pick<Client, "assigns" | "member">): Json {
+  return payloads.views().of(assigns, member === undefined ? undefined : payloads.viewerOf(member));
 }

@@ -17,7 +17,7 @@ export interface Audience {
   /** A broadcast of the history was not there in its place. It may come later, or have come before. */
   misordered(): void;
   /** A broadcast was delivered after a later one, or for the second time. */
-  repeated(): void;
+  redelivered(): void;
 }
 
 /** The steps of one or more commits. */
@@ -75,13 +75,13 @@ export class Output implements DeliveryGate {
 
   pass(id: string, deliver: () => void): void {
     const place = placeOf(id);
-    const isRepeated = place !== undefined && this.#hasArrived(place);
-    if (place !== undefined && !isRepeated) this.#arrived = place;
+    const isRedelivered = place !== undefined && this.#hasArrived(place);
+    if (place !== undefined && !isRedelivered) this.#arrived = place;
 
     // It is not left out, because it has a position of its own, and a client that resumes would get it after all.
     const deliverAndTell = (): void => {
       deliver();
-      if (isRepeated) this.#audience.repeated();
+      if (isRedelivered) this.#audience.redelivered();
     };
     this.#deliveries.push({ id, place, deliver: deliverAndTell, addedAtMs: this.#clock.monotonic() });
     this.#flow("in order");

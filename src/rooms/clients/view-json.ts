@@ -1,7 +1,7 @@
 import { toJson } from "../../channels/delivery/payload.js";
 import type { Json } from "../../shared/json.js";
 import { isPromise } from "../../shared/result.js";
-import type { Container } from "../state/changes.js";
+import type { JsonContainer } from "../state/changes.js";
 import { INHERITED_VALUES } from "../state/inherited-names.js";
 
 /** A deeper value may contain itself. */
@@ -14,7 +14,7 @@ const constants = new WeakSet<object>();
 class InheritedValue extends TypeError {}
 
 /** Whether `viewToJson` passes on this value as it is, as it does with the parts of a state. */
-export function isConstant(value: unknown): value is Container {
+export function isConstant(value: unknown): value is JsonContainer {
   return typeof value === "object" && value !== null && constants.has(value);
 }
 
@@ -38,8 +38,8 @@ export function viewToJson(result: unknown, { refusesInherited = false } = {}): 
 }
 
 /** `toJson` writes the message of an error, and refuses a promise. */
-function hasOwnRule(part: unknown): boolean {
-  return part instanceof Error || isPromise(part);
+function hasOwnRule(child: unknown): boolean {
+  return child instanceof Error || isPromise(child);
 }
 
 /** Undefined for values that JSON leaves out. */
@@ -61,20 +61,20 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
   return Array.isArray(value) ? convertList(value, depth + 1) : convertObject(value, depth + 1);
 }
 
-function convertList(list: readonly unknown[], depth: number): Container {
+function convertList(list: readonly unknown[], depth: number): JsonContainer {
   const items: Json[] = [];
   for (let index = 0; index < list.length; index++) items.push(convert(list[index], index, depth) ?? null);
   return items;
 }
 
-function convertObject(object: object, depth: number): Container {
+function convertObject(object: object, depth: number): JsonContainer {
   // Spreading defines the keys, so `__proto__` is a key like any other.
   const copy: Record<string, Json> = { ...object };
 
   for (const key of Object.keys(copy)) {
-    const part = convert(copy[key], key, depth);
-    if (part === undefined) delete copy[key];
-    else copy[key] = part;
+    const child = convert(copy[key], key, depth);
+    if (child === undefined) delete copy[key];
+    else copy[key] = child;
   }
   return copy;
 }
@@ -86,10 +86,10 @@ function isFrozenJson(value: unknown, depth: number): value is Json {
     return true;
   if (depth > DEPTH_MAX || !Object.isFrozen(value) || !isPlain(value)) return false;
 
-  const parts: unknown[] = Array.isArray(value)
+  const children: unknown[] = Array.isArray(value)
     ? [...value]
     : Object.keys(value).map((key) => Object.getOwnPropertyDescriptor(value, key)?.value);
-  if (!parts.every((part) => isFrozenJson(part, depth + 1))) return false;
+  if (!children.every((child) => isFrozenJson(child, depth + 1))) return false;
 
   constants.add(value);
   return true;

@@ -74,8 +74,8 @@ export class Calls {
   }
 
   #callOrRefuse(operation: Operation): Promise<Reply> | Reply {
-    const repeated = this.#calls.get(operation.id);
-    if (repeated !== undefined) return repeated.reply;
+    const waiting = this.#calls.get(operation.id);
+    if (waiting !== undefined) return waiting.reply;
     if (this.#groupCount >= this.#context.options.waitingMax) return this.#refuseAsBusy();
     if (isRefusable(operation) && !this.#context.memory.takesActions(0)) return failures.busy;
 

@@ -6,7 +6,7 @@ import type { Operation } from "../operations.js";
 import type { Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Silence } from "./calls.js";
-import { ClusterMarks } from "./cluster-marks.js";
+import { ClusterIds } from "./cluster-ids.js";
 import { type Candidate, rankNodes } from "./ranking.js";
 import { type StoreAges, StoreConflict } from "./store-conflict.js";
 import type { Uptime } from "./uptime.js";
@@ -26,24 +26,24 @@ const INTRODUCTION_MS = 500;
 const WORKING_MS = 400;
 
 /** Among the names of its actions, a node announces that a channel has members, and that it knows the option `only` of a call. */
-export const MEMBERS_CODE = "phx_members";
-const ONLY_CODE = "phx_only";
+export const MEMBERS_CAPABILITY = "phx_members";
+const ONLY_CAPABILITY = "phx_only";
 
-export function codeOf({ actions, members }: RoomDefinition): string[] {
-  return [...actions.keys(), ONLY_CODE, ...(members === undefined ? [] : [MEMBERS_CODE])];
+export function capabilitiesOf({ actions, members }: RoomDefinition): string[] {
+  return [...actions.keys(), ONLY_CAPABILITY, ...(members === undefined ? [] : [MEMBERS_CAPABILITY])];
 }
 
 /** The names that the writer of these operations must have announced. */
-export function codeFor(operations: readonly Operation[]): string[] {
+export function capabilitiesFor(operations: readonly Operation[]): string[] {
   const names: string[] = [];
 
   for (const operation of operations) {
-    if (operation.kind === "enter" || operation.kind === "connection") names.push(MEMBERS_CODE);
+    if (operation.kind === "enter" || operation.kind === "connection") names.push(MEMBERS_CAPABILITY);
     if (operation.kind !== "action") continue;
 
     names.push(operation.name);
-    if (operation.member !== undefined) names.push(MEMBERS_CODE);
-    if (operation.only !== undefined) names.push(ONLY_CODE);
+    if (operation.member !== undefined) names.push(MEMBERS_CAPABILITY);
+    if (operation.only !== undefined) names.push(ONLY_CAPABILITY);
   }
   return names;
 }
@@ -55,7 +55,7 @@ interface Announcement {
   readonly process: string;
   readonly store: string;
   readonly stage: "starting" | "ready" | "draining" | "stopped";
-  /** The code that the node has, by the pattern of the route. `names` are those of `codeOf`. */
+  /** The code that the node has, by the pattern of the route. `names` are those of `capabilitiesOf`. */
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
@@ -86,13 +86,13 @@ interface Peer {
 }
 
 /** What a node must have to write a room. */
-export interface Need {
+export interface Requirements {
   readonly topic: string;
   readonly pattern: string;
   /** The version of the stored state, or 0. */
   readonly stateVersion: number;
-  /** The names of `codeFor`. */
-  readonly actions?: readonly string[] | undefined;
+  /** The names of `capabilitiesFor`. */
+  readonly capabilities?: readonly string[] | undefined;
   readonly jobs?: readonly Job[] | undefined;
 }
 
@@ -103,7 +103,7 @@ export interface Need {
  * a migration however long it is silent.
  */
 export class Peers {
-  readonly marks: ClusterMarks | undefined;
+  readonly clusterIds: ClusterIds | undefined;
   readonly #pubsub: PubSub;
   readonly #context: RoomContext;
   readonly #uptime: Uptime;
@@ -130,13 +130,13 @@ export class Peers {
     this.#pubsub = pubsub;
     this.#context = context;
     this.#uptime = uptime;
-    this.marks = context.clusterMark && new ClusterMarks(context.clusterMark(store));
+    this.clusterIds = context.clusterId && new ClusterIds(context.clusterId(store));
     this.#conflict = new StoreConflict(store, context);
     this.#awaitsUntilMs = context.clock.monotonic() + ANNOUNCE_MS;
 
     const code = routes.map(({ pattern, definition }) => [
       pattern,
-      { stateVersion: definition.stateVersion, names: codeOf(definition) },
+      { stateVersion: definition.stateVersion, names: capabilitiesOf(definition) },
     ]);
     const process = context.ids.process;
     this.#own = {
@@ -180,7 +180,7 @@ export class Peers {
 
   /** False if an older node uses another store. This node then serves no rooms. */
   get haveCommonStore(): boolean {
-    return !this.#conflict.standsBack;
+    return !this.#conflict.isFenced;
   }
 
   hasOtherStore(node: string): boolean {
@@ -236,11 +236,11 @@ export class Peers {
   }
 
   /** The nodes that may write a room, its owner first. */
-  rank(need: Need): string[] {
+  rank(requirements: Requirements): string[] {
     if (this.#peers.size + this.#unlinked.size === 0)
-      return versionFor(need, this.#own) === undefined ? [] : [this.#own.node];
+      return versionFor(requirements, this.#own) === undefined ? [] : [this.#own.node];
 
-    const { topic, pattern, jobs = [] } = need;
+    const { topic, pattern, jobs = [] } = requirements;
 
     const nodes = [{ announcement: this.#own, isSuspect: false }, ...this.#peers.values()];
     for (const peer of this.#unlinked.values())
@@ -248,7 +248,7 @@ export class Peers {
 
     const candidates: Candidate[] = [];
     for (const { announcement, isSuspect } of nodes) {
-      const stateVersion = versionFor(need, announcement);
+      const stateVersion = versionFor(requirements, announcement);
       if (stateVersion === undefined) continue;
 
       const { node, process, stage } = announcement;
@@ -267,11 +267,11 @@ export class Peers {
   }
 
   /** The ready node that has started last, if that was after this one. In a deploy, it is a new node. */
-  youngest(need: Need): string | undefined {
+  youngest(requirements: Requirements): string | undefined {
     let youngest = this.#own;
 
     for (const { announcement } of this.#peers.values()) {
-      const isFit = announcement.stage === "ready" && versionFor(need, announcement) !== undefined;
+      const isFit = announcement.stage === "ready" && versionFor(requirements, announcement) !== undefined;
       if (isFit && (announcement.startedAtMs ?? 0) > (youngest.startedAtMs ?? 0)) youngest = announcement;
     }
     return youngest === this.#own ? undefined : youngest.node;
@@ -286,8 +286,8 @@ export class Peers {
   }
 
   /** The node that should commit an operation. Undefined: no node has the code for it. */
-  chooseWriter(need: Need, silence: Silence | undefined): string | undefined {
-    if (silence === undefined) return this.rank(need)[0];
+  chooseWriter(requirements: Requirements, silence: Silence | undefined): string | undefined {
+    if (silence === undefined) return this.rank(requirements)[0];
 
     // A silent node owns no room, as far as this node is concerned, until it commits or announces itself again.
     const isWorking = this.#isWorking(silence.node);
@@ -295,7 +295,7 @@ export class Peers {
     if (silent !== undefined && !isWorking) silent.isSuspect = true;
 
     // Under load, a second writer would cause conflicts, and make further nodes slow.
-    const writers = this.rank(need);
+    const writers = this.rank(requirements);
     const silences = isWorking ? silence.count - 1 : silence.count;
     if (silences === 0 && writers.includes(silence.node)) return silence.node;
 
@@ -331,16 +331,16 @@ export class Peers {
 
   #announce(): void {
     const times = { sentAtMs: this.#context.clusterClock.ownNow(), uptimeMs: this.#uptime.ms };
-    const standsBack = this.#conflict.standsBack && this.#own.stage !== "stopped";
-    const stage = standsBack ? "stopped" : this.#own.stage;
+    const isFenced = this.#conflict.isFenced && this.#own.stage !== "stopped";
+    const stage = isFenced ? "stopped" : this.#own.stage;
 
     this.#pubsub.broadcast(TOPIC, "node", {
       ...this.#own,
       ...times,
       stage,
-      standsBack,
+      standsBack: isFenced,
       storeAges: this.#conflict.ages,
-      marks: this.marks?.announced,
+      marks: this.clusterIds?.announced,
     });
   }
 
@@ -355,11 +355,11 @@ export class Peers {
     for (const node of this.#committedAtMs.keys())
       if (!this.#isWorking(node)) this.#committedAtMs.delete(node);
 
-    const stoodBack = this.#conflict.standsBack;
+    const wasFenced = this.#conflict.isFenced;
     this.#conflict.forgetVanished(linked);
 
     this.#sinceRepeatedMs += ANNOUNCE_MS;
-    if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs && !stoodBack) return;
+    if (this.#sinceRepeatedMs < this.#pubsub.idlePeriodMs && !wasFenced) return;
 
     this.#sinceRepeatedMs = 0;
     this.#announce();
@@ -375,7 +375,7 @@ export class Peers {
   }
 
   #hear(announcement: SentAnnouncement): void {
-    const { node, process, store, stage, standsBack } = announcement;
+    const { node, process, store, stage, standsBack: isFenced } = announcement;
     if (process === this.#own.process) return;
 
     if (announcement.protocol === undefined) {
@@ -383,12 +383,12 @@ export class Peers {
       return;
     }
 
-    const hasStopped = stage === "stopped" && !standsBack;
+    const hasStopped = stage === "stopped" && !isFenced;
     const isPeer = stage !== "stopped" && store === this.#own.store;
     const knownProcess = isPeer
       ? this.#peers.get(node)?.announcement.process
       : this.#conflict.processOf(node);
-    const stoodBack = this.#conflict.standsBack;
+    const wasFenced = this.#conflict.isFenced;
 
     if (hasStopped) this.#conflict.forget(node);
     else this.#conflict.hear(announcement);
@@ -398,7 +398,7 @@ export class Peers {
     else this.#peers.delete(node);
 
     const isNew = !hasStopped && knownProcess !== process;
-    if (isNew || stoodBack !== this.#conflict.standsBack) this.#pubsub.afterDispatch(() => this.#announce());
+    if (isNew || wasFenced !== this.#conflict.isFenced) this.#pubsub.afterDispatch(() => this.#announce());
     this.#onAnnouncement?.();
   }
 
@@ -411,20 +411,20 @@ export class Peers {
         stateVersion !== (this.#own.code[pattern]?.stateVersion ?? stateVersion),
     );
     this.#peers.set(node, { announcement, heardAtMs, hasOtherVersion, isSuspect: false });
-    this.marks?.hear(announcement.marks ?? []);
+    this.clusterIds?.hear(announcement.marks ?? []);
 
     if (isNew) this.#context.clusterClock.report(node, sentAtMs);
-    if (isNew) this.#uptime.inherit(uptimeMs);
+    if (isNew) this.#uptime.adopt(uptimeMs);
   }
 }
 
 /** The version of the state that a node would write. Undefined: it lacks the code. */
 function versionFor(
-  { pattern, stateVersion, actions = [] }: Need,
+  { pattern, stateVersion, capabilities = [] }: Requirements,
   { code }: Announcement,
 ): number | undefined {
   const own = code[pattern];
   if (own === undefined || own.stateVersion < stateVersion) return undefined;
 
-  return actions.every((action) => own.names.includes(action)) ? own.stateVersion : undefined;
+  return capabilities.every((name) => own.names.includes(name)) ? own.stateVersion : undefined;
 }

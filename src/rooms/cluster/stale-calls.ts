@@ -1,10 +1,10 @@
 import { PauseDetector } from "../../shared/pause-detector.js";
-import { REPEAT_WINDOW_MS } from "../record.js";
+import { DEDUPLICATION_WINDOW_MS } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 
 /** `simurgh/client` repeats a push for this time. A repetition can wait for the rest of the window. */
-const REPEATING_MS = 60_000;
-const WAIT_MS_MAX = REPEAT_WINDOW_MS - REPEATING_MS;
+const CLIENT_RETRY_MS = 60_000;
+const WAIT_MS_MAX = DEDUPLICATION_WINDOW_MS - CLIENT_RETRY_MS;
 
 /** Within this time after a freeze, the node reads what has waited in its sockets. */
 const WAKING_MS = 2_000;
@@ -39,8 +39,8 @@ export class StaleCalls {
   }
 
   /** Whether a push has waited for too long, as behind a slow handler. A client repeats no push while its channel lives. */
-  isTooOld(arrivedAtMs: number, isRepetition: boolean, hasClient: boolean): boolean {
-    if (hasClient && !isRepetition) return false;
-    return this.now() - arrivedAtMs > (isRepetition ? WAIT_MS_MAX : REPEAT_WINDOW_MS);
+  isTooOld(arrivedAtMs: number, isRetry: boolean, hasClient: boolean): boolean {
+    if (hasClient && !isRetry) return false;
+    return this.now() - arrivedAtMs > (isRetry ? WAIT_MS_MAX : DEDUPLICATION_WINDOW_MS);
   }
 }

@@ -27,7 +27,7 @@ export class StoreConflict {
   readonly #usedSinceMs = new Map<string, number>();
   /** By node, also those with the store of this one. */
   readonly #users = new Map<string, { readonly user: StoreUser; vanishedAtMs?: number }>();
-  #standsBack = false;
+  #isFenced = false;
 
   constructor(store: string, context: RoomContext) {
     this.#store = store;
@@ -35,8 +35,8 @@ export class StoreConflict {
     this.#usedSinceMs.set(store, context.clock.monotonic());
   }
 
-  get standsBack(): boolean {
-    return this.#standsBack;
+  get isFenced(): boolean {
+    return this.#isFenced;
   }
 
   get ages(): StoreAges {
@@ -93,9 +93,9 @@ export class StoreConflict {
     const inUse = new Set([this.#store, ...rivals.map(({ store }) => store)]);
     for (const store of this.#usedSinceMs.keys()) if (!inUse.has(store)) this.#usedSinceMs.delete(store);
 
-    const stoodBack = this.#standsBack;
-    this.#standsBack = rivals.some((rival) => this.#yieldsTo(rival));
-    if (stoodBack && !this.#standsBack)
+    const wasFenced = this.#isFenced;
+    this.#isFenced = rivals.some((rival) => this.#yieldsTo(rival));
+    if (wasFenced && !this.#isFenced)
       this.#context.logger.warn("no older node has another store any more, so this node serves rooms", {
         store: this.#store,
       });

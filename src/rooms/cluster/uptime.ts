@@ -48,7 +48,7 @@ export class Uptime {
   }
 
   /** A new node takes the uptime of the others, so that a deploy is no outage. After an outage, their messages may be from before it. */
-  inherit(uptimeMs: number): void {
+  adopt(uptimeMs: number): void {
     if (!this.#hadOutage) this.#sinceMs = Math.min(this.#sinceMs, this.#clock.elapsed() - uptimeMs);
   }
 }

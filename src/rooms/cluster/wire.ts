@@ -22,7 +22,7 @@ import type { Claim } from "./claims.js";
 const HEAVY_FROM_LENGTH = 300_000;
 
 const commitsTopic = (room: string): string => `phx_room:${room}`;
-const inboxTopic = (node: string): string => `phx_rooms:${node}`;
+const requestsTopic = (node: string): string => `phx_rooms:${node}`;
 
 /** What a writer tells the other nodes about its commit. */
 export interface Notice {
@@ -52,8 +52,8 @@ type SentReplies = { readonly replies: readonly StoredReply[] };
 /** The commits of one room, between the nodes that have it open. */
 export class CommitLink implements Subscriber {
   /** Settles when the other nodes know that this one listens. */
-  readonly announced: Promise<void> | undefined;
-  isAnnounced: boolean;
+  readonly subscribed: Promise<void> | undefined;
+  isSubscribed: boolean;
   readonly #pubsub: PubSub;
   readonly #topic: string;
   readonly #listener: CommitListener;
@@ -63,10 +63,10 @@ export class CommitLink implements Subscriber {
     this.#topic = commitsTopic(room);
     this.#listener = listener;
 
-    this.announced = pubsub.subscribe(this.#topic, this)?.then(() => {
-      this.isAnnounced = true;
+    this.subscribed = pubsub.subscribe(this.#topic, this)?.then(() => {
+      this.isSubscribed = true;
     });
-    this.isAnnounced = this.announced === undefined;
+    this.isSubscribed = this.subscribed === undefined;
   }
 
   publish(record: RoomRecord, commit: Commit, changes: readonly Change[]): void {
@@ -117,11 +117,11 @@ export class CommitLink implements Subscriber {
 }
 
 /** Tells all nodes that have a room open, also this one, of a commit that only the store has. */
-export function announceCommit(pubsub: PubSub, room: string): void {
+export function publishBareNotice(pubsub: PubSub, room: string): void {
   pubsub.broadcast(commitsTopic(room), "changed", {});
 }
 
-export interface InboxListener {
+export interface RequestListener {
   /** Returns false if this node has no memory for them. */
   onOperations(room: string, operations: readonly Forwardable[]): boolean;
   /** Another node has no memory for operations of this one. */
@@ -130,7 +130,7 @@ export interface InboxListener {
   onStandby(room: string): void;
 }
 
-interface InboxPayload {
+interface RequestPayload {
   readonly room: string;
   /** Only in the events `action` and `use`. */
   readonly operation: Forwardable;
@@ -143,19 +143,19 @@ interface InboxPayload {
 }
 
 /** What nodes ask of one other node: to commit operations, or to stand by. */
-export class Inbox implements Subscriber {
+export class RequestLink implements Subscriber {
   readonly #pubsub: PubSub;
   readonly #logger: Logger;
-  readonly #listener: InboxListener;
+  readonly #listener: RequestListener;
 
-  constructor(pubsub: PubSub, logger: Logger, listener: InboxListener) {
+  constructor(pubsub: PubSub, logger: Logger, listener: RequestListener) {
     this.#pubsub = pubsub;
     this.#logger = logger;
     this.#listener = listener;
   }
 
   async open(): Promise<void> {
-    await this.#pubsub.subscribe(inboxTopic(this.#pubsub.nodeName), this);
+    await this.#pubsub.subscribe(requestsTopic(this.#pubsub.nodeName), this);
   }
 
   /** The operations arrive in order, and all or none. If they do not arrive, their node sends them elsewhere after a while. */
@@ -165,20 +165,20 @@ export class Inbox implements Subscriber {
     const isAlone = operations.length === 1 && (operation?.kind === "action" || operation?.kind === "use");
 
     try {
-      if (isAlone) this.#pubsub.broadcast(inboxTopic(node), operation.kind, { room, operation, from });
-      else this.#pubsub.broadcast(inboxTopic(node), "group", { room, operations, from });
+      if (isAlone) this.#pubsub.broadcast(requestsTopic(node), operation.kind, { room, operation, from });
+      else this.#pubsub.broadcast(requestsTopic(node), "group", { room, operations, from });
     } catch (cause) {
       this.#logger.warn("action not sent to the owner of its room", { topic: room, error: stackOf(cause) });
     }
   }
 
   askToStandBy(node: string, room: string): void {
-    this.#pubsub.broadcast(inboxTopic(node), "standby", { room });
+    this.#pubsub.broadcast(requestsTopic(node), "standby", { room });
   }
 
   receive({ event, payload }: Broadcast): void {
     // Only nodes can publish on this topic. A later kind of request gets another event.
-    const { room, operation, operations, from, ids } = payload as unknown as InboxPayload;
+    const { room, operation, operations, from, ids } = payload as unknown as RequestPayload;
 
     if (event === "action" || event === "use") this.#passOn(room, [operation], from);
     else if (event === "group") this.#passOn(room, operations, from);
@@ -191,11 +191,11 @@ export class Inbox implements Subscriber {
       const isTaken = this.#listener.onOperations(room, operations);
       if (isTaken) return;
 
-      this.#pubsub.broadcast(inboxTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
+      this.#pubsub.broadcast(requestsTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
     });
   }
 
   close(): void {
-    this.#pubsub.unsubscribe(inboxTopic(this.#pubsub.nodeName), this);
+    this.#pubsub.unsubscribe(requestsTopic(this.#pubsub.nodeName), this);
   }
 }

@@ -34,7 +34,7 @@ export interface JobWriter {
   readonly freeTasks: number;
   /** Earlier than the job says, if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
-  inherits(job: Job): boolean;
+  isSuccessorFor(job: Job): boolean;
   /** The node that should continue a task which this one releases. Undefined: any. */
   chooseSuccessor(): string | undefined;
   hasOlderCode(process: string): boolean;
@@ -194,7 +194,7 @@ export class JobChanges {
       }
 
       const hasCapacity = this.newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
-      const isDue = this.#writer.inherits(job) || this.#writer.dueAtMsOf(job) <= nowMs;
+      const isDue = this.#writer.isSuccessorFor(job) || this.#writer.dueAtMsOf(job) <= nowMs;
       if (!hasCapacity || !isDue) continue;
 
       // A lease also runs out while the store is away, which says nothing about the task.

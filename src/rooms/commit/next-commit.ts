@@ -5,8 +5,8 @@ import type { Json } from "../../shared/json.js";
 import { LARGE_FROM_LENGTH, SLICE_MS } from "../../shared/pacer.js";
 import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
+import { epochAfter, inStoreEpoch, isAlive } from "../instances.js";
 import { keptUntilMs } from "../jobs/failed-jobs.js";
-import { epochAfter, inStoreEpoch, isAlive } from "../lives.js";
 import { membersOf, visibleOf } from "../members/members.js";
 import type { ActionCall, Operation } from "../operations.js";
 import {
@@ -59,7 +59,7 @@ export interface Writer extends StateLimits, JobWriter, MemberWriter {
   firstState(): Json | Reply;
   readonly hasClients: boolean;
   /** Whether another cluster does the due work of the room. */
-  readonly isGuest: boolean;
+  readonly isSecondary: boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
   /** How long the history recognises a repeated broadcast. */
@@ -104,7 +104,7 @@ export class NextCommit {
   readonly #jobs: JobChanges;
   readonly #members: MemberChanges;
   readonly #replies: StoredReply[] = [];
-  readonly #repeated: string[] = [];
+  readonly #deduplicatedIds: string[] = [];
   /** Operations, timers and leases that this commit has handled. */
   #steps = 0;
   #lateTimers = 0;
@@ -210,9 +210,9 @@ export class NextCommit {
   }
 
   /** Gives a reply again that an earlier commit has given. */
-  repeat(reply: StoredReply): void {
+  replayReply(reply: StoredReply): void {
     this.#room.outputBytes += Buffer.byteLength(JSON.stringify(reply));
-    this.#repeated.push(reply[0]);
+    this.#deduplicatedIds.push(reply[0]);
     this.#addReply(reply);
   }
 
@@ -226,7 +226,7 @@ export class NextCommit {
     this.#jobs.releaseOutdatedTasks(this.#base?.stateVersion);
     this.#jobs.leaseTasks(freeTasks);
     this.#steps += this.#jobs.steps;
-    if (!this.#writer.isGuest) this.#endIfIdle();
+    if (!this.#writer.isSecondary) this.#endIfIdle();
     this.#jobs.limitFailures();
 
     const base = this.#base;
@@ -243,7 +243,7 @@ export class NextCommit {
       parent: base?.tag ?? null,
       broadcasts,
       replies: this.#replies,
-      repeated: this.#repeated.length > 0 ? this.#repeated : undefined,
+      repeated: this.#deduplicatedIds.length > 0 ? this.#deduplicatedIds : undefined,
       // If the room ends too, removed members get the last state like the others.
       removed: removed.length > 0 && status === "open" ? removed : undefined,
       endsRoom: status === "ending",

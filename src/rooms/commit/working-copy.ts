@@ -39,7 +39,7 @@ const OUTPUT_SHARE_OF_ENTRY = 0.3;
 const KEYS_MAX = 50_000;
 
 /** An action that reads this many objects and lists, as `find` may, takes about as long. */
-const PARTS_MAX = 50_000;
+const CONTAINERS_MAX = 50_000;
 
 export interface StateLimits {
   readonly stateBytesMax: number;
@@ -285,15 +285,15 @@ export class WorkingCopy {
   #exceededByState(before: Json, after: Json, effects: Effects, addsMember: boolean): Reply | undefined {
     const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
     const old = sizeOf(before);
-    const { jsonBytes: bytes, parts } = sizeAfter(before, after);
+    const { jsonBytes: bytes, containers } = sizeAfter(before, after);
     // After a limit was lowered, a room that is above it can still shrink.
     const hasGrown = this.status === "absent" || bytes > old.jsonBytes;
 
     if (hasGrown && bytes > stateBytesMax)
       return this.refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
 
-    if (!this.#context.hasOwnStateLimit && parts > Math.max(PARTS_MAX, old.parts))
-      return this.refuse(failures.stateTooLarge, "objects and lists of a state", PARTS_MAX);
+    if (!this.#context.hasOwnStateLimit && containers > Math.max(CONTAINERS_MAX, old.containers))
+      return this.refuse(failures.stateTooLarge, "objects and lists of a state", CONTAINERS_MAX);
 
     // The end of a room frees its record, even if that grows by a result first.
     const freesRecord = effects.endsRoom && this.status === "open" && bytes - old.jsonBytes <= RECORD_BYTES;

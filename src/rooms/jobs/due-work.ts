@@ -1,5 +1,5 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import type { Need } from "../cluster/peers.js";
+import type { Requirements } from "../cluster/peers.js";
 import { nameOfFirstDue } from "../codec.js";
 import { renewalAtMs } from "../commit/jobs.js";
 import type { Writer } from "../commit/next-commit.js";
@@ -47,11 +47,11 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
     const canStart = tasks.has(name) && writer.freeTasks > 0;
 
     if (lease !== undefined && writer.holdsLease(lease.id)) ownAtMs = Math.min(ownAtMs, renewalAtMs(job));
-    else if (canStart && writer.inherits(job)) ownAtMs = 0;
+    else if (canStart && writer.isSuccessorFor(job)) ownAtMs = 0;
     else if (canStart || timers.has(name)) sharedAtMs = Math.min(sharedAtMs, writer.dueAtMsOf(job));
   }
 
-  for (const atMs of leaveAndHandoverTimes(record, writer.definition))
+  for (const atMs of leaveAndFinalTaskTimes(record, writer.definition))
     sharedAtMs = Math.min(sharedAtMs, atMs);
 
   const expiresAtMs = hasJobsOrMembers(record) ? null : record.expiresAtMs;
@@ -60,7 +60,7 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
 }
 
 /** When members leave, if this node has the code for that, and when final tasks are handed over. Like timers, both are part of a commit. */
-export function leaveAndHandoverTimes(record: RoomRecord, definition: RoomDefinition): number[] {
+export function leaveAndFinalTaskTimes(record: RoomRecord, definition: RoomDefinition): number[] {
   const times = record.finalTasks.map(({ dueAtMs }) => dueAtMs);
   if (definition.members === undefined) return times;
 
@@ -69,11 +69,11 @@ export function leaveAndHandoverTimes(record: RoomRecord, definition: RoomDefini
 }
 
 /** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
-export function turnAtMs(host: RoomHost, need: Need, dueAtMs: number): number {
+export function turnAtMs(host: RoomHost, requirements: Requirements, dueAtMs: number): number {
   const { clusterLease, peers, pubsub, storeHealth } = host;
-  if (clusterLease.isGuestIn(need.pattern)) return Number.POSITIVE_INFINITY;
+  if (clusterLease.isSecondaryFor(requirements.pattern)) return Number.POSITIVE_INFINITY;
 
-  const turns = Math.min(peers.rank(need).indexOf(pubsub.nodeName), TURNS_MAX);
+  const turns = Math.min(peers.rank(requirements).indexOf(pubsub.nodeName), TURNS_MAX);
   if (turns === 0) return dueAtMs;
 
   const { upSinceMs } = storeHealth;

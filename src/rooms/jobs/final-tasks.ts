@@ -9,14 +9,14 @@ import type { Logger } from "../../shared/logger.js";
 import { type RoomRecord, silentCommit } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
-import { StoredRoom } from "../storage/stored-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 
 /** The room of final tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;
 
 /** Stores the rooms of the final tasks that a record holds, and starts them. It can run again. */
-export async function handOverFinalTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
+export async function moveFinalTasks(topic: string, record: RoomRecord, host: RoomHost): Promise<void> {
   const { context, store } = host;
 
   for (const { name, record: first } of finalTaskRoomsOf(topic, record, context.ids)) {
@@ -26,7 +26,7 @@ export async function handOverFinalTasks(topic: string, record: RoomRecord, host
     }
 
     // A conflict means that another writer has stored the same.
-    await new StoredRoom(store, name, context).write(undefined, first, silentCommit(first));
+    await new RoomStorage(store, name, context).write(undefined, first, silentCommit(first));
     host.runDueWork(name);
   }
 }
@@ -34,7 +34,7 @@ export async function handOverFinalTasks(topic: string, record: RoomRecord, host
 /** The code of the rooms that run a channel's final tasks. */
 export function finalTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
   const tasks = [...definition.tasks].map(
-    ([name, run]) => [name, (task: UntypedTask) => runLast(name, run, task, logger)] as const,
+    ([name, run]) => [name, (task: UntypedTask) => runFinalTask(name, run, task, logger)] as const,
   );
 
   return {
@@ -47,7 +47,7 @@ export function finalTasksDefinition(definition: RoomDefinition, logger: Logger)
   };
 }
 
-async function runLast(
+async function runFinalTask(
   name: string,
   run: (task: UntypedTask) => unknown,
   task: UntypedTask,

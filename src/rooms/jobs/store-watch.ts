@@ -1,10 +1,11 @@
 import type { PubSub } from "../../channels/delivery/pubsub.js";
 import { isStoreRefusal } from "../../shared/errors.js";
-import { Notes } from "../admin/notes.js";
-import type { Backlog } from "../backlog.js";
+import { AdminRequests } from "../admin/admin-requests.js";
 import type { Peers } from "../cluster/peers.js";
 import { dueAtOf } from "../codec.js";
 import { ROOM_LEASE_MS } from "../commit/jobs.js";
+import type { DueWorkMonitor } from "../due-work-monitor.js";
+import type { RoomMaintenance } from "../maintenance.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomHost } from "../room-host.js";
 import type { EndedRooms } from "../storage/ended-rooms.js";
@@ -12,7 +13,6 @@ import type { ProcessLeases } from "../storage/process-leases.js";
 import type { StoreFormat } from "../storage/store-format.js";
 import type { StoreHealth } from "../storage/store-health.js";
 import type { DueRoom, RoomStore } from "../store.js";
-import type { Upkeep } from "../upkeep.js";
 import { horizonMsOf } from "./due-work.js";
 
 /** Rooms of one request for due rooms, and the requests of one round. */
@@ -34,7 +34,7 @@ const RESTING_CLOCK_MS = 600_000;
 
 /** What the watch needs of its node. */
 export interface Watched {
-  openRooms(): Iterable<Upkeep>;
+  openRooms(): Iterable<RoomMaintenance>;
   /** Returns false if the node cannot take more work now. */
   onDue(room: string, dueAtMs: number): boolean;
   /** The same for a room that may have a task of a lost process. */
@@ -57,8 +57,8 @@ export class StoreWatch {
   readonly #format: StoreFormat;
   readonly #leases: ProcessLeases;
   readonly #endedRooms: EndedRooms;
-  readonly #notes: Notes;
-  readonly #backlog: Backlog;
+  readonly #adminRequests: AdminRequests;
+  readonly #dueWorkMonitor: DueWorkMonitor;
   /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
   #searchFromMs: number | undefined = undefined;
   #commitsAtRefresh: number | undefined = undefined;
@@ -71,10 +71,10 @@ export class StoreWatch {
   #restFromMs = 0;
   #restUntilMs = 0;
 
-  constructor(host: RoomHost, node: Watched, backlog: Backlog) {
+  constructor(host: RoomHost, node: Watched, dueWorkMonitor: DueWorkMonitor) {
     const { store, storeHealth, context, pubsub, peers, format, leases, endedRooms } = host;
 
-    this.#notes = new Notes(host);
+    this.#adminRequests = new AdminRequests(host);
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
@@ -84,7 +84,7 @@ export class StoreWatch {
     this.#leases = leases;
     this.#endedRooms = endedRooms;
     this.#node = node;
-    this.#backlog = backlog;
+    this.#dueWorkMonitor = dueWorkMonitor;
   }
 
   /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
@@ -106,13 +106,13 @@ export class StoreWatch {
       if (needsTime) await this.#refreshClock();
       const fromMs = this.#dueFromMs;
       const due = await this.#findDueRooms(idlePeriodMs);
-      this.#notes.actOn(due);
+      this.#adminRequests.actOn(due);
       await this.#findLostTasks(due);
       await this.#forgetDeadPeers();
       await this.#compareQuietRooms();
       await this.#refreshFormat();
       this.#health.answered();
-      await this.#backlog.review({ rooms: due, fromMs, nextMs: this.#dueFromMs });
+      await this.#dueWorkMonitor.review({ rooms: due, fromMs, nextMs: this.#dueFromMs });
       await this.#endedRooms.removeExpired(due);
     } catch (cause) {
       this.#health.failed(cause);

@@ -9,7 +9,7 @@ import type { RoomContext } from "../room-context.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
 import { HeldStates } from "./held-states.js";
 import { TaskState } from "./task-state.js";
-import { UpdateGatherer } from "./update-gatherer.js";
+import { UpdateBatcher } from "./update-batcher.js";
 
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
@@ -106,7 +106,7 @@ class Attempt {
   #lastUpdate: Promise<void> | undefined = undefined;
   #isOver = false;
   readonly #needsCopies: boolean;
-  readonly #gatherer: UpdateGatherer;
+  readonly #batcher: UpdateBatcher;
 
   constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: TaskState) {
     this.#host = host;
@@ -114,7 +114,7 @@ class Attempt {
     this.#lease = lease;
     this.#job = job;
     this.state = state;
-    this.#gatherer = new UpdateGatherer(context.clock);
+    this.#batcher = new UpdateBatcher(context.clock);
 
     const callback = host.definition.tasks.get(job.name);
     this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
@@ -143,7 +143,7 @@ class Attempt {
       };
       if (this.#needsCopies) await state.waitForCopy(task.signal);
       await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task)));
-      this.#gatherer.end();
+      this.#batcher.end();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
@@ -177,7 +177,7 @@ class Attempt {
 
     this.#isOver = true;
     this.#controller.abort(new DOMException(why, "AbortError"));
-    this.#gatherer.end();
+    this.#batcher.end();
   }
 
   /** Ends the attempt without a failure. The task starts again at once, on any node. */
@@ -189,13 +189,14 @@ class Attempt {
   }
 
   #update(change: (room: UntypedRoom) => unknown): Promise<void> {
-    const gathered = this.#gatherer.wait();
-    const update = gathered === undefined ? this.#commit(change) : gathered.then(() => this.#commit(change));
+    const batchEnded = this.#batcher.wait();
+    const update =
+      batchEnded === undefined ? this.#commit(change) : batchEnded.then(() => this.#commit(change));
 
     // A task need not await its updates. If one fails, later ones must not continue as if it had counted.
     update.catch((cause: unknown) => this.#fail(cause));
     this.#lastUpdate = update;
-    return gathered === undefined ? update : this.#gatherer.endWhenAwaited(update);
+    return batchEnded === undefined ? update : this.#batcher.endWhenAwaited(update);
   }
 
   async #commit(change: (room: UntypedRoom) => unknown): Promise<void> {

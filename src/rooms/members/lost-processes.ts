@@ -1,10 +1,10 @@
-import { MEMBERS_CODE } from "../cluster/peers.js";
+import { MEMBERS_CAPABILITY } from "../cluster/peers.js";
 import { PROCESS_LEASE_MS, ROOM_LEASE_MS, retryDelayMs } from "../commit/jobs.js";
 import { SEARCHING_NODES } from "../jobs/due-work.js";
 import type { RoomHost } from "../room-host.js";
 import type { RoomRoutes } from "../room-routes.js";
-import type { Attendance } from "./attendance.js";
-import { readAttendedRooms } from "./attended-rooms.js";
+import type { MemberConnections } from "./member-connections.js";
+import { readRoomsWithMembers } from "./rooms-with-members.js";
 
 /** Rooms that are read at once. */
 const BATCH = 100;
@@ -29,13 +29,13 @@ interface Progress {
 export class LostProcesses {
   readonly #host: RoomHost;
   readonly #routes: RoomRoutes;
-  readonly #open: (topic: string) => Attendance | undefined;
+  readonly #open: (topic: string) => MemberConnections | undefined;
   /** Of any channel with members. */
   readonly #pattern: string | undefined;
   readonly #progress = new Map<string, Progress>();
 
   /** `open` returns undefined if the node cannot open the room now. */
-  constructor(host: RoomHost, routes: RoomRoutes, open: (topic: string) => Attendance | undefined) {
+  constructor(host: RoomHost, routes: RoomRoutes, open: (topic: string) => MemberConnections | undefined) {
     this.#host = host;
     this.#routes = routes;
     this.#open = open;
@@ -82,7 +82,7 @@ export class LostProcesses {
     const { context, leases, store } = this.#host;
 
     // In this order: a process that returns renews its lease, and then gives its pages new tags.
-    const pages = await readAttendedRooms(store, process);
+    const pages = await readRoomsWithMembers(store, process);
     const lease = await leases.read(process);
     if (lease?.value !== lostAtMs) return true;
 
@@ -122,7 +122,9 @@ export class LostProcesses {
       this.#routes.all.find((route) => route.pattern === pattern)?.definition.stateVersion ?? 0;
 
     return Math.max(
-      peers.rank({ topic, pattern, stateVersion, actions: [MEMBERS_CODE] }).indexOf(pubsub.nodeName),
+      peers
+        .rank({ topic, pattern, stateVersion, capabilities: [MEMBERS_CAPABILITY] })
+        .indexOf(pubsub.nodeName),
       0,
     );
   }

@@ -1,6 +1,6 @@
 import type { Json } from "../../shared/json.js";
 import { lowerBound } from "../../shared/lower-bound.js";
-import { isContainer } from "./changes.js";
+import { isJsonContainer } from "./changes.js";
 import type { DiffWork } from "./diff-work.js";
 import { matchItems } from "./match-items.js";
 
@@ -78,7 +78,7 @@ function editedInPlace(
 
   // Neighbours may be a move over a short distance, which matching finds. So may items that were in the list before.
   const oldItems = new Set(indexes.map((index) => before[index]));
-  const hasMoves = indexes.some((index) => oldItems.has(after[index]) || !isContainer(after[index]));
+  const hasMoves = indexes.some((index) => oldItems.has(after[index]) || !isJsonContainer(after[index]));
   const isOneRun = indexes.length === middle.end - middle.start;
   if (hasMoves || isOneRun) return undefined;
 

@@ -4,7 +4,7 @@ import { Serializer } from "node:v8";
 import { put } from "../../shared/json.js";
 import type { Drafts } from "./draft.js";
 import { INHERITED_VALUES } from "./inherited-names.js";
-import { isPart } from "./plain-json.js";
+import { isContainer } from "./plain-json.js";
 
 /**
  * Calls `work`, during which `structuredClone` and `v8.serialize` accept drafts. The platform's functions refuse a proxy, and a callback
@@ -34,10 +34,10 @@ function acceptDrafts(owner: object, name: string, drafts: Drafts): () => void {
 
 /** `copies` keeps an object that occurs twice one object, as `structuredClone` does. */
 function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unknown>): unknown {
-  if (!isPart(value)) return value;
+  if (!isContainer(value)) return value;
   if (copies.has(value)) return copies.get(value);
 
-  const convert = (part: unknown): unknown => withoutDrafts(part, drafts, copies);
+  const convert = (child: unknown): unknown => withoutDrafts(child, drafts, copies);
   const remember = <Copy>(copy: Copy): Copy => {
     copies.set(value, copy);
     return copy;
@@ -45,13 +45,13 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
 
   if (value instanceof Map) {
     const map = remember(new Map());
-    for (const [key, part] of value) map.set(convert(key), convert(part));
+    for (const [key, child] of value) map.set(convert(key), convert(child));
     return map;
   }
 
   if (value instanceof Set) {
     const set = remember(new Set());
-    for (const part of value) set.add(convert(part));
+    for (const child of value) set.add(convert(child));
     return set;
   }
 
@@ -61,9 +61,9 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
 
   const draft = drafts.draftOf(value);
   const copy = remember(isList ? new Array(value.length) : {});
-  for (const [key, part] of Object.entries(draft?.copy ?? value)) {
-    const isFrozenState = draft !== undefined && drafts.isUntouched(part);
-    put(copy, key, isFrozenState ? JSON.parse(JSON.stringify(part)) : convert(part));
+  for (const [key, child] of Object.entries(draft?.copy ?? value)) {
+    const isFrozenState = draft !== undefined && drafts.isUntouched(child);
+    put(copy, key, isFrozenState ? JSON.parse(JSON.stringify(child)) : convert(child));
   }
   return copy;
 }

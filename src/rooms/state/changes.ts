@@ -13,9 +13,9 @@ export type Change =
   /** Changes a list as `Array.prototype.splice` does. */
   | readonly [kind: "splice", path: Path, start: number, removed: number, added: readonly Json[]];
 
-export type Container = readonly Json[] | JsonObject;
+export type JsonContainer = readonly Json[] | JsonObject;
 
-export function isContainer(value: Json | undefined): value is Container {
+export function isJsonContainer(value: Json | undefined): value is JsonContainer {
   return typeof value === "object" && value !== null;
 }
 
@@ -24,7 +24,7 @@ export function isList(value: Json | undefined): value is readonly Json[] {
 }
 
 export function isObject(value: Json | undefined): value is JsonObject {
-  return isContainer(value) && !isList(value);
+  return isJsonContainer(value) && !isList(value);
 }
 
 /** Undefined for a key that the object only inherits, such as `toString`. */
@@ -81,9 +81,9 @@ export function applyChanges(state: Json, changes: readonly Change[]): Json {
     }
 
     // For a new key `__proto__`, an assignment would replace the prototype.
-    const part = applyAt(ownValue(object, step), change, depth + 1);
+    const child = applyAt(ownValue(object, step), change, depth + 1);
     return Object.defineProperty(object, step, {
-      value: part,
+      value: child,
       enumerable: true,
       writable: true,
       configurable: true,

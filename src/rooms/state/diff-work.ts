@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from "../../shared/json.js";
-import { type Container, isContainer, isList, isObject } from "./changes.js";
+import { isJsonContainer, isList, isObject, type JsonContainer } from "./changes.js";
 import { keysOf } from "./large-objects.js";
 import { isPlainText } from "./plain-json.js";
 
@@ -17,7 +17,7 @@ const REMEMBERED_BYTES_MIN = 256;
  */
 export class DiffWork {
   #stepsLeft = STEPS_MAX;
-  readonly #bytes = new Map<Container, number>();
+  readonly #bytes = new Map<JsonContainer, number>();
 
   get isSpent(): boolean {
     return this.#stepsLeft <= 0;
@@ -41,7 +41,7 @@ export class DiffWork {
   isEqual(a: Json | undefined, b: Json | undefined): boolean {
     this.#stepsLeft--;
     if (a === b) return true;
-    if (this.isSpent || !isContainer(a)) return false;
+    if (this.isSpent || !isJsonContainer(a)) return false;
 
     this.#stepsLeft -= STEPS_PER_CONTAINER;
     if (isList(a))
@@ -68,7 +68,7 @@ export class DiffWork {
   bytesOf(value: Json, limit = Number.POSITIVE_INFINITY): number {
     this.#stepsLeft--;
     if (typeof value === "string") return value.length > limit ? value.length : this.#textBytes(value);
-    if (!isContainer(value)) return String(value).length;
+    if (!isJsonContainer(value)) return String(value).length;
 
     const known = this.#bytes.get(value);
     if (known !== undefined) return known;

@@ -2,10 +2,10 @@ import type { Json, JsonObject } from "../../shared/json.js";
 import { alignLists, type Stretch } from "./align-lists.js";
 import {
   type Change,
-  type Container,
-  isContainer,
+  isJsonContainer,
   isList,
   isObject,
+  type JsonContainer,
   ownValue,
   type Path,
 } from "./changes.js";
@@ -23,11 +23,11 @@ const CHANGES_MAX = 1_000;
 const DIFFERENCES_MAX = 30_000;
 
 /** Lets diffs whose states have parts in common, such as the views of one room, compare each pair of those parts once. */
-export interface CommonParts {
+export interface CommonContainers {
   /** Whether other diffs may meet this part too. If so, it MUST never change. */
-  has(part: Container): boolean;
+  has(container: JsonContainer): boolean;
   /** Filled by the diffs: by the new part, then by the old one. */
-  readonly compared: Map<Container, Map<Container, Comparison>>;
+  readonly compared: Map<JsonContainer, Map<JsonContainer, Comparison>>;
 }
 
 interface Comparison {
@@ -40,7 +40,7 @@ interface Comparison {
  * The changes that give one state the JSON text of another, with its order of keys. Empty if the texts are equal. As JSON, the changes
  * are never larger than one `set` of the new state. Parts that are the same object in both states are not read.
  */
-export function diff(before: Json, after: Json, common?: CommonParts): Change[] {
+export function diff(before: Json, after: Json, common?: CommonContainers): Change[] {
   return new Differ(new DiffWork(), common).run(before, after).changes;
 }
 
@@ -62,7 +62,7 @@ interface Found {
 }
 
 /** The counters of a `Differ` at some moment. */
-interface Mark {
+interface Checkpoint {
   readonly count: number;
   readonly bytes: number;
   readonly passedBytes: number;
@@ -72,7 +72,7 @@ const HERE: Path = [];
 
 class Differ {
   readonly #work: DiffWork;
-  readonly #common: CommonParts | undefined;
+  readonly #common: CommonContainers | undefined;
   readonly #found: Found[] = [];
   /** The size of the changes in JSON. It is counted, because their text can be a thousand times larger than the state. */
   #bytes = 0;
@@ -80,7 +80,7 @@ class Differ {
   #passedBytes = 0;
   #differences = 0;
 
-  constructor(work: DiffWork, common?: CommonParts) {
+  constructor(work: DiffWork, common?: CommonContainers) {
     this.#work = work;
     this.#common = common;
   }
@@ -99,45 +99,50 @@ class Differ {
   #compare(before: Json, after: Json, place: Place): void {
     if (before === after) return;
 
-    if (!isContainer(before) || !isContainer(after)) {
+    if (!isJsonContainer(before) || !isJsonContainer(after)) {
       const added = addedText(before, after);
       this.#add(place, added === undefined ? ["set", HERE, after] : ["append", HERE, added]);
       return;
     }
 
-    const mark = this.#mark();
+    const checkpoint = this.#checkpoint();
     if (this.#common?.has(before) && this.#common.has(after))
       this.#compareOnce(before, after, place, this.#common);
-    else if (isList(before) && isList(after)) this.#compareLists([...before], [...after], place, mark);
-    else if (isObject(before) && isObject(after)) this.#compareObjects(before, after, place, mark);
+    else if (isList(before) && isList(after)) this.#compareLists([...before], [...after], place, checkpoint);
+    else if (isObject(before) && isObject(after)) this.#compareObjects(before, after, place, checkpoint);
     else this.#add(place, ["set", HERE, after]);
 
-    if (this.#found.length > mark.count) this.#replaceIfBetter(mark, place, ["set", HERE, after]);
+    if (this.#found.length > checkpoint.count) this.#replaceIfBetter(checkpoint, place, ["set", HERE, after]);
   }
 
-  #compareOnce(before: Container, after: Container, place: Place, { compared }: CommonParts): void {
-    const byOldPart = compared.get(after) ?? new Map<Container, Comparison>();
-    const comparison = byOldPart.get(before) ?? new Differ(this.#work).run(before, after);
-    compared.set(after, byOldPart.set(before, comparison));
+  #compareOnce(
+    before: JsonContainer,
+    after: JsonContainer,
+    place: Place,
+    { compared }: CommonContainers,
+  ): void {
+    const byOldContainer = compared.get(after) ?? new Map<JsonContainer, Comparison>();
+    const comparison = byOldContainer.get(before) ?? new Differ(this.#work).run(before, after);
+    compared.set(after, byOldContainer.set(before, comparison));
 
     this.#passedBytes += comparison.passedBytes;
     for (const change of comparison.changes) this.#add(place, change);
   }
 
   /** A key that is set anew goes to the end. So from the first key that is out of order, each one is deleted and set again. */
-  #compareObjects(before: JsonObject, after: JsonObject, place: Place, mark: Mark): void {
+  #compareObjects(before: JsonObject, after: JsonObject, place: Place, checkpoint: Checkpoint): void {
     const oldKeys = this.#work.keysOf(before);
     const keys = this.#work.keysOf(after);
     this.#passedBytes += keys.length * '"":,'.length;
 
     const hasSameKeys = keys.length === oldKeys.length && keys.every((key, index) => key === oldKeys[index]);
     for (const key of hasSameKeys ? [] : oldKeys) {
-      if (this.#hasTooMany(mark)) return;
+      if (this.#hasTooMany(checkpoint)) return;
       if (!Object.hasOwn(after, key)) this.#add(stepTo(place, key), ["delete", HERE]);
     }
 
     const inOrderCount = hasSameKeys ? keys.length : countInOrder(oldKeys, keys);
-    for (let index = 0; index < keys.length && !this.#hasTooMany(mark); index++) {
+    for (let index = 0; index < keys.length && !this.#hasTooMany(checkpoint); index++) {
       const key = keys[index] ?? "";
       const old = hasSameKeys ? before[key] : ownValue(before, key);
       const value = after[key] ?? null;
@@ -154,9 +159,9 @@ class Differ {
   }
 
   /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read or slice it. */
-  #compareLists(before: readonly Json[], after: readonly Json[], place: Place, mark: Mark): void {
+  #compareLists(before: readonly Json[], after: readonly Json[], place: Place, checkpoint: Checkpoint): void {
     for (const stretch of alignLists(before, after, this.#work)) {
-      if (this.#hasTooMany(mark)) break;
+      if (this.#hasTooMany(checkpoint)) break;
       this.#compareStretch(before, after, stretch, place);
     }
 
@@ -168,9 +173,9 @@ class Differ {
     const { oldStart, oldEnd, start, end } = stretch;
     const removed = oldEnd - oldStart;
     const pairs = Math.min(removed, end - start);
-    const mark = this.#mark();
+    const checkpoint = this.#checkpoint();
 
-    for (let index = 0; index < pairs && !this.#hasTooMany(mark); index++) {
+    for (let index = 0; index < pairs && !this.#hasTooMany(checkpoint); index++) {
       const old = before[oldStart + index] ?? null;
       const item = after[start + index] ?? null;
       if (old !== item) this.#compare(old, item, stepTo(place, start + index));
@@ -180,35 +185,35 @@ class Differ {
       this.#add(place, ["splice", HERE, start + pairs, removed - pairs, after.slice(start + pairs, end)]);
 
     const isWholeList = end - start === after.length;
-    if (this.#found.length > mark.count + 1 && !isWholeList)
-      this.#replaceIfBetter(mark, place, ["splice", HERE, start, removed, after.slice(start, end)]);
+    if (this.#found.length > checkpoint.count + 1 && !isWholeList)
+      this.#replaceIfBetter(checkpoint, place, ["splice", HERE, start, removed, after.slice(start, end)]);
   }
 
   /** Replaces the changes since a mark by one that has the same effect, if they are too many or larger. */
-  #replaceIfBetter(mark: Mark, place: Place, change: Change): void {
+  #replaceIfBetter(checkpoint: Checkpoint, place: Place, change: Change): void {
     this.#differences++;
     if (this.#hasGivenUp) return;
-    if (!this.#hasTooMany(mark) && !this.#isSmaller(mark, place, change)) return;
+    if (!this.#hasTooMany(checkpoint) && !this.#isSmaller(checkpoint, place, change)) return;
 
-    this.#found.length = mark.count;
-    this.#bytes = mark.bytes;
+    this.#found.length = checkpoint.count;
+    this.#bytes = checkpoint.bytes;
     this.#add(place, change);
   }
 
-  #isSmaller(mark: Mark, place: Place, change: Change): boolean {
-    const bytes = this.#bytes - mark.bytes;
-    if (bytes <= this.#passedBytes - mark.passedBytes) return false;
+  #isSmaller(checkpoint: Checkpoint, place: Place, change: Change): boolean {
+    const bytes = this.#bytes - checkpoint.bytes;
+    if (bytes <= this.#passedBytes - checkpoint.passedBytes) return false;
 
     // The state itself is measured in any case, so that no diff is larger.
     if (this.#work.isSpent && place !== undefined) return false;
     return this.#bytesOf(place, change, bytes) < bytes;
   }
 
-  #hasTooMany(mark: Mark): boolean {
-    return this.#hasGivenUp || this.#found.length - mark.count > CHANGES_MAX;
+  #hasTooMany(checkpoint: Checkpoint): boolean {
+    return this.#hasGivenUp || this.#found.length - checkpoint.count > CHANGES_MAX;
   }
 
-  #mark(): Mark {
+  #checkpoint(): Checkpoint {
     return { count: this.#found.length, bytes: this.#bytes, passedBytes: this.#passedBytes };
   }
 

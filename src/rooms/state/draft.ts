@@ -7,7 +7,7 @@ import { type Json, type JsonObject, put } from "../../shared/json.js";
 import { isList } from "./changes.js";
 import { type HiddenNames, objectAsText } from "./inherited-names.js";
 import { keysOf, shallowCopy } from "./large-objects.js";
-import { isPart, type Part } from "./plain-json.js";
+import { type Container, isContainer } from "./plain-json.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
 const TOUCHED_SHARE_MAX = 0.1;
@@ -30,35 +30,35 @@ export class Drafts {
 
   /** A plain copy, which shares only the texts. */
   copy(state: Json): unknown {
-    if (!isPart(state)) return state;
+    if (!isContainer(state)) return state;
 
     const copy = isList(state) ? this.#copyList(state) : this.#copyObject(state);
     this.#origins.set(copy, state);
     return copy;
   }
 
-  #copyList(list: readonly Json[]): Part {
+  #copyList(list: readonly Json[]): Container {
     const items = [...list];
-    return items.some(isPart) ? items.map((item) => this.copy(item)) : items;
+    return items.some(isContainer) ? items.map((item) => this.copy(item)) : items;
   }
 
-  #copyObject(object: JsonObject): Part {
+  #copyObject(object: JsonObject): Container {
     const copy = shallowCopy(object);
 
     for (const key of keysOf(object)) {
       const value = object[key];
-      if (isPart(value)) put(copy, key, this.copy(value));
+      if (isContainer(value)) put(copy, key, this.copy(value));
     }
     return copy;
   }
 
-  originOf(copy: Part): Json | undefined {
+  originOf(copy: Container): Json | undefined {
     return this.#origins.get(copy);
   }
 
   /** A draft, or a plain copy if a draft would save nothing. */
   open(state: Json, depth = 0): unknown {
-    if (!isPart(state)) return state;
+    if (!isContainer(state)) return state;
 
     const items = isList(state) ? this.#plainItemsOf(state) : undefined;
     if (items !== undefined) {
@@ -74,33 +74,33 @@ export class Drafts {
 
   /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
   #plainItemsOf(list: readonly Json[]): Json[] | undefined {
-    if (list.length < PLAIN_FROM_ITEMS || isPart(list[0]) || !this.names.isEmpty) return undefined;
+    if (list.length < PLAIN_FROM_ITEMS || isContainer(list[0]) || !this.names.isEmpty) return undefined;
 
     const items = [...list];
-    for (let index = 0; index < items.length; index++) if (isPart(items[index])) return undefined;
+    for (let index = 0; index < items.length; index++) if (isContainer(items[index])) return undefined;
     return items;
   }
 
   /** The callback has put a value into a draft. */
   add(value: unknown): void {
-    if (!isPart(value) || this.#seen.has(value)) return;
+    if (!isContainer(value) || this.#seen.has(value)) return;
 
     this.#seen.set(value, "added");
-    this.names.adopt(value, (part) => this.draftOf(part) === undefined);
+    this.names.adopt(value, (container) => this.draftOf(container) === undefined);
   }
 
-  isUntouched(value: unknown): value is Part & Json {
-    return isPart(value) && !this.#seen.has(value);
+  isUntouched(value: unknown): value is Container & Json {
+    return isContainer(value) && !this.#seen.has(value);
   }
 
   draftOf(value: unknown): Draft | undefined {
-    const seen = isPart(value) ? this.#seen.get(value) : undefined;
+    const seen = isContainer(value) ? this.#seen.get(value) : undefined;
     return seen === "added" ? undefined : seen;
   }
 }
 
 /** Node's `console.log` takes a proxy for revoked if its target has `null` at index 0. It shows the items by their descriptors. */
-const forInspection: ProxyHandler<Part> = {
+const forInspection: ProxyHandler<Container> = {
   get(copy, key) {
     const isNullAtZero =
       key === "0" && Reflect.get(copy, key) === null && Reflect.getOwnPropertyDescriptor(copy, key)?.writable;
@@ -119,10 +119,10 @@ function isShortcut(key: string | symbol): key is Shortcut {
  * One object or list of the state, as the handler of a proxy. The target is a shallow copy, so all that has no trap here behaves as it
  * does for plain data, and `console.log` shows the right values.
  */
-export class Draft implements ProxyHandler<Part> {
-  readonly base: Part & Json;
-  readonly copy: Part;
-  readonly proxy: Part;
+export class Draft implements ProxyHandler<Container> {
+  readonly base: Container & Json;
+  readonly copy: Container;
+  readonly proxy: Container;
   readonly depth: number;
   /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
   touched: Set<string> | undefined = undefined;
@@ -130,7 +130,7 @@ export class Draft implements ProxyHandler<Part> {
   needsFullPass = false;
   readonly #drafts: Drafts;
 
-  constructor(drafts: Drafts, base: Part & Json, depth: number) {
+  constructor(drafts: Drafts, base: Container & Json, depth: number) {
     this.#drafts = drafts;
     this.base = base;
     this.copy = shallowCopy(base);
@@ -141,7 +141,7 @@ export class Draft implements ProxyHandler<Part> {
     this.depth = depth;
   }
 
-  get(_target: Part, key: string | symbol): unknown {
+  get(_target: Container, key: string | symbol): unknown {
     if (Object.hasOwn(this.copy, key)) return this.#read(key);
     if (this.#hides(key)) return undefined;
 
@@ -151,12 +151,12 @@ export class Draft implements ProxyHandler<Part> {
     return Reflect.get(this.copy, key);
   }
 
-  has(_target: Part, key: string | symbol): boolean {
+  has(_target: Container, key: string | symbol): boolean {
     this.#drafts.uses++;
     return Object.hasOwn(this.copy, key) || (key in this.copy && !this.#hides(key));
   }
 
-  set(_target: Part, key: string | symbol, value: unknown): boolean {
+  set(_target: Container, key: string | symbol, value: unknown): boolean {
     const isNew = !Object.hasOwn(this.copy, key);
     this.#drafts.uses++;
     this.#drafts.add(value);
@@ -175,17 +175,17 @@ export class Draft implements ProxyHandler<Part> {
     });
   }
 
-  deleteProperty(_target: Part, key: string | symbol): boolean {
+  deleteProperty(_target: Container, key: string | symbol): boolean {
     this.needsFullPass = true;
     return Reflect.deleteProperty(this.copy, key);
   }
 
-  getOwnPropertyDescriptor(_target: Part, key: string | symbol): PropertyDescriptor | undefined {
+  getOwnPropertyDescriptor(_target: Container, key: string | symbol): PropertyDescriptor | undefined {
     if (Object.hasOwn(this.copy, key)) this.#read(key);
     return Reflect.getOwnPropertyDescriptor(this.copy, key);
   }
 
-  defineProperty(_target: Part, key: string | symbol, descriptor: PropertyDescriptor): boolean {
+  defineProperty(_target: Container, key: string | symbol, descriptor: PropertyDescriptor): boolean {
     // A property that is frozen cannot be given a draft later.
     if (Object.hasOwn(this.copy, key)) this.#read(key);
 
@@ -194,7 +194,7 @@ export class Draft implements ProxyHandler<Part> {
     return Reflect.defineProperty(this.copy, key, descriptor);
   }
 
-  setPrototypeOf(_target: Part, prototype: object | null): boolean {
+  setPrototypeOf(_target: Container, prototype: object | null): boolean {
     this.needsFullPass = true;
     return Reflect.setPrototypeOf(this.copy, prototype);
   }

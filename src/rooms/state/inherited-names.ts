@@ -3,7 +3,7 @@
  * that adds such a key gets objects in which that name is hidden. `edit` finds out which names these are.
  */
 
-import { isPart, isPlainObject, type Part } from "./plain-json.js";
+import { type Container, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX } from "./state-errors.js";
 
 export const INHERITED_NAMES: readonly string[] = Object.getOwnPropertyNames(Object.prototype);
@@ -22,7 +22,8 @@ export function isInheritedName(key: string): boolean {
 export class HiddenNames {
   readonly #names: readonly string[];
   /** The application's objects that have `prototype` for now, with their own prototypes. */
-  #adopted: { readonly prototype: object; readonly originals: Map<Part, object> } | undefined = undefined;
+  #adopted: { readonly prototype: object; readonly originals: Map<Container, object> } | undefined =
+    undefined;
 
   constructor(names: readonly string[]) {
     this.#names = names;
@@ -38,27 +39,28 @@ export class HiddenNames {
   }
 
   /** Hides the names in an object of the application, too, until `restore`. `isOwn` tells such objects from drafts. */
-  adopt(value: Part, isOwn: (part: Part) => boolean): void {
+  adopt(value: Container, isOwn: (container: Container) => boolean): void {
     if (this.isEmpty) return;
 
     this.#adopted ??= { prototype: prototypeWithout(this.#names), originals: new Map() };
     const { prototype, originals } = this.#adopted;
-    const visited = new Set<Part>();
+    const visited = new Set<Container>();
 
-    const visit = (part: unknown, depth: number): void => {
-      if (!isPart(part) || depth > DEPTH_MAX || visited.has(part) || !isOwn(part)) return;
-      visited.add(part);
+    const visit = (container: unknown, depth: number): void => {
+      if (!isContainer(container) || depth > DEPTH_MAX || visited.has(container) || !isOwn(container)) return;
+      visited.add(container);
 
-      const original = Object.getPrototypeOf(part);
-      const inherits = original !== null && isPlainObject(part) && original !== prototype;
-      if (inherits && Reflect.setPrototypeOf(part, prototype)) originals.set(part, original);
-      for (const child of Object.values(part)) visit(child, depth + 1);
+      const original = Object.getPrototypeOf(container);
+      const inherits = original !== null && isPlainObject(container) && original !== prototype;
+      if (inherits && Reflect.setPrototypeOf(container, prototype)) originals.set(container, original);
+      for (const child of Object.values(container)) visit(child, depth + 1);
     };
     visit(value, 0);
   }
 
   restore(): void {
-    for (const [part, original] of this.#adopted?.originals ?? []) Reflect.setPrototypeOf(part, original);
+    for (const [container, original] of this.#adopted?.originals ?? [])
+      Reflect.setPrototypeOf(container, original);
   }
 }
 

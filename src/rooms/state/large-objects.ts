@@ -4,11 +4,11 @@
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import type { Part } from "./plain-json.js";
+import type { Container } from "./plain-json.js";
 
 const LARGE_FROM_KEYS = 500;
 
-const keysOfLarge = new WeakMap<Part, readonly string[]>();
+const keysOfLarge = new WeakMap<Container, readonly string[]>();
 
 /** The object MUST never change. */
 export function keysOf(object: JsonObject): readonly string[] {
@@ -21,16 +21,16 @@ export function keysOf(object: JsonObject): readonly string[] {
 }
 
 /** A writable copy of a part of a state. */
-export function shallowCopy(part: Part): Part {
+export function shallowCopy(container: Container): Container {
   // `slice` is a hundred times slower for a frozen list.
-  if (Array.isArray(part)) return Array.from(part);
+  if (Array.isArray(container)) return Array.from(container);
 
-  const keys = keysOfLarge.get(part);
-  return keys === undefined ? { ...part } : objectOf(keys, (key) => Reflect.get(part, key));
+  const keys = keysOfLarge.get(container);
+  return keys === undefined ? { ...container } : objectOf(keys, (key) => Reflect.get(container, key));
 }
 
 /** Freezes a copy of `original` in which only values have changed. */
-export function freezeCopy(copy: Part, original: Part): Part {
+export function freezeCopy(copy: Container, original: Container): Container {
   const keys = keysOfLarge.get(original);
   if (keys !== undefined) keysOfLarge.set(copy, keys);
   return Object.freeze(copy);

@@ -1,5 +1,5 @@
 import type { Json } from "../../shared/json.js";
-import { isContainer } from "./changes.js";
+import { isJsonContainer } from "./changes.js";
 
 /** Where the items of a list were before. */
 export interface Matches {
@@ -19,7 +19,7 @@ export function matchItems(
   let unused = before.map((_item, index) => index);
 
   const byIdentity = (item: Json | undefined) => item;
-  const byText = (item: Json | undefined) => (isContainer(item) ? textOf(item) : undefined);
+  const byText = (item: Json | undefined) => (isJsonContainer(item) ? textOf(item) : undefined);
 
   for (const keyOf of [byIdentity, byText]) {
     const keys = after.map((item, index) => (sources[index] === -1 ? keyOf(item) : undefined));

@@ -2,15 +2,15 @@ import type { Json } from "../../shared/json.js";
 import { NotJson } from "./state-errors.js";
 
 /** An object or a list. */
-export type Part = object;
+export type Container = object;
 
-export function isPart(value: unknown): value is Part {
+export function isContainer(value: unknown): value is Container {
   return typeof value === "object" && value !== null;
 }
 
 /** Test runners such as Jest have an `Object` of their own, so the prototype cannot be compared. */
-export function isPlainObject(part: Part): boolean {
-  const prototype = Object.getPrototypeOf(part);
+export function isPlainObject(container: Container): boolean {
+  const prototype = Object.getPrototypeOf(container);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
@@ -23,7 +23,7 @@ export function isPlainText(text: string): boolean {
 }
 
 /** A value that is neither an object nor a list, as another node would read it. Throws `NotJson`. */
-export function settleLeaf(value: unknown): Json {
+export function finalizeLeaf(value: unknown): Json {
   if (value === null || typeof value === "boolean") return value;
   // In V8, a slice of a text keeps the whole text in memory. A copy does not.
   if (typeof value === "string") return ` ${value}`.slice(1);
@@ -38,9 +38,10 @@ export function settleLeaf(value: unknown): Json {
 /** The levels of objects and lists below a value. */
 export function depthOf(value: Json): number {
   let depth = 0;
-  if (!isPart(value)) return depth;
+  if (!isContainer(value)) return depth;
 
-  for (const part of Object.values(value)) if (isPart(part)) depth = Math.max(depth, 1 + depthOf(part));
+  for (const child of Object.values(value))
+    if (isContainer(child)) depth = Math.max(depth, 1 + depthOf(child));
   return depth;
 }
 
@@ -48,6 +49,6 @@ export function depthOf(value: Json): number {
 export function deepFreeze<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
 
-  for (const part of Object.values(value)) deepFreeze(part);
+  for (const child of Object.values(value)) deepFreeze(child);
   return Object.freeze(value);
 }

@@ -3,21 +3,21 @@
 import type { Json, JsonObject } from "../../shared/json.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import { keysOf } from "./large-objects.js";
-import { isPart, isPlainText } from "./plain-json.js";
+import { isContainer, isPlainText } from "./plain-json.js";
 
 export interface StateSize {
   readonly jsonBytes: number;
   /** An estimate of the memory for the state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
   readonly heapBytes: number;
   /** Objects and lists. */
-  readonly parts: number;
+  readonly containers: number;
   /** All that is inside of the objects and lists. */
   readonly values: number;
 }
 
-const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, parts: 0, values: 0 };
+const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, containers: 0, values: 0 };
 
-const HEAP_BYTES = { part: 96, leaf: 24, character: 4 };
+const HEAP_BYTES = { container: 96, leaf: 24, character: 4 };
 
 /** Following a change reads both its old and its new values. After this many, measuring the new state alone is likely to be faster. */
 const FOLLOWED_VALUES_MAX = 20_000;
@@ -25,18 +25,18 @@ const FOLLOWED_VALUES_MAX = 20_000;
 const sizes = new WeakMap<object, StateSize>();
 
 export function sizeOf(state: Json): StateSize {
-  const known = isPart(state) ? sizes.get(state) : undefined;
+  const known = isContainer(state) ? sizes.get(state) : undefined;
   if (known !== undefined) return known;
 
   const tally = new Tally(NOTHING, Number.POSITIVE_INFINITY);
   tally.count(state, 1);
-  if (isPart(state)) sizes.set(state, tally);
+  if (isContainer(state)) sizes.set(state, tally);
   return tally;
 }
 
 /** The same, for a state that shares most of its parts with an earlier one. */
 export function sizeAfter(before: Json, after: Json): StateSize {
-  if (!isPart(before) || !isPart(after) || sizes.has(after)) return sizeOf(after);
+  if (!isContainer(before) || !isContainer(after) || sizes.has(after)) return sizeOf(after);
 
   const tally = new Tally(sizeOf(before), FOLLOWED_VALUES_MAX);
   tally.follow(before, after);
@@ -52,14 +52,14 @@ type Sign = 1 | -1;
 class Tally implements StateSize {
   jsonBytes: number;
   heapBytes: number;
-  parts: number;
+  containers: number;
   values: number;
   #readsLeft: number;
 
   constructor(start: StateSize, readsMax: number) {
     this.jsonBytes = start.jsonBytes;
     this.heapBytes = start.heapBytes;
-    this.parts = start.parts;
+    this.containers = start.containers;
     this.values = start.values;
     this.#readsLeft = readsMax;
   }
@@ -105,8 +105,8 @@ class Tally implements StateSize {
   /** An object or list with its commas, but without its content. */
   #countBrackets(length: number, sign: Sign): void {
     this.jsonBytes += sign * ("[]".length + Math.max(length - 1, 0));
-    this.heapBytes += sign * HEAP_BYTES.part;
-    this.parts += sign;
+    this.heapBytes += sign * HEAP_BYTES.container;
+    this.containers += sign;
     this.values += sign * length;
   }
 
@@ -175,7 +175,7 @@ class Tally implements StateSize {
     }
 
     // An item that has only moved is in both lists. The others are mostly changed versions of each other.
-    const [gone, come] = withoutCommonParts(removed, added);
+    const [gone, come] = withoutCommonContainers(removed, added);
 
     if (gone.length === come.length) {
       for (const [index, old] of gone.entries()) this.follow(old, come[index] ?? null);
@@ -197,12 +197,12 @@ function isLongerText(before: string, after: string): boolean {
   return before.length > 0 && after.slice(0, before.length) === before;
 }
 
-function withoutCommonParts(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {
-  const unmatched = new Set(first.filter(isPart));
+function withoutCommonContainers(first: readonly Json[], second: readonly Json[]): [Json[], Json[]] {
+  const unmatched = new Set(first.filter(isContainer));
   const matched = new Set<Json>();
 
   const onlySecond = second.filter((item) => {
-    const isCommon = isPart(item) && unmatched.delete(item);
+    const isCommon = isContainer(item) && unmatched.delete(item);
     if (isCommon) matched.add(item);
     return !isCommon;
   });

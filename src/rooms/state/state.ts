@@ -7,9 +7,9 @@ import type { RoomRecord } from "../record.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
+import { Finalizer } from "./finalize.js";
 import { HiddenNames, INHERITED_NAMES } from "./inherited-names.js";
-import { isPart } from "./plain-json.js";
-import { Settler } from "./settle.js";
+import { isContainer } from "./plain-json.js";
 import { NotJson } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
 
@@ -42,7 +42,7 @@ type Run<Result> =
 const ANY_INHERITED_NAME = new RegExp(INHERITED_NAMES.join("|"), "i");
 
 /**
- * Calls the callback with a state that it may change. Throws what the callback throws, and what `Settler` does.
+ * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does.
  *
  * The callback runs as plain JavaScript. Inherited names, such as `constructor`, are hidden from it in two cases, for which it runs again:
  * the names that it adds as keys, and all names if it fails otherwise.
@@ -89,12 +89,12 @@ function run<Result>(
   usesCopy: boolean,
 ): Run<Result> {
   const drafts = new Drafts(new HiddenNames(hidden));
-  const settler = new Settler(drafts, request.keysMax);
+  const finalizer = new Finalizer(drafts, request.keysMax);
 
   try {
     const { result, change } = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
-    const settled = change && { state: settle(change.state, request.state, settler) };
-    return { kind: "returned", edit: { result, change: settled }, addedNames: settler.addedNames };
+    const finalized = change && { state: finalize(change.state, request.state, finalizer) };
+    return { kind: "returned", edit: { result, change: finalized }, addedNames: finalizer.addedNames };
   } catch (cause) {
     if (usesCopy || !isFailedClone(cause)) return { kind: "threw", cause };
   } finally {
@@ -130,20 +130,20 @@ export function isChangeOfFrozen(cause: unknown): boolean {
 
 /** By its name, because test runners such as Jest have a `TypeError` of their own. */
 export function isTypeError(cause: unknown): boolean {
-  return isPart(cause) && Reflect.get(cause, "name") === "TypeError";
+  return isContainer(cause) && Reflect.get(cause, "name") === "TypeError";
 }
 
 function messageOf(cause: unknown): string {
-  return isPart(cause) ? String(Reflect.get(cause, "message")) : "";
+  return isContainer(cause) ? String(Reflect.get(cause, "message")) : "";
 }
 
-function settle(
+function finalize(
   value: unknown,
   old?: Json,
-  settler = new Settler(new Drafts(new HiddenNames([])), Number.POSITIVE_INFINITY),
+  finalizer = new Finalizer(new Drafts(new HiddenNames([])), Number.POSITIVE_INFINITY),
 ): Json {
   try {
-    return settler.settle(value, old);
+    return finalizer.finalize(value, old);
   } catch (cause) {
     if (!(cause instanceof NotJson)) throw cause;
 
@@ -159,14 +159,14 @@ export function copyOf(state: Json): unknown {
 
 /** A frozen copy of a value. Throws if that is not plain JSON. */
 export function toState(value: unknown): Json {
-  return settle(value);
+  return finalize(value);
 }
 
 /** The state of a record in the shape that this node's code expects. The record MUST NOT be newer than the code. */
 export function migratedStateOf({ stateVersion, migrate }: RoomDefinition, record: RoomRecord): Json {
   if (record.stateVersion === stateVersion || migrate === undefined) return record.state;
 
-  return settle(requireSync("migrate", migrate(copyOf(record.state), record.stateVersion)));
+  return finalize(requireSync("migrate", migrate(copyOf(record.state), record.stateVersion)));
 }
 
 /** Whether a later release of the application has written the room. This node must then neither change nor show its state. */

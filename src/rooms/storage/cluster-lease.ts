@@ -2,8 +2,8 @@ import { matches } from "../../channels/routes.js";
 import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
-import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
 import { CLUSTER_LEASE_KEY } from "./system-keys.js";
+import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
 /** One node of the cluster renews the lease after this time, or after the idle period of the engine if that is longer. */
 const PERIOD_MS = 10_000;
@@ -43,8 +43,8 @@ interface Lease {
   readonly earlier?: { readonly mark: string; readonly untilMs: number } | undefined;
 }
 
-interface Guest {
-  readonly kind: "guest";
+interface Secondary {
+  readonly kind: "secondary";
   readonly lease: Lease;
   /** For how long the store has answered without a renewal. */
   silentMs: number;
@@ -58,8 +58,8 @@ export interface LeaseUser {
   readonly node: string;
   readonly patterns: readonly string[];
   /** Undefined if no other cluster can reach the store. */
-  readonly marks:
-    | { readonly own: string; has(mark: string): boolean; ofLease: string | undefined }
+  readonly clusterIds:
+    | { readonly own: string; has(clusterId: string): boolean; ofLease: string | undefined }
     | undefined;
   idlePeriodMs(): number;
 }
@@ -69,7 +69,7 @@ export class ClusterLease {
   readonly #store: RoomStore;
   readonly #context: RoomContext;
   readonly #user: LeaseUser;
-  #role: { readonly kind: "unknown" | "holder" } | Guest;
+  #role: { readonly kind: "unknown" | "primary" } | Secondary;
   /** When the store first answered, by its clock. */
   #startedAtMs: number | undefined = undefined;
   /** Monotonic. */
@@ -80,78 +80,79 @@ export class ClusterLease {
     this.#store = store;
     this.#context = context;
     this.#user = user;
-    this.#role = { kind: user.marks === undefined ? "holder" : "unknown" };
+    this.#role = { kind: user.clusterIds === undefined ? "primary" : "unknown" };
   }
 
   /** Whether this node must leave the due work and the migrations of a channel to another cluster. */
-  isGuestIn(pattern: string): boolean {
+  isSecondaryFor(pattern: string): boolean {
     const role = this.#role;
-    if (role.kind !== "guest") return role.kind === "unknown";
+    if (role.kind !== "secondary") return role.kind === "unknown";
 
     return role.lease.patterns.some((other) => overlap(pattern, other));
   }
 
   /** Call it regularly. Rejects if the store fails. */
   async keep(): Promise<void> {
-    const { marks } = this.#user;
+    const { clusterIds } = this.#user;
     const isTime = this.#context.clock.monotonic() >= this.#nextLookAtMs;
-    if (marks === undefined || this.#looking.current !== undefined || !isTime) return;
+    if (clusterIds === undefined || this.#looking.current !== undefined || !isTime) return;
 
     try {
-      await this.#looking.run(() => this.#look(marks));
+      await this.#looking.run(() => this.#look(clusterIds));
     } catch (cause) {
       // The holder may be unable to write, too.
-      if (this.#role.kind === "guest") this.#role.silentMs = 0;
+      if (this.#role.kind === "secondary") this.#role.silentMs = 0;
       throw cause;
     }
   }
 
   /** Lets the next cluster begin at once. `isLastNode` is asked late, because other nodes may be stopping at the same moment. */
   async release(isLastNode: () => boolean): Promise<void> {
-    const { marks } = this.#user;
-    if (marks === undefined) return;
+    const { clusterIds } = this.#user;
+    if (clusterIds === undefined) return;
 
     await this.#looking.current;
     // A guest may write in between.
-    for (let attempt = 0; attempt < 2 && this.#role.kind === "holder"; attempt++) {
-      const stored = await readOwn<Lease>(this.#store, CLUSTER_LEASE_KEY);
-      if (stored === undefined || !marks.has(stored.value.mark) || !isLastNode()) return;
+    for (let attempt = 0; attempt < 2 && this.#role.kind === "primary"; attempt++) {
+      const stored = await readSystemRecord<Lease>(this.#store, CLUSTER_LEASE_KEY);
+      if (stored === undefined || !clusterIds.has(stored.value.mark) || !isLastNode()) return;
       if (await this.#write(stored, { ...stored.value, isReleased: true })) return;
     }
   }
 
-  async #look(marks: NonNullable<LeaseUser["marks"]>): Promise<void> {
+  async #look(clusterIds: NonNullable<LeaseUser["clusterIds"]>): Promise<void> {
     const { clock } = this.#context;
-    const stored = await readOwn<Lease>(this.#store, CLUSTER_LEASE_KEY);
+    const stored = await readSystemRecord<Lease>(this.#store, CLUSTER_LEASE_KEY);
     this.#startedAtMs ??= clock.now();
 
-    if (stored === undefined || marks.has(stored.value.mark)) {
-      marks.ofLease = stored?.value.mark;
-      return this.#hold(stored, marks.own);
+    if (stored === undefined || clusterIds.has(stored.value.mark)) {
+      clusterIds.ofLease = stored?.value.mark;
+      return this.#hold(stored, clusterIds.own);
     }
 
     if (stored.value.store !== this.#store.identity) {
-      if (await this.#write(stored, this.#renewed(marks.own, undefined))) this.#becomeHolder();
+      if (await this.#write(stored, this.#renewed(clusterIds.own, undefined))) this.#becomePrimary();
       return;
     }
 
     const { mark, earlier, isReleased, periodMs } = stored.value;
-    const guest = this.#watch(stored.value);
-    const isBack = earlier !== undefined && marks.has(earlier.mark) && this.#startedAtMs < earlier.untilMs;
-    const mayBeSuccessor = guest.lookedAtMs - guest.sinceMs < DEPLOY_MS;
-    const isFree = (isReleased && mayBeSuccessor) || guest.silentMs >= SILENT_PERIODS * periodMs;
-    if (!isBack && !isFree) return this.#stayGuest(stored, guest);
+    const secondary = this.#watch(stored.value);
+    const isBack =
+      earlier !== undefined && clusterIds.has(earlier.mark) && this.#startedAtMs < earlier.untilMs;
+    const mayBeNextRelease = secondary.lookedAtMs - secondary.sinceMs < DEPLOY_MS;
+    const isFree = (isReleased && mayBeNextRelease) || secondary.silentMs >= SILENT_PERIODS * periodMs;
+    if (!isBack && !isFree) return this.#staySecondary(stored, secondary);
 
     const returning = isBack ? undefined : { mark, untilMs: clock.now() + RETURN_MS };
-    if (await this.#write(stored, this.#renewed(marks.own, returning))) this.#becomeHolder();
+    if (await this.#write(stored, this.#renewed(clusterIds.own, returning))) this.#becomePrimary();
   }
 
-  async #hold(stored: OwnRecord<Lease> | undefined, mark: string): Promise<void> {
+  async #hold(stored: SystemRecord<Lease> | undefined, clusterId: string): Promise<void> {
     const { clock, logger } = this.#context;
     const lease = stored?.value;
     const beganAtMs = clock.monotonic();
     // Before the write, because a full store needs the idle ends of its rooms.
-    this.#becomeHolder();
+    this.#becomePrimary();
 
     if (lease?.guest !== undefined) {
       logger.warn("another cluster uses this store, and waits to take over its timers and tasks", {
@@ -164,7 +165,7 @@ export class ClusterLease {
       lease !== undefined &&
       !lease.isReleased &&
       Math.abs(clock.now() - lease.renewedAtMs) < lease.periodMs - LOOK_MS;
-    const current = isFresh ? lease : this.#renewed(mark, lease?.earlier);
+    const current = isFresh ? lease : this.#renewed(clusterId, lease?.earlier);
     // After a conflict, the next call shows who has written.
     if (!isFresh && !(await this.#write(stored, current))) return;
 
@@ -172,25 +173,25 @@ export class ClusterLease {
     this.#nextLookAtMs = beganAtMs + (mayLoseLease ? LOOK_MS : current.periodMs);
   }
 
-  #becomeHolder(): void {
-    if (this.#role.kind === "guest" && this.#role.reportedAtMs !== undefined)
+  #becomePrimary(): void {
+    if (this.#role.kind === "secondary" && this.#role.reportedAtMs !== undefined)
       this.#context.logger.warn("this cluster now runs the timers and tasks of its store", {
         before: this.#role.lease.node,
       });
 
-    this.#role = { kind: "holder" };
+    this.#role = { kind: "primary" };
   }
 
-  #watch(lease: Lease): Guest {
+  #watch(lease: Lease): Secondary {
     const nowMs = this.#context.clock.monotonic();
-    const last = this.#role.kind === "guest" ? this.#role : undefined;
+    const last = this.#role.kind === "secondary" ? this.#role : undefined;
 
     // During a long gap between two looks, the store may have stalled.
     const isSilent = last?.lease.renewedAtMs === lease.renewedAtMs;
     const silentMs = isSilent ? last.silentMs + Math.min(nowMs - last.lookedAtMs, 2 * LOOK_MS) : 0;
 
     this.#role = {
-      kind: "guest",
+      kind: "secondary",
       lease,
       silentMs,
       sinceMs: last?.sinceMs ?? nowMs,
@@ -200,15 +201,15 @@ export class ClusterLease {
     return this.#role;
   }
 
-  async #stayGuest(stored: OwnRecord<Lease>, guest: Guest): Promise<void> {
-    const { lease, lookedAtMs, reportedAtMs, sinceMs } = guest;
+  async #staySecondary(stored: SystemRecord<Lease>, secondary: Secondary): Promise<void> {
+    const { lease, lookedAtMs, reportedAtMs, sinceMs } = secondary;
     this.#nextLookAtMs = lookedAtMs + LOOK_MS;
 
     const reportAtMs = reportedAtMs === undefined ? sinceMs + REPORT_AFTER_MS : reportedAtMs + lease.periodMs;
-    const sharesRooms = this.#user.patterns.some((pattern) => this.isGuestIn(pattern));
+    const sharesRooms = this.#user.patterns.some((pattern) => this.isSecondaryFor(pattern));
     if (lookedAtMs < reportAtMs || !sharesRooms) return;
 
-    guest.reportedAtMs = lookedAtMs;
+    secondary.reportedAtMs = lookedAtMs;
     this.#context.logger.warn(
       "another cluster was in this store first, so this one runs no timers, tasks or migrations",
       {
@@ -222,15 +223,26 @@ export class ClusterLease {
     await this.#write(stored, { ...lease, guest: this.#user.node });
   }
 
-  #renewed(mark: string, earlier: Lease["earlier"]): Lease {
+  #renewed(clusterId: string, earlier: Lease["earlier"]): Lease {
     const { node, patterns } = this.#user;
     const periodMs = Math.max(PERIOD_MS, this.#user.idlePeriodMs());
     const store = this.#store.identity;
-    return { mark, store, node, patterns, renewedAtMs: this.#context.clock.now(), periodMs, earlier };
+    return {
+      mark: clusterId,
+      store,
+      node,
+      patterns,
+      renewedAtMs: this.#context.clock.now(),
+      periodMs,
+      earlier,
+    };
   }
 
-  async #write(base: OwnRecord<Lease> | undefined, value: Lease): Promise<boolean> {
-    return (await writeOwn(this.#store, CLUSTER_LEASE_KEY, base, { value }, this.#context.ids)) !== undefined;
+  async #write(base: SystemRecord<Lease> | undefined, value: Lease): Promise<boolean> {
+    return (
+      (await writeSystemRecord(this.#store, CLUSTER_LEASE_KEY, base, { value }, this.#context.ids)) !==
+      undefined
+    );
   }
 }
 

@@ -1,10 +1,10 @@
 import { decodeRecord, type Encoded, encode } from "../codec.js";
-import { lifeOf } from "../lives.js";
+import { instanceIdOf } from "../instances.js";
 import { headOf, NO_JOBS_OR_MEMBERS, type RoomRecord } from "../record.js";
 import type { Ids, RoomContext } from "../room-context.js";
 import type { DueRoom, RoomStore } from "../store.js";
-import { readOwn, removeOwn, writeOwn } from "./own-records.js";
 import { ENDED_PREFIX, endedKey } from "./system-keys.js";
+import { readSystemRecord, removeSystemRecords, writeSystemRecord } from "./system-records.js";
 
 /** How long a client that was away is told that its room has ended. */
 const KEPT_MS = 3_600_000;
@@ -45,7 +45,7 @@ export class EndedRooms {
     const dueAtMs = last.committedAtMs + KEPT_MS;
 
     // A conflict means that another writer has stored the same.
-    await writeOwn(this.#store, keyOf(topic, last.epoch), undefined, { value, dueAtMs }, ids);
+    await writeSystemRecord(this.#store, keyOf(topic, last.epoch), undefined, { value, dueAtMs }, ids);
   }
 
   /** Resolves with undefined if the room of this epoch was idle, is lost, or has ended too long ago. */
@@ -58,7 +58,7 @@ export class EndedRooms {
   }
 
   async #read(key: string): Promise<EndedRoom | undefined> {
-    const found = await readOwn<StoredEndedRoom>(this.#store, key);
+    const found = await readSystemRecord<StoredEndedRoom>(this.#store, key);
     const last = found?.value.last;
     if (last === undefined) return found && {};
 
@@ -71,7 +71,7 @@ export class EndedRooms {
 
     for (let page = 0; page < PAGES && expired.length > 0; page++) {
       const keys = expired.splice(0, PAGE).map(({ room }) => room);
-      await removeOwn(this.#store, keys);
+      await removeSystemRecords(this.#store, keys);
     }
   }
 }
@@ -84,7 +84,7 @@ export async function markEnded(
   atMs: number,
   ids: Ids,
 ): Promise<void> {
-  await writeOwn<StoredEndedRoom>(
+  await writeSystemRecord<StoredEndedRoom>(
     store,
     keyOf(topic, epoch),
     undefined,
@@ -94,14 +94,14 @@ export async function markEnded(
 }
 
 export async function eraseLastState(store: RoomStore, key: string, ids: Ids): Promise<void> {
-  const found = await readOwn<StoredEndedRoom>(store, key);
+  const found = await readSystemRecord<StoredEndedRoom>(store, key);
   const last = found?.value.last;
 
   // A conflict means that it has expired, or was erased.
   if (last !== undefined)
-    await writeOwn(store, key, found, { value: {}, dueAtMs: last.committedAtMs + KEPT_MS }, ids);
+    await writeSystemRecord(store, key, found, { value: {}, dueAtMs: last.committedAtMs + KEPT_MS }, ids);
 }
 
 function keyOf(topic: string, epoch: string): string {
-  return endedKey(topic, lifeOf(epoch));
+  return endedKey(topic, instanceIdOf(epoch));
 }

@@ -3,8 +3,8 @@ import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
 import type { Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { DueRoom, RoomStore } from "../store.js";
-import { type OwnRecord, readOwn, replaceOwn } from "./own-records.js";
 import { PROCESS_LEASE_PREFIX } from "./system-keys.js";
+import { readSystemRecord, replaceSystemRecord, type SystemRecord } from "./system-records.js";
 
 /** A process renews its lease after this time. */
 const RENEW_MS = 1_500;
@@ -32,7 +32,7 @@ export class ProcessLeases {
   readonly #context: RoomContext;
   readonly #key: string;
   /** Its value is the end of the lease. Undefined: this process has none, or does not know it. */
-  #own: OwnRecord<number> | undefined = undefined;
+  #own: SystemRecord<number> | undefined = undefined;
   /** Undefined while this process needs no lease. Monotonic. */
   #usedAtMs: number | undefined = undefined;
   readonly #changing = new SingleFlight();
@@ -51,12 +51,12 @@ export class ProcessLeases {
     return this.#lost;
   }
 
-  read(process: string): Promise<OwnRecord<number> | undefined> {
-    return readOwn(this.#store, PROCESS_LEASE_PREFIX + process);
+  read(process: string): Promise<SystemRecord<number> | undefined> {
+    return readSystemRecord(this.#store, PROCESS_LEASE_PREFIX + process);
   }
 
   /** Call it no sooner than `ROOM_LEASE_MS` after the end of the lease. By then, its leases in rooms have run out by themselves. */
-  remove(process: string, { tag }: OwnRecord<number>): Promise<void> {
+  remove(process: string, { tag }: SystemRecord<number>): Promise<void> {
     return this.#store.remove(PROCESS_LEASE_PREFIX + process, tag);
   }
 
@@ -150,6 +150,6 @@ export class ProcessLeases {
       return { value: dueAtMs, dueAtMs };
     };
 
-    this.#own = await replaceOwn(this.#store, this.#key, this.#own, nextEnd, ids);
+    this.#own = await replaceSystemRecord(this.#store, this.#key, this.#own, nextEnd, ids);
   }
 }

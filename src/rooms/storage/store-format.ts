@@ -3,8 +3,8 @@
 import { SingleFlight } from "../../shared/single-flight.js";
 import type { Ids, RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
-import { type OwnRecord, readOwn, writeOwn } from "./own-records.js";
 import { FORMAT_KEY } from "./system-keys.js";
+import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
 /** A node reads the setting after this time. */
 const REFRESH_MS = 4_000;
@@ -24,18 +24,18 @@ export interface FormatSetting {
 }
 
 /** Undefined if no node of 0.4.0 or later has used the store. */
-export function readFormat(store: RoomStore): Promise<OwnRecord<FormatSetting> | undefined> {
-  return readOwn(store, FORMAT_KEY);
+export function readFormat(store: RoomStore): Promise<SystemRecord<FormatSetting> | undefined> {
+  return readSystemRecord(store, FORMAT_KEY);
 }
 
 /** Resolves with false if the setting has changed since `base` was read. */
 export async function writeFormat(
   store: RoomStore,
-  base: OwnRecord<FormatSetting> | undefined,
+  base: SystemRecord<FormatSetting> | undefined,
   value: FormatSetting,
   ids: Ids,
 ): Promise<boolean> {
-  return (await writeOwn(store, FORMAT_KEY, base, { value }, ids)) !== undefined;
+  return (await writeSystemRecord(store, FORMAT_KEY, base, { value }, ids)) !== undefined;
 }
 
 /** What one node knows of the setting. */

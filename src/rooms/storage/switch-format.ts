@@ -6,8 +6,8 @@ import { pause } from "../../shared/pause.js";
 import { headOf, type RoomRecord, silentCommit } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
+import { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./store-format.js";
-import { StoredRoom } from "./stored-room.js";
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "./system-keys.js";
 
 /** Within this time, each running node reads the setting. */
@@ -49,7 +49,7 @@ async function rewriteLargeRooms(store: RoomStore, context: Context): Promise<nu
     if (topics.length === 0) return rewritten;
 
     for (const topic of topics)
-      if (await rewrite(new StoredRoom(store, topic, context), context)) rewritten++;
+      if (await rewrite(new RoomStorage(store, topic, context), context)) rewritten++;
 
     const page = JSON.stringify(topics.sort());
     repeats = page === previousPage ? repeats + 1 : 0;
@@ -59,7 +59,7 @@ async function rewriteLargeRooms(store: RoomStore, context: Context): Promise<nu
 }
 
 /** A commit that changes nothing. Also for a room in format 1: a frozen node may be about to name one of its snapshots. */
-async function rewrite(room: StoredRoom, { ids }: Context): Promise<boolean> {
+async function rewrite(room: RoomStorage, { ids }: Context): Promise<boolean> {
   const { record: base } = await room.read();
   if (base === undefined) {
     await room.removeSnapshots(undefined);

@@ -18,19 +18,19 @@ export const CLUSTER_LEASE_KEY = "phx_cluster";
 /** With the id of a process: when its lease ends. The process removes it, or another node after its loss. See `process-leases.ts`. */
 export const PROCESS_LEASE_PREFIX = "phx_process:";
 
-/** One page of the rooms in which a process may have members. It is removed like the lease. See `attended-rooms.ts`. */
-export function attendedRoomsKey(process: string, page: number): string {
+/** One page of the rooms in which a process may have members. It is removed like the lease. See `rooms-with-members.ts`. */
+export function roomsWithMembersKey(process: string, page: number): string {
   return `phx_attended:${process}:${page}`;
 }
 
-/** With a unique id: the request of a command to the nodes. The node that fulfils it removes it. See `notes.ts`. */
+/** With a unique id: the request of a command to the nodes. The node that fulfils it removes it. See `admin-requests.ts`. */
 export const ADMIN_REQUEST_PREFIX = "phx_note:";
 
 export const ENDED_PREFIX = "phx_ended:";
 
 /** The last state of an ended room, for clients that have missed the end. It stays for an hour. See `ended-rooms.ts`. */
-export function endedKey(topic: string, life: string): string {
-  return `${ENDED_PREFIX}${life}:${topic}`;
+export function endedKey(topic: string, instanceId: string): string {
+  return `${ENDED_PREFIX}${instanceId}:${topic}`;
 }
 
 export function topicOfEnded(key: string): string {

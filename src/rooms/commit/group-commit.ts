@@ -16,7 +16,7 @@ const TURNS_MAX = 40;
 const QUIET_TURNS = 3;
 
 /** Lets a commit begin later if it then gets more operations. There is one for all rooms of a node. */
-export class CommitGatherer {
+export class GroupCommit {
   readonly #context: RoomContext;
   readonly #isWorthwhile: boolean;
   readonly #writes = new Set<Promise<unknown>>();
@@ -30,7 +30,7 @@ export class CommitGatherer {
   }
 
   /** Resolves when the queue of a room has stopped growing. A busy store would queue the write anyway, so the earlier writes go first. */
-  async gather(queue: { readonly size: number }): Promise<void> {
+  async waitForBatch(queue: { readonly size: number }): Promise<void> {
     if (!this.#isWorthwhile) return;
 
     const { clock } = this.#context;

@@ -1,10 +1,10 @@
 /** A command has no link to the nodes. It leaves a note in the store, which is due at once, and one node acts on it. */
 
 import { stackOf } from "../../shared/errors.js";
-import { announceCommit } from "../cluster/wire.js";
+import { publishBareNotice } from "../cluster/wire.js";
 import type { RoomHost } from "../room-host.js";
-import { readOwn, writeOwn } from "../storage/own-records.js";
 import { ADMIN_REQUEST_PREFIX } from "../storage/system-keys.js";
+import { readSystemRecord, writeSystemRecord } from "../storage/system-records.js";
 import type { DueRoom } from "../store.js";
 import type { AdminHost, Nodes } from "./admin-host.js";
 
@@ -12,23 +12,23 @@ import type { AdminHost, Nodes } from "./admin-host.js";
 const TAKEN_MS = 15_000;
 
 /** Of one node at a time. */
-const NOTES_MAX = 100;
+const REQUESTS_MAX = 100;
 
-interface Note {
+interface AdminRequest {
   readonly request: keyof Nodes;
   readonly room: string;
   readonly takenUntilMs: number;
 }
 
 /** Resolves with the name of the note, which has a record until a node has acted on it. */
-export async function leaveNote(
+export async function postAdminRequest(
   { store, ids }: Pick<AdminHost, "store" | "ids">,
   request: keyof Nodes,
   room: string,
   nowMs: number,
 ): Promise<string> {
   const name = ADMIN_REQUEST_PREFIX + ids.next();
-  await writeOwn<Note>(
+  await writeSystemRecord<AdminRequest>(
     store,
     name,
     undefined,
@@ -41,13 +41,13 @@ export async function leaveNote(
 /** How a node reaches itself and the other nodes. */
 export function nodesOf({ pubsub }: RoomHost): Nodes {
   return {
-    tellOfCommit: async (room) => announceCommit(pubsub, room),
+    tellOfCommit: async (room) => publishBareNotice(pubsub, room),
     eraseHistory: async (topic) => pubsub.history?.erase(topic),
   };
 }
 
 /** The notes that one node acts on. */
-export class Notes {
+export class AdminRequests {
   readonly #host: RoomHost;
   readonly #underWay = new Set<string>();
 
@@ -62,7 +62,7 @@ export class Notes {
       if (
         !name.startsWith(ADMIN_REQUEST_PREFIX) ||
         this.#underWay.has(name) ||
-        this.#underWay.size >= NOTES_MAX
+        this.#underWay.size >= REQUESTS_MAX
       )
         continue;
 
@@ -75,13 +75,19 @@ export class Notes {
 
   async #take(name: string): Promise<void> {
     const { clusterLease, context, peers, store } = this.#host;
-    const note = await readOwn<Note>(store, name);
+    const stored = await readSystemRecord<AdminRequest>(store, name);
     const nowMs = Math.floor(context.clock.now());
-    if (note === undefined || note.value.takenUntilMs > nowMs) return;
-    if (!peers.haveCommonStore || clusterLease.isGuestIn(note.value.room)) return;
+    if (stored === undefined || stored.value.takenUntilMs > nowMs) return;
+    if (!peers.haveCommonStore || clusterLease.isSecondaryFor(stored.value.room)) return;
 
-    const value = { ...note.value, takenUntilMs: nowMs + TAKEN_MS };
-    const taken = await writeOwn(store, name, note, { value, dueAtMs: value.takenUntilMs }, context.ids);
+    const value = { ...stored.value, takenUntilMs: nowMs + TAKEN_MS };
+    const taken = await writeSystemRecord(
+      store,
+      name,
+      stored,
+      { value, dueAtMs: value.takenUntilMs },
+      context.ids,
+    );
     if (taken === undefined) return;
 
     await nodesOf(this.#host)[value.request](value.room);

@@ -1,16 +1,15 @@
 import type { Cancel, Clock } from "../../shared/clock.js";
 
 /** A task that does not await its updates, such as one that streams words, causes one commit in this time. */
-const GATHER_MS = 50;
+const BATCH_MS = 50;
 
 /** Holds back the updates of a task that follow each other quickly, so that they share a commit. An update that is awaited never waits. */
-export class UpdateGatherer {
+export class UpdateBatcher {
   readonly #clock: Clock;
   /** Monotonic. */
   #passedAtMs = Number.NEGATIVE_INFINITY;
-  #gathering:
-    | { readonly ended: Promise<void>; readonly end: () => void; readonly cancel: Cancel }
-    | undefined = undefined;
+  #batch: { readonly ended: Promise<void>; readonly end: () => void; readonly cancel: Cancel } | undefined =
+    undefined;
   /** Whether the task has awaited an update. It then sets the pace itself. */
   #awaits = false;
 
@@ -20,10 +19,10 @@ export class UpdateGatherer {
 
   /** Undefined if the update can go at once. Otherwise it goes when the promise resolves, after the earlier ones. */
   wait(): Promise<void> | undefined {
-    if (this.#gathering !== undefined) return this.#gathering.ended;
+    if (this.#batch !== undefined) return this.#batch.ended;
 
     const nowMs = this.#clock.monotonic();
-    const leftMs = this.#passedAtMs + GATHER_MS - nowMs;
+    const leftMs = this.#passedAtMs + BATCH_MS - nowMs;
     if (leftMs <= 0 || this.#awaits) {
       this.#passedAtMs = nowMs;
       return undefined;
@@ -36,16 +35,16 @@ export class UpdateGatherer {
     // Until the held updates have gone, a new one must queue behind them.
     void ended.then(() => {
       this.#passedAtMs = this.#clock.monotonic();
-      this.#gathering = undefined;
+      this.#batch = undefined;
     });
 
-    this.#gathering = { ended, end, cancel: this.#clock.after(leftMs, end) };
+    this.#batch = { ended, end, cancel: this.#clock.after(leftMs, end) };
     return ended;
   }
 
   end(): void {
-    this.#gathering?.cancel();
-    this.#gathering?.end();
+    this.#batch?.cancel();
+    this.#batch?.end();
   }
 
   /** Returns a promise with the same result. */

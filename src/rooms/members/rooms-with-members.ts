@@ -5,9 +5,14 @@
 
 import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomContext } from "../room-context.js";
-import { type OwnRecord, readOwn, removeOwn, replaceOwn } from "../storage/own-records.js";
 import type { ProcessLeases } from "../storage/process-leases.js";
-import { attendedRoomsKey } from "../storage/system-keys.js";
+import { roomsWithMembersKey } from "../storage/system-keys.js";
+import {
+  readSystemRecord,
+  removeSystemRecords,
+  replaceSystemRecord,
+  type SystemRecord,
+} from "../storage/system-records.js";
 import type { RoomStore } from "../store.js";
 
 /** The list has up to this many records, so that one request finds them all. */
@@ -25,7 +30,7 @@ const TRUSTED_MS = 20_000;
 /** A process removes its list when it has had no members for this time. */
 const UNUSED_MS = 10_000;
 
-export interface StoredPage extends OwnRecord<readonly string[]> {
+export interface StoredPage extends SystemRecord<readonly string[]> {
   readonly key: string;
 }
 
@@ -33,7 +38,7 @@ interface Page {
   readonly key: string;
   readonly topics: Set<string>;
   stored?: {
-    readonly record: OwnRecord<readonly string[]>;
+    readonly record: SystemRecord<readonly string[]>;
     readonly atMs: number;
     readonly storeEpoch: string;
   };
@@ -41,13 +46,14 @@ interface Page {
 }
 
 /** The list of any process. */
-export async function readAttendedRooms(store: RoomStore, process: string): Promise<StoredPage[]> {
-  const keys = Array.from({ length: PAGES }, (_, page) => attendedRoomsKey(process, page));
+export async function readRoomsWithMembers(store: RoomStore, process: string): Promise<StoredPage[]> {
+  const keys = Array.from({ length: PAGES }, (_, page) => roomsWithMembersKey(process, page));
   const tags = await store.tags(keys);
 
   const pages = await Promise.all(
     keys.map(async (key, index) => {
-      const record = tags[index] === undefined ? undefined : await readOwn<readonly string[]>(store, key);
+      const record =
+        tags[index] === undefined ? undefined : await readSystemRecord<readonly string[]>(store, key);
       return record === undefined ? [] : [{ ...record, key }];
     }),
   );
@@ -55,7 +61,7 @@ export async function readAttendedRooms(store: RoomStore, process: string): Prom
 }
 
 /** The list of this process. */
-export class AttendedRooms {
+export class RoomsWithMembers {
   readonly #store: RoomStore;
   readonly #leases: ProcessLeases;
   readonly #context: RoomContext;
@@ -85,11 +91,11 @@ export class AttendedRooms {
     this.#pageOfTopic.set(topic, page);
 
     // After a restart, the store may have lost the page. One more write is enough, even if another room knows another epoch.
-    let isDoubtful = page.stored?.storeEpoch !== storeEpoch;
+    let isStale = page.stored?.storeEpoch !== storeEpoch;
 
-    while (isDoubtful || !this.#isTrusted(page, topic)) {
+    while (isStale || !this.#isTrusted(page, topic)) {
       await page.writing.run(() => this.#write(page, storeEpoch));
-      isDoubtful = false;
+      isStale = false;
     }
   }
 
@@ -119,7 +125,7 @@ export class AttendedRooms {
     if (begun !== undefined) return begun;
 
     if (pages.length < PAGES) {
-      const key = attendedRoomsKey(this.#context.ids.process, pages.length);
+      const key = roomsWithMembersKey(this.#context.ids.process, pages.length);
       pages.push({ key, topics: new Set(), writing: new SingleFlight() });
     }
     return pages.reduce((smallest, page) => (page.topics.size < smallest.topics.size ? page : smallest));
@@ -133,7 +139,13 @@ export class AttendedRooms {
     delete page.stored;
 
     await this.#leases.hold();
-    const record = await replaceOwn(this.#store, page.key, base, () => ({ value: [...page.topics] }), ids);
+    const record = await replaceSystemRecord(
+      this.#store,
+      page.key,
+      base,
+      () => ({ value: [...page.topics] }),
+      ids,
+    );
     page.stored = { record, atMs, storeEpoch };
   }
 
@@ -141,7 +153,7 @@ export class AttendedRooms {
     const keys = this.#pages.map(({ key }) => key);
     for (const page of this.#pages) delete page.stored;
 
-    await removeOwn(this.#store, keys);
+    await removeSystemRecords(this.#store, keys);
     this.#pages = [];
   }
 }

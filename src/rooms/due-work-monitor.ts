@@ -1,11 +1,11 @@
 /** Work of rooms that is due and has not begun, for the metrics. */
 
 import { decodeRecord, nameOfFirstDue } from "./codec.js";
+import { OVERDUE_MS, type RoomMaintenance } from "./maintenance.js";
 import type { RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
 import { endedTopicOf, isSystemKey } from "./storage/system-keys.js";
 import type { DueRoom } from "./store.js";
-import { OVERDUE_MS, type Upkeep } from "./upkeep.js";
 
 /** Rooms without a channel that are read in one round, and in all. Beyond that, each counts as overdue. */
 const READS_MAX = 20;
@@ -19,7 +19,7 @@ export interface DueRange {
   readonly nextMs: number;
 }
 
-export class Backlog {
+export class DueWorkMonitor {
   readonly #host: RoomHost;
   readonly #routes: RoomRoutes;
   /** Whether a room without a channel has a due job, by its due time and name. If only its end is due, nobody waits for it. */
@@ -38,7 +38,7 @@ export class Backlog {
   }
 
   /** Only the owner of a room counts its tasks. The watch keeps a due room open there. */
-  countWaitingTasks(open: Iterable<Upkeep>): number {
+  countWaitingTasks(open: Iterable<RoomMaintenance>): number {
     const { clusterLease, context, leases, peers, pubsub } = this.#host;
     const nowMs = context.clock.now();
     let count = 0;
@@ -50,8 +50,9 @@ export class Backlog {
       );
       if (waiting.length === 0) continue;
 
-      const need = room.need();
-      const isOwner = peers.rank(need)[0] === pubsub.nodeName && !clusterLease.isGuestIn(need.pattern);
+      const requirements = room.requirements();
+      const isOwner =
+        peers.rank(requirements)[0] === pubsub.nodeName && !clusterLease.isSecondaryFor(requirements.pattern);
       if (isOwner) count += waiting.length;
     }
     return count;

@@ -1,6 +1,6 @@
 import type { Json } from "../../shared/json.js";
 import { decodeRecord, dueAtOf, type Encoded, parseCommit, stringifyRecord } from "../codec.js";
-import { inStoreEpoch } from "../lives.js";
+import { inStoreEpoch } from "../instances.js";
 import {
   CHANGES_FORMAT,
   type ChangesRecord,
@@ -43,7 +43,7 @@ export interface Reading {
  * record right before it. So whoever has seen what is in a slot, and *then* a current record that neither names it nor is its source,
  * knows that no record will ever name it. Only such a snapshot is replaced or removed, and only by its tag.
  */
-export class StoredRoom {
+export class RoomStorage {
   readonly #store: RoomStore;
   readonly #topic: string;
   readonly #context: Pick<RoomContext, "ids" | "pacer">;

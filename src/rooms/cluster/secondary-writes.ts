@@ -1,12 +1,12 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import { leaveAndHandoverTimes } from "../jobs/due-work.js";
+import { leaveAndFinalTaskTimes } from "../jobs/due-work.js";
 import type { RoomRecord } from "../record.js";
 
 /** A guest leaves a due timer to the first cluster for this time. After that, its own clients would wait in vain. */
 const TIMER_WAIT_MS = 3_000;
 
 /** Meanwhile it reads the room this often, because it hears no commits of that cluster. */
-export const GUEST_LOOK_MS = 20;
+export const SECONDARY_POLL_MS = 20;
 
 /** Whether a guest in the store must not write a room yet. No action may overtake a due timer, so the commit would fire it. */
 export function awaitsTimer(
@@ -17,7 +17,7 @@ export function awaitsTimer(
   if (record?.status !== "open") return false;
 
   const timers = record.jobs.filter(({ name }) => definition.timers.has(name));
-  const times = [...timers.map(({ dueAtMs }) => dueAtMs), ...leaveAndHandoverTimes(record, definition)];
+  const times = [...timers.map(({ dueAtMs }) => dueAtMs), ...leaveAndFinalTaskTimes(record, definition)];
 
   const dueTimes = times.filter((atMs) => atMs <= nowMs);
   return dueTimes.length > 0 && dueTimes.every((atMs) => nowMs - atMs < TIMER_WAIT_MS);

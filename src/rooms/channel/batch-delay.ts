@@ -10,7 +10,7 @@ const ENOUGH_PUSHES = 50;
  * A client that keeps several actions under way sends a new one for each reply. Without a pause after the replies, those would just miss
  * the next commit, and the client would need twice as many commits. A client that awaits each reply never waits here.
  */
-export class PushGatherer {
+export class BatchDelay {
   readonly #clock: Clock;
   readonly #waiting: { readonly size: number };
   #expected = 0;

@@ -3,7 +3,7 @@
 import { textHash } from "../shared/text-hash.js";
 import type { RoomHead, RoomRecord } from "./record.js";
 
-export function lifeOf(epoch: string): string {
+export function instanceIdOf(epoch: string): string {
   const end = epoch.indexOf(".");
   return end < 0 ? epoch : epoch.slice(0, end);
 }
@@ -19,7 +19,7 @@ export function inStoreEpoch(record: RoomRecord, storeEpoch: string): RoomRecord
 
 /** Another epoch of the same room. */
 export function epochAfter(epoch: string, cause: string): string {
-  return `${lifeOf(epoch)}.${suffixAfter(epoch, cause)}`;
+  return `${instanceIdOf(epoch)}.${suffixAfter(epoch, cause)}`;
 }
 
 function suffixAfter(epoch: string, cause: string): string {
@@ -27,20 +27,20 @@ function suffixAfter(epoch: string, cause: string): string {
 }
 
 /** Whether a record belongs to the room that once had this epoch. */
-export function isSameLife(record: RoomHead, epoch: string): boolean {
-  const life = lifeOf(record.epoch);
-  if (life === lifeOf(epoch)) return true;
+export function isSameInstance(record: RoomHead, epoch: string): boolean {
+  const instanceId = instanceIdOf(record.epoch);
+  if (instanceId === instanceIdOf(epoch)) return true;
 
   // After a restart of the store, a node of 0.3.0 makes the suffix the whole epoch.
-  return epoch.endsWith(`.${life}`) || life === suffixAfter(epoch, record.storeEpoch);
+  return epoch.endsWith(`.${instanceId}`) || instanceId === suffixAfter(epoch, record.storeEpoch);
 }
 
 /** Whether the room that once had this epoch goes on. */
 export function isAlive(record: RoomHead | undefined, epoch: string): boolean {
-  return record?.status === "open" && isSameLife(record, epoch);
+  return record?.status === "open" && isSameInstance(record, epoch);
 }
 
 /** Whether `room.end()` has made this record. Other records without an open room continue no life, and only keep replies. */
 export function isLastRecord({ status, epoch, tag }: RoomHead): boolean {
-  return status === "ended" && lifeOf(epoch) !== tag;
+  return status === "ended" && instanceIdOf(epoch) !== tag;
 }

@@ -1,11 +1,11 @@
 /** Far more than a cluster has nodes. */
-const MARKS_MAX = 1_000;
+const IDS_MAX = 1_000;
 
 /**
  * The marks under which this cluster can appear in its store. Nodes with the same secret have the same mark. Linked nodes are one cluster
  * although their marks differ, as while a secret is rotated, and they stay one in a split.
  */
-export class ClusterMarks {
+export class ClusterIds {
   readonly own: string;
   /** The mark in the cluster's lease. A new node must learn it, also if the node with that mark has gone. */
   ofLease: string | undefined = undefined;
@@ -20,18 +20,18 @@ export class ClusterMarks {
     return [this.own, this.ofLease ?? this.own];
   }
 
-  has(mark: string): boolean {
-    return mark === this.own || this.#heard.has(mark);
+  has(id: string): boolean {
+    return id === this.own || this.#heard.has(id);
   }
 
-  hear(marks: readonly string[]): void {
-    for (const mark of marks) {
-      this.#heard.delete(mark);
-      this.#heard.add(mark);
+  hear(clusterIds: readonly string[]): void {
+    for (const id of clusterIds) {
+      this.#heard.delete(id);
+      this.#heard.add(id);
     }
 
     for (const oldest of this.#heard) {
-      if (this.#heard.size <= MARKS_MAX) return;
+      if (this.#heard.size <= IDS_MAX) return;
       this.#heard.delete(oldest);
     }
   }

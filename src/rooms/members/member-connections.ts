@@ -1,13 +1,13 @@
 import type { Cancel } from "../../shared/clock.js";
 import { OK, type Reply } from "../../shared/result.js";
 import { failures } from "../failures.js";
-import { isAlive, lifeOf } from "../lives.js";
+import { instanceIdOf, isAlive } from "../instances.js";
 import type { ConnectionChange, Enter, Operation } from "../operations.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { isConnectedAt, membersOf } from "./members.js";
 
-interface AttendedRoom {
+interface TrackedRoom {
   readonly topic: string;
   readonly record: RoomRecord | undefined;
   call(operation: Operation): Promise<Reply>;
@@ -20,8 +20,8 @@ type Request = Omit<Enter, "id" | "deadlineMs"> | Omit<ConnectionChange, "id" | 
  * Which members of a room are connected at this process. It compares its channels with each record, and corrects the record. So a lost
  * or late operation does no harm, and neither does a node that has taken this one for dead.
  */
-export class Attendance {
-  readonly #room: AttendedRoom;
+export class MemberConnections {
+  readonly #room: TrackedRoom;
   readonly #host: RoomHost;
   readonly #process: string;
   /** By member: how many of its channels are joining or joined. */
@@ -35,7 +35,7 @@ export class Attendance {
   #checkedEpoch: string | undefined = undefined;
   #isClosed = false;
 
-  constructor(room: AttendedRoom, host: RoomHost) {
+  constructor(room: TrackedRoom, host: RoomHost) {
     this.#room = room;
     this.#host = host;
     this.#process = host.context.ids.process;
@@ -107,7 +107,7 @@ export class Attendance {
     const isConnectedHere = this.#channels.has(member);
     const isRecordWrong = this.#recorded.has(member) && this.#recorded.get(member) !== isConnectedHere;
     if (isRecordWrong) this.#report(member);
-    if (!this.isActive) this.#host.attendedRooms.delete(this.#room.topic);
+    if (!this.isActive) this.#host.roomsWithMembers.delete(this.#room.topic);
   }
 
   #report(member: string): void {
@@ -131,12 +131,12 @@ export class Attendance {
   }
 
   async #call(request: Request): Promise<Reply> {
-    const { attendedRooms, context, storeHealth } = this.#host;
+    const { roomsWithMembers, context, storeHealth } = this.#host;
     const { topic, record } = this.#room;
 
     try {
       if (request.kind === "enter" || request.isConnected)
-        await attendedRooms.add(topic, record?.storeEpoch ?? "");
+        await roomsWithMembers.add(topic, record?.storeEpoch ?? "");
     } catch (cause) {
       storeHealth.failed(cause);
       return failures.timeout;
@@ -149,9 +149,9 @@ export class Attendance {
 
   /** A store that has gone back in time can name a process that no longer attends the room, or has stopped long ago. */
   async #checkOtherProcesses(record: RoomRecord): Promise<void> {
-    const { inbox, leases, peers, storeHealth } = this.#host;
+    const { requestLink, leases, peers, storeHealth } = this.#host;
     const processes = new Set(membersOf(record).flatMap(({ info }) => info.processes));
-    const mayHaveGoneBack = record.epoch !== lifeOf(record.epoch);
+    const mayHaveGoneBack = record.epoch !== instanceIdOf(record.epoch);
 
     this.#checkedEpoch = record.epoch;
     processes.delete(this.#process);
@@ -159,7 +159,7 @@ export class Attendance {
     try {
       for (const process of processes) {
         const node = peers.nodeOf(process);
-        if (node !== undefined && mayHaveGoneBack) inbox.askToStandBy(node, this.#room.topic);
+        if (node !== undefined && mayHaveGoneBack) requestLink.askToStandBy(node, this.#room.topic);
 
         const isGone = node === undefined && (await leases.read(process)) === undefined;
         if (isGone && !(await this.disconnectProcess(process))) this.#checkedEpoch = undefined;

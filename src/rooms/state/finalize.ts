@@ -5,11 +5,11 @@ import { isList, isObject, ownValue } from "./changes.js";
 import type { Draft, Drafts } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
 import { freezeCopy, frozenObjectOf, keysOf, shallowCopy } from "./large-objects.js";
-import { depthOf, isPart, isPlainObject, type Part, settleLeaf } from "./plain-json.js";
+import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
 /** The values of one callback. */
-export class Settler {
+export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
   readonly addedNames: string[] = [];
   readonly #drafts: Drafts;
@@ -26,35 +26,36 @@ export class Settler {
    *
    * `old` is what the state has had in this place. The value may be the application's own copy of that, as after `map`.
    */
-  settle(value: unknown, old: Json | undefined, depth = 0): Json {
-    if (!isPart(value)) return old !== undefined && value === old ? old : settleLeaf(value);
+  finalize(value: unknown, old: Json | undefined, depth = 0): Json {
+    if (!isContainer(value)) return old !== undefined && value === old ? old : finalizeLeaf(value);
     if (depth > DEPTH_MAX) throw new TooDeep();
 
     const draft = this.#drafts.draftOf(value);
-    if (draft === undefined) return this.#settleAll(value, this.#drafts.originOf(value) ?? old, depth);
+    if (draft === undefined) return this.#finalizeAll(value, this.#drafts.originOf(value) ?? old, depth);
 
-    const settled = draft.needsFullPass
-      ? this.#settleAll(draft.copy, draft.base, depth, draft)
-      : this.#settleTouched(draft, depth);
+    const finalized = draft.needsFullPass
+      ? this.#finalizeAll(draft.copy, draft.base, depth, draft)
+      : this.#finalizeTouched(draft, depth);
 
     // The parts that it has kept were checked only for the place that it had before.
-    if (depth > draft.depth && depth + depthOf(settled) > DEPTH_MAX) throw new TooDeep();
-    return settled;
+    if (depth > draft.depth && depth + depthOf(finalized) > DEPTH_MAX) throw new TooDeep();
+    return finalized;
   }
 
   /** `draft` is set if `part` is its copy, which has frozen parts of the state. */
-  #settleAll(part: Part, old: Json | undefined, depth: number, draft?: Draft): Json {
-    const settleValue: SettleValue = (key, value, oldValue) => {
+  #finalizeAll(container: Container, old: Json | undefined, depth: number, draft?: Draft): Json {
+    const finalizeValue: FinalizeValue = (key, value, oldValue) => {
       if (draft !== undefined && oldValue !== undefined && value === oldValue) return oldValue;
       if (draft !== undefined && this.#drafts.isUntouched(value)) return value;
-      return this.#settleAt(key, value, oldValue, depth);
+      return this.#finalizeAt(key, value, oldValue, depth);
     };
 
-    if (Array.isArray(part)) return settleList(part, isList(old) ? old : undefined, settleValue);
-    return this.#settleObject(part, isObject(old) ? old : undefined, settleValue);
+    if (Array.isArray(container))
+      return finalizeList(container, isList(old) ? old : undefined, finalizeValue);
+    return this.#finalizeObject(container, isObject(old) ? old : undefined, finalizeValue);
   }
 
-  #settleObject(object: Part, old: JsonObject | undefined, settleValue: SettleValue): Json {
+  #finalizeObject(object: Container, old: JsonObject | undefined, finalizeValue: FinalizeValue): Json {
     if (!isPlainObject(object)) throw new NotJson(`is a ${object.constructor?.name}`);
 
     const keys = Object.keys(object);
@@ -69,39 +70,39 @@ export class Settler {
       if (oldValue === undefined && isInheritedName(key)) this.addedNames.push(key);
 
       const value = Reflect.get(object, key);
-      const settled = value === undefined ? undefined : settleValue(key, value, oldValue);
-      if (!isInPlace || settled !== oldValue) isSame = false;
-      return settled;
+      const finalized = value === undefined ? undefined : finalizeValue(key, value, oldValue);
+      if (!isInPlace || finalized !== oldValue) isSame = false;
+      return finalized;
     });
 
     return old !== undefined && isSame ? old : frozenObjectOf(keys, values);
   }
 
   /** The usual case for a draft, which looks only at the keys that the callback has used. */
-  #settleTouched({ base, copy, touched }: Draft, depth: number): Json {
+  #finalizeTouched({ base, copy, touched }: Draft, depth: number): Json {
     if (touched === undefined) return base;
-    let next: Part | undefined;
+    let next: Container | undefined;
 
     for (const key of touched) {
       const old = Reflect.get(base, key);
-      const settled = this.#settleAt(
+      const finalized = this.#finalizeAt(
         Array.isArray(base) ? Number(key) : key,
         Reflect.get(copy, key),
         old,
         depth,
       );
-      if (settled === old) continue;
+      if (finalized === old) continue;
 
       next ??= shallowCopy(base);
-      put(next, key, settled);
+      put(next, key, finalized);
     }
     // It is a copy of a part of the state, with settled values.
     return next === undefined ? base : (freezeCopy(next, base) as Json);
   }
 
-  #settleAt(key: string | number, value: unknown, old: Json | undefined, parentDepth: number): Json {
+  #finalizeAt(key: string | number, value: unknown, old: Json | undefined, parentDepth: number): Json {
     try {
-      return this.settle(value, old, parentDepth + 1);
+      return this.finalize(value, old, parentDepth + 1);
     } catch (cause) {
       if (cause instanceof NotJson) cause.path.unshift(key);
       throw cause;
@@ -109,12 +110,12 @@ export class Settler {
   }
 }
 
-type SettleValue = (key: string | number, value: unknown, old: Json | undefined) => Json;
+type FinalizeValue = (key: string | number, value: unknown, old: Json | undefined) => Json;
 
-function settleList(
+function finalizeList(
   list: readonly unknown[],
   old: readonly Json[] | undefined,
-  settleValue: SettleValue,
+  finalizeValue: FinalizeValue,
 ): Json {
   // It begins as a copy of the old list, because V8 is slow to read a frozen one, and most items stay.
   const items = old === undefined ? [] : [...old];
@@ -125,10 +126,10 @@ function settleList(
   for (let index = 0; index < list.length; index++) {
     const value = list[index];
     const oldItem = index < oldLength ? items[index] : undefined;
-    const isKeptLeaf = value === oldItem && oldItem !== undefined && !isPart(oldItem);
+    const isKeptLeaf = value === oldItem && oldItem !== undefined && !isContainer(oldItem);
     if (isKeptLeaf) continue;
 
-    const item = settleValue(index, value, oldItem);
+    const item = finalizeValue(index, value, oldItem);
     if (item !== oldItem) isSame = false;
     items[index] = item;
   }

@@ -7,7 +7,7 @@ import { dueAtOf } from "./codec.js";
 import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { Alarm } from "./jobs/alarm.js";
 import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./jobs/due-work.js";
-import { Attendance } from "./members/attendance.js";
+import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomHost } from "./room-host.js";
 
@@ -24,10 +24,10 @@ export const OVERDUE_MS = 10_000;
 const ROOM_BYTES = 8_000;
 
 /** All that an open room needs although no client asks for it: its due work, its idle end, its standby, and its closing. */
-export class Upkeep {
+export class RoomMaintenance {
   readonly room: OpenRoom;
   /** Undefined if the channel has no members. */
-  readonly attendance: Attendance | undefined;
+  readonly memberConnections: MemberConnections | undefined;
   /** When this node has last heard of the room, or asked the store; monotonic milliseconds. */
   checkedAtMs: number;
   /** Actions and other operations that any node has committed since the room was opened here. */
@@ -52,12 +52,12 @@ export class Upkeep {
       for (const { replies, repeated } of commits)
         this.operations += replies.length - (repeated?.length ?? 0);
       this.checkedAtMs = clock.monotonic();
-      this.attendance?.follow(record);
+      this.memberConnections?.follow(record);
       if (record?.status !== "open") this.#keepForClients();
       if (host.isStopping()) this.#tellSuccessors();
       this.#setAlarm();
     });
-    this.attendance = route.definition.members && new Attendance(this.room, host);
+    this.memberConnections = route.definition.members && new MemberConnections(this.room, host);
     this.#alarm = new Alarm(clock, () => {
       if (host.peers.haveCommonStore) this.room.runDueWork();
     });
@@ -66,7 +66,7 @@ export class Upkeep {
   /** Whether this node must learn of every commit, also of one whose notice is lost. */
   get isWatched(): boolean {
     const { clients, tasks, isCurrent } = this.room;
-    return clients.isFollowed || tasks.size > 0 || !isCurrent || this.attendance?.isActive === true;
+    return clients.isFollowed || tasks.size > 0 || !isCurrent || this.memberConnections?.isActive === true;
   }
 
   /** The memory of the room, without its recent replies, which have a limit of their own. */
@@ -75,14 +75,14 @@ export class Upkeep {
   }
 
   get isBusy(): boolean {
-    return this.room.isBusy || this.attendance?.isBusy === true;
+    return this.room.isBusy || this.memberConnections?.isBusy === true;
   }
 
   get isUnused(): boolean {
     const { room } = this;
     const { clock, memory, restMs } = this.#host.context;
     if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
-    if (this.attendance?.isActive) return false;
+    if (this.memberConnections?.isActive) return false;
 
     // A write without an answer may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
@@ -159,7 +159,7 @@ export class Upkeep {
 
   tick(): void {
     this.room.clients.catchUp();
-    this.attendance?.tick();
+    this.memberConnections?.tick();
     this.#keepForClients();
     this.#keepStandby();
     this.#setAlarm();
@@ -167,7 +167,7 @@ export class Upkeep {
 
   close(): void {
     this.#alarm.set(undefined);
-    this.attendance?.close();
+    this.memberConnections?.close();
     this.room.close();
     this.#host.context.memory.hold(-ROOM_BYTES);
   }
@@ -202,12 +202,12 @@ export class Upkeep {
     const { room } = this;
     if (room.countReplies() < STANDBY_FROM_REPLIES) return;
 
-    const { peers, pubsub, inbox } = this.#host;
-    const [owner, standby] = peers.rank(room.need());
+    const { peers, pubsub, requestLink } = this.#host;
+    const [owner, standby] = peers.rank(room.requirements());
     if (owner !== pubsub.nodeName) return;
 
     this.markUsed();
-    if (standby !== undefined) inbox.askToStandBy(standby, room.topic);
+    if (standby !== undefined) requestLink.askToStandBy(standby, room.topic);
   }
 
   /** The store lists an inherited task only when any node may take it. */
@@ -215,7 +215,7 @@ export class Upkeep {
     const { topic, record } = this.room;
     const successors = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
 
-    for (const successor of successors) this.#host.inbox.askToStandBy(successor, topic);
+    for (const successor of successors) this.#host.requestLink.askToStandBy(successor, topic);
   }
 
   /** Only for work that is due soon. A later tick sets the alarm for the rest. */
@@ -231,7 +231,8 @@ export class Upkeep {
     const { ownAtMs, sharedAtMs } = dueWorkOf(record, room.writer);
     const horizonMs = horizonMsOf(this.#host.context);
 
-    const ownTurnAtMs = sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.need(), sharedAtMs);
+    const ownTurnAtMs =
+      sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.requirements(), sharedAtMs);
     const atMs = Math.min(ownAtMs, ownTurnAtMs);
     this.#alarm.set(atMs > horizonMs ? undefined : atMs);
   }

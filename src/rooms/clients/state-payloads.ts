@@ -6,7 +6,7 @@ import { visibleOf } from "../members/members.js";
 import type { RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
-import { type CommonParts, diff } from "../state/diff.js";
+import { type CommonContainers, diff } from "../state/diff.js";
 import { migratedStateOf } from "../state/state.js";
 import { isConstant } from "./view-json.js";
 import { Views } from "./views.js";
@@ -22,11 +22,11 @@ interface SharedWork {
   readonly wholes: Map<Json, object>;
   /** By the state that the clients see, then by the one that they had before. */
   readonly changes: Map<Json, Map<Json, object | undefined>>;
-  readonly commonParts: CommonParts;
+  readonly commonContainers: CommonContainers;
 }
 
 /** One state, and the payloads that are made of it. Clients that see the same object share them, so each is encoded once. */
-export class Snapshot {
+export class StatePayloads {
   readonly record: RoomRecord;
   readonly #definition: RoomDefinition;
   readonly #knownDiff: KnownDiff | undefined;
@@ -44,7 +44,7 @@ export class Snapshot {
     this.#sharedWork ??= {
       wholes: new Map(),
       changes: new Map(),
-      commonParts: { has: isConstant, compared: new Map() },
+      commonContainers: { has: isConstant, compared: new Map() },
     };
     return this.#sharedWork;
   }
@@ -73,7 +73,7 @@ export class Snapshot {
 
   /** Like `changes`, for one of several clients. */
   sharedChanges(before: Json, after: Json): object | undefined {
-    if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonParts);
+    if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonContainers);
 
     const byOldState = this.#shared().changes.get(after) ?? new Map<Json, object | undefined>();
     this.#shared().changes.set(after, byOldState);
@@ -86,7 +86,7 @@ export class Snapshot {
   }
 
   /** Undefined if the states are equal. */
-  changes(before: Json, after: Json, common?: CommonParts): RoomDiffPayload | undefined {
+  changes(before: Json, after: Json, common?: CommonContainers): RoomDiffPayload | undefined {
     const known = after === this.record.state ? this.#knownDiff : undefined;
     const changes = known?.from === before ? known.changes : diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };

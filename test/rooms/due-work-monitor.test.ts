@@ -99,10 +99,10 @@ describe("the age of overdue work", () => {
     cluster().storeName = "shared";
     await cluster().start(bare(), { secretKeyBase: "the secret of the first cluster" });
     cluster().side++;
-    const guest = await cluster().start(app(), { secretKeyBase: "the secret of the later cluster" });
-    await call(guest, "set");
+    const secondary = await cluster().start(app(), { secretKeyBase: "the secret of the later cluster" });
+    await call(secondary, "set");
     await pass(25_000);
 
-    expect(metric(guest, "overdue_seconds")).toBeCloseTo(20, 0);
+    expect(metric(secondary, "overdue_seconds")).toBeCloseTo(20, 0);
   });
 });

@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from "../../shared/json.js";
-import { isContainer, isList, isObject, ownValue } from "./changes.js";
+import { isJsonContainer, isList, isObject, ownValue } from "./changes.js";
 
 /** In nested lists, each level writes the same values as text again. After this many characters, items are paired by their order. */
 const TEXT_LENGTH_MAX = 4_000_000;
@@ -8,7 +8,7 @@ const TEXT_LENGTH_MAX = 4_000_000;
  * Returns a value with the JSON text of `newState`, in which the parts that `oldState` has too are the objects of `oldState`. A page can
  * then skip rendering them. Items of a list are also found at another index. Changes neither argument.
  */
-export function keepEqualParts(oldState: Json | undefined, newState: Json): Json {
+export function keepEqualContainers(oldState: Json | undefined, newState: Json): Json {
   let textLength = 0;
 
   /** Once too much was written, a value that equals no other. */
@@ -32,7 +32,7 @@ export function keepEqualParts(oldState: Json | undefined, newState: Json): Json
   }
 
   function keepItems(before: readonly Json[], after: Json[]): Json[] {
-    if (!after.some(isContainer)) return after;
+    if (!after.some(isJsonContainer)) return after;
 
     const [oldItems, newItems] = [new Set(before), new Set(after)];
     const gone = before.filter((item) => !newItems.has(item));

@@ -4,25 +4,28 @@ import { EMPTY_ENTRY } from "../record.js";
 import type { Ids } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 
-export interface OwnRecord<Value> {
+export interface SystemRecord<Value> {
   readonly value: Value;
   readonly tag: string;
   readonly version: number;
 }
 
-export async function readOwn<Value>(store: RoomStore, key: string): Promise<OwnRecord<Value> | undefined> {
+export async function readSystemRecord<Value>(
+  store: RoomStore,
+  key: string,
+): Promise<SystemRecord<Value> | undefined> {
   const { record } = await store.read(key);
   return record === undefined ? undefined : JSON.parse(record);
 }
 
 /** Resolves with undefined if the store does not have `base` any more. */
-export async function writeOwn<Value>(
+export async function writeSystemRecord<Value>(
   store: RoomStore,
   key: string,
-  base: OwnRecord<Value> | undefined,
+  base: SystemRecord<Value> | undefined,
   { value, dueAtMs }: { readonly value: Value; readonly dueAtMs?: number },
   ids: Ids,
-): Promise<OwnRecord<Value> | undefined> {
+): Promise<SystemRecord<Value> | undefined> {
   const written = { value, tag: ids.next(), version: (base?.version ?? 0) + 1 };
   const { tag, version } = written;
 
@@ -40,23 +43,24 @@ export async function writeOwn<Value>(
 }
 
 /** Writes a record that no other process writes. `content` is called for each attempt. */
-export async function replaceOwn<Value>(
+export async function replaceSystemRecord<Value>(
   store: RoomStore,
   key: string,
-  base: OwnRecord<Value> | undefined,
+  base: SystemRecord<Value> | undefined,
   content: () => { readonly value: Value; readonly dueAtMs?: number },
   ids: Ids,
-): Promise<OwnRecord<Value>> {
-  const write = (replaced: OwnRecord<Value> | undefined) => writeOwn(store, key, replaced, content(), ids);
+): Promise<SystemRecord<Value>> {
+  const write = (replaced: SystemRecord<Value> | undefined) =>
+    writeSystemRecord(store, key, replaced, content(), ids);
 
   // A write without an answer may have counted, or another node has removed the record.
-  const written = (await write(base)) ?? (await write(await readOwn(store, key)));
+  const written = (await write(base)) ?? (await write(await readSystemRecord(store, key)));
   if (written === undefined) throw new Error(`the store has refused ${key} twice`);
   return written;
 }
 
 /** Removes the records that these keys have now. */
-export async function removeOwn(store: RoomStore, keys: readonly string[]): Promise<void> {
+export async function removeSystemRecords(store: RoomStore, keys: readonly string[]): Promise<void> {
   const tags = await store.tags(keys);
   await Promise.all(keys.map((key, index) => tags[index] && store.remove(key, tags[index])));
 }

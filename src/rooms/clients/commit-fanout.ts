@@ -1,11 +1,11 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
 import { placeOf } from "../commit/history-id.js";
-import { isLastRecord } from "../lives.js";
+import { isLastRecord } from "../instances.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import type { Clients } from "./clients.js";
 import { type Audience, Output, type Step } from "./output.js";
-import type { KnownDiff } from "./snapshot.js";
+import type { KnownDiff } from "./state-payloads.js";
 
 /** A step from one known record to a later one. */
 export interface Advance {
@@ -21,7 +21,7 @@ export interface Advance {
 }
 
 /** Tells this node's clients of the commits of a room: first the broadcasts, then the state, then the replies. */
-export class Announcer implements Audience {
+export class CommitFanout implements Audience {
   readonly #topic: string;
   readonly #clients: Clients;
   readonly #host: RoomHost;
@@ -50,7 +50,7 @@ export class Announcer implements Audience {
     return this.#clients.isFollowed;
   }
 
-  announce(advance: Advance, reply: () => void): void {
+  deliver(advance: Advance, reply: () => void): void {
     const { record, hasGap, diff } = advance;
     const steps = hasGap ? this.#gapSteps(advance) : this.#broadcastSteps(advance);
     steps.push(() => this.#showState(record, diff), reply);
@@ -68,7 +68,7 @@ export class Announcer implements Audience {
     this.#reportGap("the history has not delivered a broadcast of the room in time");
   }
 
-  repeated(): void {
+  redelivered(): void {
     const { record } = this.#clients;
 
     this.#reportGap("the history has forgotten a broadcast of the room, and has delivered it again");
@@ -91,7 +91,7 @@ export class Announcer implements Audience {
 
     for (const commit of commits) {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
-      steps.push(() => this.#clients.reportCounted(commit));
+      steps.push(() => this.#clients.reportCommitted(commit));
 
       const { removed } = commit;
       if (removed !== undefined) steps.push(() => this.#clients.dismissMembers(removed));
