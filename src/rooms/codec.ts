@@ -36,7 +36,7 @@ const FINAL_TASKS_NAME = "phx_last";
 /** The due time of connected members and failed jobs. */
 const NEVER_MS = 100_000_000_000_000;
 
-/** A timer or task, unless `member`, `givenUpAtMs` or `last` is set. */
+/** A timer or task, unless `member`, `givenUpAtMs` or `last` is set. Existing stores have these field names, so they must stay. */
 export interface StoredJob extends Job {
   /** Set for a member. `key` is its id, and `dueAtMs` the time of its leave. */
   readonly member?: MemberInfo;

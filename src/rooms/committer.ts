@@ -49,7 +49,7 @@ export interface CommitterParts {
 export class Committer {
   readonly queue: OperationQueue;
   readonly firstState: FirstState;
-  /** For deduplication. */
+  /** The recent replies, by which retries are deduplicated. */
   readonly replies: RecentReplies;
 
   readonly #room: CommittedRoom;

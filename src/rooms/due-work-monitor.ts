@@ -1,4 +1,4 @@
-/** Work of rooms that is due and has not begun, for the metrics. */
+/** Measures the work of rooms that is due and has not begun, for the metrics. */
 
 import { decodeRecord, nameOfFirstDue } from "./codec.js";
 import { OVERDUE_MS, type RoomMaintenance } from "./maintenance.js";
@@ -7,7 +7,7 @@ import type { RoomRoutes } from "./room-routes.js";
 import { endedTopicOf, isSystemKey } from "./storage/system-keys.js";
 import type { DueRoom } from "./store.js";
 
-/** Rooms without a channel that are read in one round, and in all. Beyond that, each counts as overdue. */
+/** Maximum rooms without a channel that are read in one round, and in all. Beyond the total, each counts as overdue. */
 const READS_MAX = 20;
 const ORPHANS_MAX = 50_000;
 

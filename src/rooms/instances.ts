@@ -1,4 +1,4 @@
-/** A topic has one room after another. Each is a life. An epoch begins with the name of its life: the tag of the first commit. */
+/** A topic has one room after another. Each is an instance. An epoch begins with the id of its instance: the tag of the first commit. */
 
 import { textHash } from "../shared/text-hash.js";
 import type { RoomHead, RoomRecord } from "./record.js";
@@ -40,7 +40,7 @@ export function isAlive(record: RoomHead | undefined, epoch: string): boolean {
   return record?.status === "open" && isSameInstance(record, epoch);
 }
 
-/** Whether `room.end()` has made this record. Other records without an open room continue no life, and only keep replies. */
+/** Whether `room.end()` has made this record. Other records without an open room continue no instance, and only keep replies. */
 export function isLastRecord({ status, epoch, tag }: RoomHead): boolean {
   return status === "ended" && instanceIdOf(epoch) !== tag;
 }

@@ -11,13 +11,13 @@ import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomHost } from "./room-host.js";
 
-/** A room that nothing has used for this time is closed on this node. */
+/** How long a room that nothing uses stays open on this node. */
 const UNUSED_MS = 10_000;
 
 /** A room with this many recent replies has a standby, because another node could not read them quickly. */
 const STANDBY_FROM_REPLIES = 10_000;
 
-/** A timer or task that no node has run for this time is reported. */
+/** How long a timer or task can be overdue before it is reported. */
 export const OVERDUE_MS = 10_000;
 
 /** The memory of an open room without its state. */
@@ -84,7 +84,7 @@ export class RoomMaintenance {
     if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
     if (this.memberConnections?.isActive) return false;
 
-    // A write without an answer may have given this node a task, which it must find.
+    // A write with an unknown outcome may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
     return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS) + restMs();
   }
@@ -210,7 +210,7 @@ export class RoomMaintenance {
     if (standby !== undefined) requestLink.askToStandBy(standby, room.topic);
   }
 
-  /** The store lists an inherited task only when any node may take it. */
+  /** The store lists a handed-over task only when any node may take it, so its successor needs a message. */
   #tellSuccessors(): void {
     const { topic, record } = this.room;
     const successors = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
@@ -218,7 +218,7 @@ export class RoomMaintenance {
     for (const successor of successors) this.#host.requestLink.askToStandBy(successor, topic);
   }
 
-  /** Only for work that is due soon. A later tick sets the alarm for the rest. */
+  /** Sets the alarm only for work that is due soon. A later tick sets the alarm for the rest. */
   #setAlarm(): void {
     const { room } = this;
     const isHeld = this.#holdsEnd && room.clients.size > 0;

@@ -48,7 +48,7 @@ const STEPS_WITHOUT_TIME = 500;
 
 /** An action, as a channel or the server calls it. */
 export interface ActionRequest extends Pick<ActionCall, "name" | "epoch" | "member" | "only"> {
-  /** Undefined: the call is not repeated. */
+  /** Undefined: the call is never retried, so it needs no deduplication. */
   readonly id: string | undefined;
   readonly payload: unknown;
   readonly assigns: object;
@@ -59,7 +59,7 @@ export type EncodedAction = Omit<ActionCall, "deadlineMs" | "from">;
 
 /** The rooms in the `stats()` of a node. */
 export interface RoomStats extends Readonly<Omit<RoomCounters, "given_up_total">> {
-  /** Timers and tasks that were given up. An endpoint always sets it. */
+  /** Failed jobs: timers and tasks that have used up their retries. An endpoint always sets it. */
   readonly given_up_total?: number;
   /** Rooms that this node has in memory. */
   readonly open: number;
@@ -243,7 +243,7 @@ export class NodeRooms implements Watched, RequestListener {
     await pauseWhile(clock, untilMs - clock.monotonic(), isBusy);
   }
 
-  /** Whether an older node has another store. */
+  /** Whether this node serves no rooms, because an older node has another store. */
   get isFenced(): boolean {
     return this.#host?.peers.haveCommonStore === false;
   }
@@ -435,7 +435,7 @@ export class NodeRooms implements Watched, RequestListener {
     void watch.round();
   }
 
-  // For the inbox.
+  // For the requests of other nodes.
 
   onOperations(topic: string, operations: readonly Forwardable[]): boolean {
     if (!this.#rooms.has(topic) && !this.context.memory.takesStates) return false;
@@ -514,7 +514,7 @@ async function releaseProcessLease({ roomsWithMembers, context, leases }: RoomHo
   if (!roomsWithMembers.isStored) await leases.release();
 }
 
-/** Without a spread, which V8 is slow to extend. */
+/** Copies field by field, and not with a spread, which V8 is slow to extend. */
 function withDeadline(
   { kind, id, name, payload, assigns, epoch, member, only }: EncodedAction,
   deadlineMs: number,

@@ -221,7 +221,7 @@ export class OpenRoom {
   }
 
   /**
-   * A write that has failed may have succeeded in the store, so the next step is a read. A refused write needs none: if it has committed
+   * A write that has failed has an unknown outcome, so the next step is a read. A refused write needs none: if it has committed
    * after all, the next write conflicts with it.
    */
   async #recoverFrom(cause: unknown): Promise<void> {

@@ -32,11 +32,11 @@ export interface ActionCall extends Identified {
   /** JSON text, so that an action that runs again gets a fresh copy. */
   readonly payload: string;
   readonly assigns: string;
-  /** The action counts only in the room that has had this epoch. Undefined: in any room of the topic, which it may begin. */
+  /** The action runs only in the room that has had this epoch. Undefined: in any room of the topic, which it may begin. */
   readonly epoch?: string | undefined;
   /** An action of a channel begins no room, even if an action before it in the same commit has ended the room of its `epoch`. */
   readonly from: "channel" | "server";
-  /** The id of the member that calls the action. It counts only while that member is in the room. */
+  /** The id of the member that calls the action. The action runs only while that member is in the room. */
   readonly member?: string | undefined;
   readonly only?: CallOptions["only"];
 }
@@ -74,7 +74,7 @@ export interface ConnectionChange extends Identified {
 export interface TaskUpdate extends Identified {
   readonly kind: "task-update";
   readonly lease: string;
-  /** That of the attempt. */
+  /** The signal of the attempt. */
   readonly signal: AbortSignal;
   /** See `TaskBudget.needCopies`. */
   readonly needsCopy: boolean;

@@ -8,10 +8,10 @@ export const ROOM_FORMAT = 1;
 /** The format of records that have changes in place of the state. See `snapshots.ts`. */
 export const CHANGES_FORMAT = 2;
 
-/** A push that is repeated within this time counts once. */
+/** How long the retries of a push are deduplicated. */
 export const DEDUPLICATION_WINDOW_MS = 120_000;
 
-/** How long stores keep commits. The rest is for a repeat that waits for its turn, and for clocks that differ. */
+/** How long stores keep commits. The rest is for a retry that waits for its turn, and for clocks that differ. */
 export const LOG_MS = DEDUPLICATION_WINDOW_MS + 30_000;
 
 /** All that a room is after one commit. It is immutable. `codec.ts` converts it to what the store holds. */
@@ -60,9 +60,9 @@ export interface RoomHead extends JobsAndMembers {
   readonly format: typeof ROOM_FORMAT;
   /** Counts the commits. */
   readonly version: number;
-  /** Identifies the commit that wrote this record. */
+  /** Identifies the commit that wrote this record. It works like an ETag: a compare-and-swap names the tag that it replaces. */
   readonly tag: string;
-  /** A room that has ended keeps its record for `LOG_MS`, so that a repeated push still finds its reply. */
+  /** A room that has ended keeps its record for `LOG_MS`, so that a retried push still finds its reply. */
   readonly status: "open" | "ended";
   /** Changes when the room begins anew, and after its store may have lost commits. Revisions are comparable within one epoch. See `instances.ts`. */
   readonly epoch: string;
@@ -111,7 +111,7 @@ export interface Derivation {
   readonly snapshot: SnapshotName;
   readonly snapshotState: Json;
   readonly changes: readonly Change[];
-  /** Of the changes as JSON. */
+  /** The length of the changes as JSON. */
   readonly length: number;
 }
 
@@ -122,7 +122,7 @@ export interface JobsAndMembers {
   readonly failedJobs: readonly FailedJob[];
   /** In the order of their entry. */
   readonly members: readonly RoomMember[];
-  /** Of ended rooms. The next commit moves them into rooms of their own. */
+  /** The final tasks of ended rooms. The next commit moves them into rooms of their own. */
   readonly finalTasks: readonly FinalTasks[];
   /**
    * A commit stores the four lists one after the other, but an import or a node of 0.3.0 can mix them. This field then has the position of
@@ -170,7 +170,10 @@ export interface Job {
   readonly lease?: Lease;
   /** The latest attempts, in a row, during which the node has died or frozen. Undefined: none. */
   readonly lostAttempts?: number;
-  /** The successor: a stopping node has handed the task to this node, which may take it before it is due. */
+  /**
+   * The successor: a stopping node has handed the task to this node, which may take it before it is due. Existing stores have the field
+   * under this name.
+   */
   readonly heir?: string | undefined;
 }
 
@@ -204,9 +207,9 @@ export interface RoomMember extends Decoded {
 /** What views can depend on. It is compared by identity, and stored as it is. */
 export interface MemberInfo {
   readonly user?: string;
-  /** Those of the join with which the member has entered. */
+  /** The assigns of the join with which the member has entered. */
   readonly assigns: object;
-  /** Of `user` and `assigns` as JSON. */
+  /** The size of `user` and `assigns` as JSON. */
   readonly bytes: number;
   /** The processes at which the member has a channel in the room. */
   readonly processes: readonly string[];
@@ -240,13 +243,16 @@ export interface Commit {
   readonly parent: string | null;
   readonly broadcasts: readonly RoomBroadcast[];
   readonly replies: readonly StoredReply[];
-  /** The ids of those replies that an earlier commit has given. Their time runs from that one. */
+  /**
+   * The ids of deduplicated retries: an earlier commit has given their replies, which expire with that commit. Existing logs have the field
+   * under this name.
+   */
   readonly repeated?: readonly string[] | undefined;
   /** The ids of the members that `room.remove` has removed. */
   readonly removed?: readonly string[] | undefined;
-  /** By `room.end()`. */
+  /** Whether `room.end()` ends the room in this commit. */
   readonly endsRoom: boolean;
-  /** By an operator. The room ends without a last state. */
+  /** Whether an operator erases the room, which then ends without a last state. */
   readonly erasesRoom?: boolean | undefined;
 }
 
@@ -271,7 +277,7 @@ export type HistoryBroadcast = Required<RoomBroadcast>;
 /** The reply to an operation. A list, because a busy room stores many of them. `isRefusal`: it does not come from the application. */
 export type StoredReply = readonly [id: string, status: string, response?: Json, isRefusal?: true];
 
-/** After this time, any node sends the outbox of a room whose writer has died. */
+/** The age of an outbox at which any node sends it, in case its writer has died. */
 const OUTBOX_RETRY_MS = 1_000;
 
 /** Undefined if the outbox is empty. */

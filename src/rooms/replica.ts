@@ -25,8 +25,8 @@ export interface ReplicaListener {
 }
 
 /**
- * This node's copy of a room's record. It follows the commits that other nodes publish. After a gap, a conflict or a write without an
- * answer, it is stale, and the remedy is always the same: read the store.
+ * This node's copy of a room's record. It follows the commits that other nodes publish. After a gap, a conflict or a write with an unknown
+ * outcome, it is stale, and the remedy is always the same: read the store.
  *
  * `read`, `followNotices` and `advance` MUST NOT overlap. The loop of `OpenRoom` sees to that.
  */

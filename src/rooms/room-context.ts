@@ -14,7 +14,7 @@ export class RoomCounters {
   conflicts_total = 0;
   /** Timers that fired more than a second late. */
   late_timers_total = 0;
-  /** Timers and tasks that were given up. */
+  /** Failed jobs: timers and tasks that have used up their retries. */
   given_up_total = 0;
   store_errors_total = 0;
   /** Rooms whose clients were told that they have missed something. */
@@ -40,7 +40,7 @@ export interface RoomContext {
   readonly hasOwnStateLimit: boolean;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;
-  /** What tells this cluster from others in a store. Undefined: no other cluster can reach the store. */
+  /** The id that tells this cluster from others in a store. Undefined: no other cluster can reach the store. */
   readonly clusterId?: ((store: string) => string) | undefined;
   /** What callbacks have thrown. Only a test sets it. */
   crashes: unknown[] | undefined;

@@ -51,7 +51,7 @@ export class RoomRoutes {
     return undefined;
   }
 
-  /** Like `find`, for a name that comes from the store or another node. That can also be a room of last tasks. */
+  /** Like `find`, for a name that comes from the store or another node. That can also be a room of final tasks. */
   findStored(room: string): RoomRoute | undefined {
     const endedTopic = endedTopicOf(room);
     const route = this.find(endedTopic ?? room);

@@ -1,8 +1,8 @@
 import type { HandlerResult, Reply, ReplyOf } from "../shared/result.js";
 
 /**
- * A room, as an action or a timer changes it. All changes count together when the callback returns. None counts if it throws, or returns
- * `error(…)`.
+ * A room, as an action or a timer changes it. All changes commit together when the callback returns. None takes effect if it throws, or
+ * returns `error(…)`.
  *
  * The callback runs on any node, and again if another node has changed the room meanwhile. So it must have no effect outside the room:
  * start a task for that.
@@ -121,13 +121,13 @@ export interface LeaveOptions {
 /** Options of `.task(…)` and `.timer(…)`. */
 export interface RetryOptions {
   /**
-   * Milliseconds for which it is tried again after errors. Only the pauses between the attempts count. Then it is given up. 0 allows
-   * one error, and `Infinity` any number. Default: 240,000, which is ten attempts.
+   * Milliseconds for which the task or timer is retried after errors. Only the pauses between the attempts count. Then it becomes a failed
+   * job. 0 allows one error, and `Infinity` any number. Default: 240,000, which is ten attempts.
    */
   readonly retryMs?: number | undefined;
 }
 
-/** A task or timer that was given up. */
+/** A failed job: a task or timer that has used up its retries. */
 export interface GivenUp {
   readonly name: string;
   /** The key that it was started with, or an empty string. */
@@ -212,7 +212,7 @@ type ReplyTo<Action> = Action extends ActionTypes<unknown, infer Result> ? Actio
 export interface ActionCaller<Actions> {
   /**
    * Runs an action in the room of this channel, with the assigns of this channel. A handler can return the reply as its own. If the
-   * client repeats its push, the action counts once.
+   * client retries its push, the action is deduplicated.
    *
    * @example
    * ```ts
@@ -234,7 +234,7 @@ export interface ActionCaller<Actions> {
 
 /** Options of a call from outside a channel. */
 export interface CallOptions<Assigns = object> {
-  /** Calls with the same id within 120 s count once, and get the same reply. Default: each call counts. */
+  /** Calls with the same id within 120 s are deduplicated: the action commits once, and all get its reply. Default: each call runs. */
   readonly id?: string | undefined;
   /** The third argument of the action, in place of the assigns of a client. */
   readonly assigns?: Assigns | undefined;

@@ -39,9 +39,7 @@ export interface StoreHistoryHost {
   readonly limits: HistoryLimits;
   /** Sends up to 100 KB through the engine, to the other nodes that have subscribed. They may be lost. A channel has up to 200 bytes. */
   publish(channel: string, data: Uint8Array): void;
-  /**
-   * Later messages are received once `ready` has resolved and the engine has started, until `end` is called. `receive` MUST NOT throw.
-   */
+  /** Later messages are received once `ready` has resolved and the engine has started, until `end` is called. `receive` MUST NOT throw. */
   subscribe(
     channel: string,
     receive: (data: Uint8Array) => void,
@@ -60,8 +58,9 @@ export interface RoomStoreHost {
  * Holds one record for each room, and a log of its recent commits. Records and entries are text that the store does not read. The nodes
  * keep their own data, such as snapshots, as rooms whose names begin with `phx_`.
  *
- * The store alone decides which commit counts: `write` replaces a record only if it is still the one that the writer has read. Nodes
- * can therefore pause, die or lose each other at any moment. For the same reason a store MUST NOT hold a lock between two requests.
+ * The store alone decides which commit takes effect: `write` is a compare-and-swap, which replaces a record only if it is still the one
+ * that the writer has read. Nodes can therefore pause, die or lose each other at any moment. For the same reason a store MUST NOT hold a
+ * lock between two requests.
  *
  * Every read MUST see all writes that were answered before it began, whichever node made them. A call that rejects, or never settles,
  * has an unknown outcome. After an outage the store MUST connect again by itself.
@@ -140,7 +139,7 @@ export interface RoomWrite {
   readonly room: string;
   /** The tag of the record that this write replaces. Undefined: the room must have no record. */
   readonly expectedTag: string | undefined;
-  /** Identifies the new record, and is never used again. Up to 64 characters of `a-z`, `0-9` and `-`. */
+  /** Identifies the new record, like an ETag, and is never used again. Up to 64 characters of `a-z`, `0-9` and `-`. */
   readonly tag: string;
   /** One more than the version of the replaced record, or 1. */
   readonly version: number;
@@ -156,7 +155,9 @@ export interface RoomWrite {
 export interface RoomNamesRequest {
   /** Only names that begin with this text. */
   readonly prefix: string;
-  /** That of the page before, which another process may have read. Undefined: the first page. An invalid one gets a `RangeError`. */
+  /**
+   * The cursor of the previous page, which another process may have read. Undefined: the first page. An invalid one gets a `RangeError`.
+   */
   readonly cursor: string | undefined;
   /** The most names of the page, from 1 to 1,000. */
   readonly limit: number;

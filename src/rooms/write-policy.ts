@@ -35,8 +35,8 @@ export class WritePolicy {
   }
 
   /**
-   * During a deploy, old nodes write a room as long as they can, because they could not read it after a migration. The writer checks this
-   * again, because a caller may not know all nodes.
+   * During a deploy, nodes with older code write a room as long as they can, because they could not read it after a migration. The writer
+   * checks this again, because a caller may not know all nodes.
    */
   leavesRoomToOlderCode(base: RoomRecord | undefined, queue: OperationQueue): boolean {
     const { peers, pubsub } = this.#host;
@@ -71,7 +71,7 @@ export class WritePolicy {
     return true;
   }
 
-  /** Whether a commit at this moment would fire a timer that belongs to another cluster. */
+  /** Whether a commit at this moment would fire a timer that belongs to the primary cluster. */
   leavesTimerToOtherCluster(base: RoomRecord | undefined): boolean {
     return this.#room.isSecondary && awaitsTimer(base, this.#room.definition, this.#host.context.clock.now());
   }

@@ -148,7 +148,7 @@ describe("an action that fails", () => {
   });
 });
 
-describe("a repeated push", () => {
+describe("a retried push", () => {
   it("is not the push of another user with the same ref", async () => {
     const node = await cluster().start(counter);
     await (await node.join("room:1", "Bob")).ask("add", {}, "once:1");
@@ -186,7 +186,7 @@ describe("a repeated push", () => {
     expect(await ada.ask("enter", {}, "once:a")).toEqual({ status: "error", response: { reason: "closed" } });
   });
 
-  it("counts each action that its handler calls once", async () => {
+  it("commits each action that its handler calls once", async () => {
     const twice = counter.on("twice", async (ch) => {
       await ch.call("add");
       return ch.call("add");

@@ -57,7 +57,7 @@ describe("a first state that is loaded", () => {
     expect([await stateAt(node), load.mock.calls.length]).toEqual([{ n: 15 }, 2]);
   });
 
-  it("counts if it resolves at once, while the node is too busy to go on", async () => {
+  it("takes effect if it resolves at once, while the node is too busy to go on", async () => {
     const node = await cluster().start(counter(async () => ({ n: 1 })));
     const { run } = Pacer.prototype;
     const paused = vi.spyOn(Pacer.prototype, "run").mockImplementation(async function (this: Pacer, work) {
@@ -102,7 +102,7 @@ describe("a first state that is loaded", () => {
 });
 
 describe("a call with the option only", () => {
-  it("creates a room once, and its repetition gets the first reply", async () => {
+  it("creates a room once, and its retry gets the first reply", async () => {
     const nodes = await cluster().startThree(counter(() => ({ n: 0 })));
     const create = (node: RoomNode) =>
       node.endpoint.room("room:1").call("add", { n: 7 }, { only: "new", id: node.name });

@@ -20,7 +20,7 @@ describe("a call of the server", () => {
     expect(await settled(room.state())).toEqual({ items: ["Ada"] });
   });
 
-  it("counts once for each action and id, also if it is repeated before its reply", async () => {
+  it("commits once for each action and id, also if it is retried before its reply", async () => {
     const room = (await cluster().start(list)).endpoint.room("room:1");
 
     const calls = ["first", "first", "second"].map((action) => room.call(action, {}, { id: "job-17" }));
@@ -30,7 +30,7 @@ describe("a call of the server", () => {
     expect(await settled(room.state())).toEqual({ items: ["first", "second"] });
   });
 
-  it("counts once after 119 s, in a room that has stayed in use", async () => {
+  it("is deduplicated after 119 s, in a room that has stayed in use", async () => {
     const node = await cluster().start(list);
     const room = node.endpoint.room("room:1");
     await node.join("room:1");
@@ -41,7 +41,7 @@ describe("a call of the server", () => {
     expect(await settled(room.call("first", {}, { id: "job-17" }))).toMatchObject({ response: { count: 1 } });
   });
 
-  it("tells by its repetition that it has counted, after the reply store unavailable", async () => {
+  it("tells by its retry that it has committed, after the reply store unavailable", async () => {
     const node = await cluster().start(list, { rooms: { timeoutMs: 1_000 } });
     const call = () => settled(node.endpoint.room("room:1").call("first", {}, { id: "job-17" }));
     node.writeFault = async (_write, passOn) => {
@@ -58,7 +58,7 @@ describe("a call of the server", () => {
 });
 
 describe("a call of a handler", () => {
-  it("counts, although its client has disconnected while the handler waited", async () => {
+  it("commits, although its client has disconnected while the handler waited", async () => {
     const patient = list.on("later", async (ch) => {
       await delay(100);
       return ch.call("first");

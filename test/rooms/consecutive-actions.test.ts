@@ -162,7 +162,7 @@ describe("consecutive actions of one client", () => {
     expect(internal.response).toEqual({ reason: "unmatched event" });
   });
 
-  it("count once if one is repeated among them", async () => {
+  it("commit once if one is retried among them", async () => {
     const node = await cluster().start(list);
     const ada = await node.join("room:1");
 
@@ -249,7 +249,7 @@ describe("consecutive actions on three nodes", () => {
     expect(await stateAt(second)).toEqual({ items: range(1, 5) });
   });
 
-  it.each(["before", "after"])("count once and in order if the owner dies %s its write", async (when) => {
+  it.each(["before", "after"])("commit once and in order if the owner dies %s its write", async (when) => {
     const { owner, second, ada } = await startThree();
     owner.writeFault = async (_write, passOn) => {
       const isWritten = when === "after" && (await passOn());
@@ -261,7 +261,7 @@ describe("consecutive actions on three nodes", () => {
     expect(await stateAt(second)).toEqual({ items: range(1, 250) });
   });
 
-  it("count once and in order through a split", async () => {
+  it("commit once and in order through a split", async () => {
     const { second, ada } = await startThree();
 
     const replies: Promise<PushReply[]>[] = [];
@@ -297,7 +297,7 @@ describe("after store unavailable", () => {
     expect(countsOf(await settled(add(ada, range(1, 252))))).toEqual(range(1, 252));
   });
 
-  it("on a client's earlier node, the actions that it has repeated on another node keep their order", async () => {
+  it("on a client's earlier node, the actions that it has retried on another node keep their order", async () => {
     const [first] = await cluster().startThree(list, { rooms: { timeoutMs: 2_000 } });
     const [owner, second, third] = await cluster().ownerAndOthers(() => first.join("room:1", "Bob"));
     const [ada, again] = [await second.join("room:1"), await third.join("room:1")];

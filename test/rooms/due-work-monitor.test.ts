@@ -31,7 +31,7 @@ function metric({ core }: RoomNode, suffix: string): number {
 const sum = (suffix: string) => cluster().live.reduce((total, node) => total + metric(node, suffix), 0);
 
 describe("the metrics of tasks", () => {
-  it("count each waiting task once, also a last task, and after a node has died", async () => {
+  it("count each waiting task once, also a final task, and after a node has died", async () => {
     const [a, b] = await cluster().startThree(app(), { rooms: { tasksMax: 1 } });
     for (let n = 0; n < 7; n++) await call(a, "begin", `room:${n}`);
     await call(a, "finish", "room:last");
@@ -46,7 +46,7 @@ describe("the metrics of tasks", () => {
     expect(sum("tasks_waiting")).toBe(0);
   });
 
-  it("count a task that was given up once, and neither as waiting nor as overdue", async () => {
+  it("count a failed task once, and neither as waiting nor as overdue", async () => {
     const [a] = await cluster().startThree(app());
     await call(a, "break");
     await pass(500);
@@ -95,7 +95,7 @@ describe("the age of overdue work", () => {
     expect(metric(node, "overdue_seconds")).toBe(0);
   });
 
-  it("grows on a guest whose timer the first cluster does not run", async () => {
+  it("grows on a secondary cluster whose timer the primary does not run", async () => {
     cluster().storeName = "shared";
     await cluster().start(bare(), { secretKeyBase: "the secret of the first cluster" });
     cluster().side++;

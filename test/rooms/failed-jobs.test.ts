@@ -6,7 +6,7 @@ import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../su
 const cluster = useRoomCluster();
 const DAY_MS = 86_400_000;
 
-/** Its task and its timer fail until `mend` is called, and are given up after two attempts. */
+/** Its task and its timer fail until `mend` is called, and become failed jobs after two attempts. */
 function shop(error = "the mail server is down") {
   const sent: string[] = [];
   let isBroken = true;
@@ -45,7 +45,7 @@ async function passDays(days: number) {
 }
 
 describe("a timer or task that keeps failing", () => {
-  it("shows its attempts and its last error, while it waits and when it is given up", async () => {
+  it("shows its attempts and its last error, while it waits and when it has failed for good", async () => {
     const node = await cluster().start(shop().room);
     await call(node, "order");
     await call(node, "remind");

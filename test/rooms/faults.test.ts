@@ -23,7 +23,7 @@ function killAtWrite(node: RoomNode, when: "before" | "after"): void {
 
 describe("when the owner of a room fails", () => {
   it.each(["before", "after"] as const)(
-    "and dies %s its write, a push counts once within 2 s",
+    "and dies %s its write, a push commits once within 2 s",
     async (when) => {
       const [owner, second, third] = await startCounter();
       const ada = await second.join("room:1");
@@ -59,7 +59,7 @@ describe("when the owner of a room fails", () => {
     for (const client of [ada, bob]) expect(client.payloads("sold")).toEqual([{ amount: 5, by: "Bob" }]);
   });
 
-  it("and wakes up after minutes with a forwarded push, the push does not count again", async () => {
+  it("and wakes up after minutes with a forwarded push, the push does not commit again", async () => {
     const [owner, second] = await startCounter();
     const ada = await second.join("room:1");
 
@@ -72,7 +72,7 @@ describe("when the owner of a room fails", () => {
     expect(await stateAt(second)).toMatchObject({ count: 2 });
   });
 
-  it("and its write gets no answer, the push counts once", async () => {
+  it("and its write gets no answer, the push commits once", async () => {
     const [owner] = await startCounter();
     const ada = await owner.join("room:1");
     owner.writeFault = async (_write, passOn) => {
@@ -155,7 +155,7 @@ describe("when nodes come and go", () => {
     expect(bob?.payloads("sold")).toEqual([{ amount: 3, by: "Ada" }]);
   });
 
-  it("each tick counts once with 3, 1 and 3 nodes, and no new node begins the room anew", async () => {
+  it("each tick commits once with 3, 1 and 3 nodes, and no new node begins the room anew", async () => {
     const [owner, second, third] = await startCounter();
     const ada = await third.join("room:1");
     const { seed } = Object(ada.state);
@@ -264,7 +264,7 @@ describe("a timer", () => {
   });
 });
 
-describe("when the store is away", () => {
+describe("when the store is unreachable", () => {
   it.each(["fails", "hangs"] as const)(
     "and %s, actions and joins fail in time, and nothing is lost",
     async (how) => {
@@ -358,7 +358,7 @@ describe("a store", () => {
     expect((await node.join("room:1")).state).toMatchObject({ count: 0 });
   });
 
-  it("with a new epoch gives the room a new one, so that a client that was away can tell", async () => {
+  it("with a new epoch gives the room a new one, so that a client that was offline can tell", async () => {
     const before = await cluster().start(counter);
     const [seen] = (await before.join("room:1")).payloads("room_state");
     await settled(before.endpoint.stop());

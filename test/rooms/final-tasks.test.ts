@@ -73,7 +73,7 @@ describe("a task that the ending callback starts", () => {
     expect([save.mock.calls.length, ada.state]).toEqual([16, { score: 0, problems: [] }]);
   });
 
-  it("cannot update, and is not repeated for that", async () => {
+  it("cannot update, and is not retried for that", async () => {
     const errors: unknown[] = [];
     const node = await cluster().start(
       match(async (task) => {
@@ -115,7 +115,7 @@ describe("an idle room", () => {
   });
 });
 
-describe("work that is given up", () => {
+describe("a job that fails for good", () => {
   it.each([
     [{}, 10],
     [{ retryMs: 0 }, 1],

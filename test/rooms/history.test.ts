@@ -56,7 +56,7 @@ describe("a room with history", () => {
     expect(await storedOutbox()).toEqual([]);
   });
 
-  it("gives a client that was away the broadcasts with history, and then the state", async () => {
+  it("gives a client that was offline the broadcasts with history, and then the state", async () => {
     const [owner, second, third] = await startCounter();
     const before = await second.join("room:1", "Ada", { since: "" });
     await before.ask("add");

@@ -71,7 +71,7 @@ describe("a room refuses", () => {
     }
   });
 
-  it("a timeout after which a repeated push could count again", async () => {
+  it("a timeout after which a retried push could commit again", async () => {
     await expect(cluster().start(note, { rooms: { timeoutMs: 60_000 } })).rejects.toThrow("rooms.timeoutMs");
   });
 });
@@ -95,7 +95,7 @@ describe("a room at its limits", () => {
 });
 
 describe("a node", () => {
-  it("does not end a room with clients as idle, although the store was away for longer than idleMs", async () => {
+  it("does not end a room with clients as idle, although the store was unreachable for longer than idleMs", async () => {
     const idle = channel()
       .state(() => ({}), { idleMs: 2_000 })
       .join(() => {})

@@ -284,7 +284,7 @@ describe("members through faults", () => {
     expect(bob.state).toMatchObject({ log: ["+Bob", "+Ada", "-Ada"], members: ["Bob"] });
   });
 
-  it("leave if they have gone while the store was away", async () => {
+  it("leave if they have gone while the store was unreachable", async () => {
     const node = await cluster().start(table());
     const ada = await node.join("room:1");
 
@@ -406,7 +406,7 @@ describe("a member that is removed", () => {
     }
   });
 
-  it("gets its reply, and its later actions do not count", async () => {
+  it("gets its reply, and its later actions do not commit", async () => {
     const ada = await (await cluster().start(table())).join("room:1");
 
     expect(await settled(Promise.all([ada.push("kick", { user: "Ada" }), ada.push("tell")]))).toEqual([

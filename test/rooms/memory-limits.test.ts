@@ -139,7 +139,7 @@ describe("rooms.memoryBytesMax", () => {
     expect(await tryJoin(node, "room:new")).toBe("ok");
   });
 
-  it("lets the owner refuse the actions from another node, which then do not count", async () => {
+  it("lets the owner refuse the actions from another node, which then do not commit", async () => {
     const [node] = await cluster().startThree(room, small);
     const [owner, other] = await cluster().ownerAndOthers(() =>
       settled(node.endpoint.room("room:1").call("add")),

@@ -26,7 +26,7 @@ async function suspend(durationMs: number) {
 
 describe("after a freeze of 190 s", () => {
   it.each(["add", "ask_first"])(
-    "a push of %s that has counted elsewhere does not count again",
+    "a push of %s that has committed elsewhere does not commit again",
     async (event) => {
       const [n1, n2] = await cluster().startThree(tally());
       const [before, after] = [await n1.join("room:1"), await n2.join("room:1")];
@@ -43,7 +43,7 @@ describe("after a freeze of 190 s", () => {
     },
   );
 
-  it("a call of the server that has counted elsewhere does not count again", async () => {
+  it("a call of the server that has committed elsewhere does not commit again", async () => {
     const [n1, n2] = await cluster().startThree(tally());
     const call = (node: RoomNode, id: string) =>
       settled(node.endpoint.room("room:1").call("add", {}, { id }));
@@ -58,7 +58,7 @@ describe("after a freeze of 190 s", () => {
 });
 
 describe("a handler that waits for 190 s", () => {
-  it("does not count again what its client has repeated elsewhere", async () => {
+  it("does not commit again what its client has retried elsewhere", async () => {
     const [n1, n2] = await cluster().startThree(tally([190_000]));
     const before = await n1.join("room:1");
     void before.push("ask_first", {}, "once:1");
@@ -73,7 +73,7 @@ describe("a handler that waits for 190 s", () => {
     expect(await stateAt(n2)).toEqual({ count: 2 });
   });
 
-  it("counts if its client has stayed", async () => {
+  it("commits if its client has stayed", async () => {
     const ada = await (await cluster().start(tally([190_000]))).join("room:1");
     const reply = ada.push("ask_first", {}, "once:1");
     await passInLeaps(200_000);

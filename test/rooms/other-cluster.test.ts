@@ -56,8 +56,8 @@ async function workOf(node: RoomNode): Promise<string[]> {
   return runs;
 }
 
-describe("a later cluster in the same store", () => {
-  it("leaves timers and tasks to the first, and both log it", async () => {
+describe("a secondary cluster in the same store", () => {
+  it("leaves timers and tasks to the primary, and both log it", async () => {
     const { first, later } = await startBoth();
     await pass(60_000);
 
@@ -68,7 +68,7 @@ describe("a later cluster in the same store", () => {
     expect(await stored("phx_cluster")).not.toContain(secretOf("first"));
   });
 
-  it("lets an action wait until the first has fired a due timer", async () => {
+  it("lets an action wait until the primary has fired a due timer", async () => {
     const { first, later } = await startBoth();
     await call(first, "begin");
     await pass(100);
@@ -116,7 +116,7 @@ describe("a later cluster in the same store", () => {
     expect(await workOf(later)).toEqual(allBy("first"));
   });
 
-  it("leaves the first time for a restart if it has been there for minutes", async () => {
+  it("leaves the primary time for a restart if it has been there for minutes", async () => {
     const { first, later } = await startBoth();
     await pass(120_000);
     await settled(first.endpoint.stop());
@@ -127,7 +127,7 @@ describe("a later cluster in the same store", () => {
     expect(runs.sort()).toEqual(allBy("later"));
   });
 
-  it("gives way if it has started during a restart of the first", async () => {
+  it("gives way if it has started during a restart of the primary", async () => {
     await settled((await startApart("first")).endpoint.stop());
     const later = await startApart("later");
 
@@ -173,7 +173,7 @@ describe("a later cluster in the same store", () => {
     },
   );
 
-  it("does not take over when only one node of the first stops", async () => {
+  it("does not take over when only one node of the primary stops", async () => {
     const stopping = await startApart("first");
     await cluster().start(app("first"), { secretKeyBase: secretOf("first") });
     const later = await startApart("later");
@@ -184,7 +184,7 @@ describe("a later cluster in the same store", () => {
     expect(await workOf(later)).toEqual(allBy("first"));
   });
 
-  it("does not give way if the first returns after more than five minutes", async () => {
+  it("does not give way if the former primary returns after more than five minutes", async () => {
     const { first, later } = await startBoth();
     await settled(first.endpoint.stop());
     await passInLeaps(310_000);
@@ -195,7 +195,7 @@ describe("a later cluster in the same store", () => {
     expect(await workOf(later)).toEqual(allBy("later"));
   });
 
-  it("runs the channels that the first does not have", async () => {
+  it("runs the channels that the primary does not have", async () => {
     const sockets = { "/socket": socket().channel("other:*", app("first")) };
     await cluster().start(app("first"), { sockets, secretKeyBase: secretOf("first") });
 

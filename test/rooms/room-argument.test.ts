@@ -41,7 +41,7 @@ describe("the room that an action gets", () => {
     expect(node.log.join()).toContain(logged);
   });
 
-  it("throws when it is used after the action, because that could not count", async () => {
+  it("throws when it is used after the action, because that could not take effect", async () => {
     const rooms: AnyRoom[] = [];
     const ada = await (await cluster().start(base.action("keep", (room) => void rooms.push(room)))).join(
       "room:1",

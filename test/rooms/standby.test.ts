@@ -33,7 +33,7 @@ const openRooms = () => cluster().live.map(({ endpoint }) => endpoint.stats().ro
 
 describe("a busy room", () => {
   it.each(["kill", "freeze"] as const)(
-    "goes on within a second after a %s of its owner, and knows all repeated calls",
+    "goes on within a second after a %s of its owner, and deduplicates all retried calls",
     async (fault) => {
       const { owner, others } = await startBusyRoom();
       await pass(1_500);

@@ -24,7 +24,7 @@ const { value: values } = fc.letrec<{ value: unknown }>((tie) => ({
 const copyOf = (value: unknown) => JSON.parse(JSON.stringify(value));
 
 describe("the size of a state", () => {
-  it("counts its bytes, parts and values", () => {
+  it("counts its bytes, containers and values", () => {
     expect(sizeOf({ players: ["Constructor", "é", {}], constructor: 1 })).toMatchObject({
       jsonBytes: 51,
       containers: 3,

@@ -50,7 +50,7 @@ describe("a node", () => {
   });
 
   it.each(["before", "after"])(
-    "counts a push once if its write never settles, %s the store has it",
+    "commits a push once if its write never settles, %s the store has it",
     async (when) => {
       const node = await cluster().start(counter);
       const ada = await node.join("room:1");
@@ -88,7 +88,7 @@ describe("a node", () => {
     expect(calls).toEqual(expected);
   });
 
-  it("stays ready and serves other channels while the store is away", async () => {
+  it("stays ready and serves other channels while the store is unreachable", async () => {
     const { store, control } = unreliableStore();
     const app = socket().channel("room:*", counter).channel("chat:*", chat);
     const endpoint = createEndpoint({ sockets: { "/socket": app }, store, logger: false });

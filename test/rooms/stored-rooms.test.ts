@@ -246,7 +246,7 @@ describe("a room whose record is cut", () => {
   });
 });
 
-describe("last tasks that a frozen node has not handed over yet", () => {
+describe("final tasks that a frozen node has not moved yet", () => {
   async function freezeAtTheEnd() {
     const saved: string[] = [];
     const app = notes({ save: async (text) => saved.push(text) });
@@ -330,7 +330,7 @@ describe("erase", () => {
     for (const trace of await traces()) expect(trace).not.toContain("secret");
   });
 
-  it("does not give a repeated call its erased reply", async () => {
+  it("does not give a retried call its erased reply", async () => {
     const node = await cluster().start(notes());
     const read = () => settled(node.endpoint.room("room:1").call("say", { text: "" }, { id: "read" }));
     await call(node, "say", "secret");
@@ -399,7 +399,7 @@ describe("idle rooms", () => {
     expect(topicsOf(await on(node, (rooms) => rooms.list("*", idle)))).toEqual([]);
   });
 
-  it("leave the history, and the last task of an earlier room", async () => {
+  it("leave the history, and the final task of an earlier room", async () => {
     const signals: AbortSignal[] = [];
     const app = notes({ save: (_, signal) => Promise.all([signals.push(signal), forEver()]) });
     const node = await cluster().start(app);
@@ -449,7 +449,7 @@ describe("export and import", () => {
     return { lines, node: await cluster().start(notes(options)) };
   }
 
-  it("move timers, running tasks, last tasks, and members with their whole waiting time", async () => {
+  it("move timers, running tasks, final tasks, and members with their whole waiting time", async () => {
     const old = await cluster().start(notes());
     for (const action of ["say", "finish"]) await call(old, action, "first");
     for (const action of ["say", "save", "wind"]) await call(old, action, "second");
@@ -629,7 +629,7 @@ describe("a list of rooms", () => {
   });
 });
 
-describe("a note that a command leaves for the nodes", () => {
+describe("an admin request that a command posts for the nodes", () => {
   it("belongs to the node that took it for 15 s, and then passes to another", async () => {
     const first = await cluster().start(notes());
     const store = await cluster().open();

@@ -69,7 +69,7 @@ describe.each([
   });
 });
 
-it("starts a task elsewhere if its heir does not take it", async () => {
+it("starts a task elsewhere if its successor does not take it", async () => {
   const room = release(1, [], 600);
   const first = await cluster().start(room);
   await settled(call(first, "begin"));

@@ -200,7 +200,7 @@ describe("the old states that tasks keep", () => {
     return runningTasks(node);
   }
 
-  it("count only with the parts that have changed since", async () => {
+  it("count only with the containers that have changed since", async () => {
     expect(await startAfterEach((state, key) => state.list.push(key))).toBe(100);
   });
 

@@ -201,7 +201,7 @@ describe("the views of a room", () => {
     expect(clients.map(({ state }) => Object(state).name)).toEqual(names);
   });
 
-  it("read a frozen part no more often for three clients than for one", async () => {
+  it("read a frozen container no more often for three clients than for one", async () => {
     let reads = 0;
     const spy: ProxyHandler<object> = {
       ownKeys(target) {
@@ -235,7 +235,7 @@ describe("the views of a room", () => {
 });
 
 describe("the result of a view", () => {
-  it("keeps the parts of the frozen state", () => {
+  it("keeps the containers of the frozen state", () => {
     const state = deepFreeze({ cards: [{ id: 1 }, { id: 2 }] });
     const result = Object(viewToJson({ all: state.cards, mine: state.cards.slice(1) }));
 

@@ -5,7 +5,7 @@ import { pass, type RoomClient, type RoomCluster, type RoomNode } from "./room-c
 
 const STEPS = 150;
 
-/** Repeats its push with the same id until there is a definite reply, also on other nodes. */
+/** Retries its push with the same id until there is a definite reply, also on other nodes. */
 class User {
   readonly name: string;
   /** One for each connection, the newest last. */

@@ -3,21 +3,21 @@ import { SimurghError } from "../../shared/errors.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
 
-/** How a change by an operator reaches what the store of rooms does not hold. */
+/** What an operator's change needs of the running nodes, besides the write to the store. */
 export interface Nodes {
-  /** Lets the nodes read a room again. */
+  /** Tells the nodes to read a room again. */
   tellOfCommit(room: string): Promise<void>;
   eraseHistory(topic: string): Promise<void>;
 }
 
-/** A node, or a command without one. */
+/** What runs an operator's command: a node, or the command line without a node. */
 export interface AdminHost extends Pick<RoomContext, "ids" | "pacer"> {
   readonly store: RoomStore;
   readonly clock: Clock;
   readonly nodes: Nodes;
 }
 
-/** The time of the rooms. The machine of an operator may have a wrong clock. */
+/** The time by the store's clock, if it has one. The machine of an operator may have a wrong clock. */
 export async function nowMsOf({ store, clock }: AdminHost): Promise<number> {
   return Math.floor((await store.now?.()) ?? clock.now());
 }

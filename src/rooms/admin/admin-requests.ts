@@ -1,4 +1,4 @@
-/** A command has no link to the nodes. It leaves a note in the store, which is due at once, and one node acts on it. */
+/** A command has no link to the nodes. It posts an admin request to the store, where it is due at once, and one node acts on it. */
 
 import { stackOf } from "../../shared/errors.js";
 import { publishBareNotice } from "../cluster/wire.js";
@@ -8,10 +8,10 @@ import { readSystemRecord, writeSystemRecord } from "../storage/system-records.j
 import type { DueRoom } from "../store.js";
 import type { AdminHost, Nodes } from "./admin-host.js";
 
-/** If the node that has taken a note does not remove it within this time, another one takes it. */
+/** How long a request is reserved for the node that has taken it. If it is still there afterwards, another node takes it. */
 const TAKEN_MS = 15_000;
 
-/** Of one node at a time. */
+/** Maximum requests that one node works on at a time. */
 const REQUESTS_MAX = 100;
 
 interface AdminRequest {
@@ -20,7 +20,7 @@ interface AdminRequest {
   readonly takenUntilMs: number;
 }
 
-/** Resolves with the name of the note, which has a record until a node has acted on it. */
+/** Resolves with the key of the request, which has a record until a node has acted on it. */
 export async function postAdminRequest(
   { store, ids }: Pick<AdminHost, "store" | "ids">,
   request: keyof Nodes,
@@ -46,7 +46,7 @@ export function nodesOf({ pubsub }: RoomHost): Nodes {
   };
 }
 
-/** The notes that one node acts on. */
+/** The admin requests that one node acts on. */
 export class AdminRequests {
   readonly #host: RoomHost;
   readonly #underWay = new Set<string>();

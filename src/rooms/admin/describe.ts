@@ -62,7 +62,7 @@ export function summaryOf({ name, record }: FoundRoom, nowMs: number): RoomSumma
   };
 }
 
-/** With the failed ones, in the order of the store. */
+/** The timers and tasks, failed jobs included, in the order of the store. */
 export function timersAndTasksOf(record: RoomHead, nowMs: number): (Job | FailedJob)[] {
   const failedJobs = record.failedJobs.filter((job) => !isExpired(job, nowMs));
   return [...record.jobs, ...failedJobs].sort((a, b) => positionOf(record, a) - positionOf(record, b));

@@ -16,7 +16,10 @@ import {
 } from "./operator-commit.js";
 import { finalTaskNames, findNames } from "./room-names.js";
 
-/** The time for what a node was writing beside the record: an entry of the log, a snapshot, or a broadcast for the history. */
+/**
+ * How long an erase waits for the writes that nodes may still have in flight: an entry of the log, a snapshot, or a broadcast for the
+ * history.
+ */
 const STRAGGLERS_MS = 2_000;
 
 /**
@@ -55,7 +58,7 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   }
   await nodes.eraseHistory(topic);
 
-  // Only now, because a topic can end with this character.
+  // A real topic can end with `*`, so this check comes after the erase has found no room.
   if (base === undefined && topic.endsWith("*"))
     throw invalidInput(
       "erase takes one topic, not a pattern: list the rooms and erase each, or select idle rooms",
@@ -66,7 +69,7 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
 
 /**
  * Erases a room only if its record still has this tag. The rest of the topic stays, as after an end by `idleMs`: its history, and the
- * last tasks of earlier rooms, may be in use.
+ * final tasks of earlier rooms, may be in use.
  */
 export async function eraseIfUnchanged(
   host: AdminHost,

@@ -1,11 +1,11 @@
-/** Finds what `JSON.parse` changes in silence. Node 20 does not give a reviver the source of a value. */
+/** Finds what `JSON.parse` changes silently. Node 20 does not give a reviver the source of a value. */
 
 import { invalidInput, shortened } from "./input-checks.js";
 
-/** The most that `toPrecision` gives. */
+/** The most digits that `toPrecision` gives. */
 const DIGITS_MAX = 100;
 
-/** Throws `room_input_invalid` for a number that is rounded, or a field that is repeated. The text MUST be valid JSON. */
+/** Throws `room_input_invalid` for a number that is rounded, or a duplicate field. The text MUST be valid JSON. */
 export function requireExactJson(text: string): void {
   const tokens = /["{}:]|\d[\d.e+-]*/gi;
   const fieldsOfOpenObjects: Set<string>[] = [];

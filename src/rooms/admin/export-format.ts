@@ -40,7 +40,7 @@ interface ExportedRoom {
   /** Set if only the tasks of an ended room are left. It tells the ended rooms of one topic apart. */
   readonly ended: string | undefined;
   readonly stateVersion: number;
-  /** Not a point in time, or the rooms of an old backup would end right after their import. Null: never. */
+  /** A duration, and not a point in time: otherwise the rooms of an old backup would end right after their import. Null: never. */
   readonly idleAfterMs: number | null;
   readonly members: readonly MemberDetails[];
   readonly jobs: readonly JobDetails[];
@@ -53,7 +53,7 @@ const MEMBER_FIELDS = ["id", "user", "assigns", "leavesAtMs"];
 
 export interface ImportedRoom {
   readonly topic: string;
-  /** In the store. */
+  /** The key of the room in the store. */
   readonly name: string;
   readonly idleAfterMs: number | null;
   readonly content: Pick<RoomRecord, "state" | "stateVersion"> & JobsAndMembers;
@@ -128,7 +128,7 @@ function parseJobsAndMembers(givenJobs: unknown, givenMembers: unknown, nowMs: n
   return { jobs, failedJobs, members, finalTasks: [], storedOrder: orderOf([...all, ...members]) };
 }
 
-/** A node would keep only the last one. */
+/** Refuses duplicate jobs and members, of which a node would keep only the last one. */
 function requireDistinct({ jobs, failedJobs, members }: JobsAndMembers): void {
   const job = findDuplicate(jobs, idOf) ?? findDuplicate(failedJobs, idOf);
   if (job !== undefined)

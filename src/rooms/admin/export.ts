@@ -4,7 +4,7 @@ import { lineOf } from "./export-format.js";
 import { readPage } from "./room-pages.js";
 import type { RoomPage } from "./stored-rooms-types.js";
 
-/** An error names this many rooms. */
+/** Maximum unreadable rooms that an error names. */
 const NAMED_MAX = 20;
 
 export async function exportPage(

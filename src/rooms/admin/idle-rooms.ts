@@ -10,7 +10,7 @@ import { requireWhole } from "./input-checks.js";
 import { type FoundRoom, ROOMS_AT_ONCE, readPage } from "./room-pages.js";
 import type { RoomPage, RoomPageOptions, RoomSummary } from "./stored-rooms-types.js";
 
-/** As for `idleMs`. */
+/** The lowest `idleForMs`, which is also the lowest `idleMs`. */
 export const IDLE_FOR_MS_MIN = 1_000;
 
 interface IdleRoom {

@@ -14,12 +14,12 @@ import { ROOMS_AT_ONCE } from "./room-pages.js";
 import { linesOf, textOf } from "./saved-text.js";
 import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-types.js";
 
-/** A result names this many failed lines, and as many skipped rooms. */
+/** Maximum failed lines that a result names, and maximum skipped rooms. */
 const NAMED_MAX = 100;
 
 /**
- * One run of an import. Each room begins a new life. An export has no log, so a push that a client repeats could not be recognised: it
- * must fail, as after any loss of its room.
+ * One run of an import. Each room becomes a new instance. An export has no log, so a push that a client retries could not be deduplicated:
+ * it must fail, as after any loss of its room.
  */
 export class Import {
   readonly #host: AdminHost;

@@ -34,7 +34,7 @@ export function requireObject(name: string, value: unknown): Readonly<Record<str
   return value;
 }
 
-/** An object without other fields. A misspelt `key` or `jobs` would be lost in silence. */
+/** An object without other fields. A misspelt `key` or `jobs` would be lost silently. */
 export function requireFields(
   name: string,
   value: unknown,

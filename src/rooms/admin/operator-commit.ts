@@ -50,7 +50,7 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
 
 /** Like `commitAsOperator`, for a record that keeps nothing of the one before. If that one is damaged, it is removed first. */
 export async function replaceAsOperator(host: AdminHost, room: string, revise: Revise): Promise<Committed> {
-  // Before the read, so that it cannot be the tag of a later, sound record.
+  // The tag is fetched before the read, so that it cannot be that of a later, sound record.
   const [tag] = await host.store.tags([room]);
 
   try {

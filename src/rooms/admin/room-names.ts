@@ -1,4 +1,4 @@
-/** Finds the names of rooms in the store. Those of a pattern are in two places: under their topics, and among the rooms of last tasks. */
+/** Finds the names of rooms in the store. Those of a pattern are in two places: under their topics, and among the rooms of final tasks. */
 
 import { matches } from "../../channels/routes.js";
 import { endedTopicOf, FINAL_TASKS_PREFIX, isSystemKey } from "../storage/system-keys.js";
@@ -56,7 +56,7 @@ export async function findNames(
   return [...found];
 }
 
-/** The rooms of last tasks that a topic has. None if the store cannot list them. */
+/** The rooms of final tasks that a topic has. None if the store cannot list them. */
 export async function finalTaskNames(store: RoomStore, topic: string): Promise<string[]> {
   if (store.list === undefined) return [];
   return findNames(store, FINAL_TASKS_PREFIX, (name) => endedTopicOf(name) === topic);

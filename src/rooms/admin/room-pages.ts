@@ -13,19 +13,19 @@ const PAGE = 100;
 /** Rooms that are read or written at the same time. Each can take megabytes of memory. */
 export const ROOMS_AT_ONCE = 20;
 
-/** A page stays short if the store needs longer to find enough matching rooms. */
+/** How long the search for one page may take. If it has not found enough matching rooms by then, the page stays short. */
 const SEARCH_MS = 1_000;
 
 const UNNAMED =
   "a room has no readable topic: its file is damaged, or Simurgh 0.3.0 has stored only a hash, until the room's next change";
 
-/** An open room, or one of last tasks. */
+/** An open room, or a room of final tasks. */
 export interface FoundRoom {
   readonly name: string;
   readonly record: RoomRecord;
 }
 
-/** The room of a name if it is open, and the last tasks in its record that no node has moved to a room of their own yet. */
+/** The room of a name if it is open, and the final tasks in its record that no node has moved to a room of their own yet. */
 export async function readRooms(host: AdminHost, name: string): Promise<FoundRoom[]> {
   const { record } = await new RoomStorage(host.store, name, host).read();
   if (record === undefined) return [];

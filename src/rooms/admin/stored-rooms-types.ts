@@ -19,13 +19,13 @@ export interface StoredRooms {
   erase(topic: string): Promise<{ readonly hadRoom: boolean }>;
   /** Erases the rooms of the page that `list` gives for these arguments, and resolves with them. A room that changes meanwhile stays. */
   eraseIdle(pattern: string, options: RoomPageOptions & { readonly idleForMs: number }): Promise<RoomPage>;
-  /** Starts the timers and tasks again that were given up in the matching rooms. */
+  /** Restarts the failed jobs of the matching rooms: the timers and tasks with the status `given up`. */
   retry(pattern: string, options?: RetryJobsOptions): Promise<{ readonly retried: number }>;
 }
 
 /** Options of `storedRooms.list`. */
 export interface RoomPageOptions {
-  /** That of the page before. */
+  /** The cursor of the previous page. */
   readonly cursor?: string | undefined;
   /** The most rooms of the page, up to 1,000. Default: 100. */
   readonly limit?: number | undefined;
@@ -47,7 +47,7 @@ export interface RoomSummary {
   readonly topic: string;
   /** True: only tasks of the room are left. */
   readonly hasEnded: boolean;
-  /** Of the state as JSON. */
+  /** The size of the state as JSON. */
   readonly bytes: number;
   /** The version that the application has given to the shape of the state. */
   readonly stateVersion: number;
@@ -55,7 +55,7 @@ export interface RoomSummary {
   readonly revision: number;
   /** The time of the last commit, in milliseconds since 1970. */
   readonly changedAtMs: number;
-  /** How many timers and tasks were given up. */
+  /** The number of failed jobs: timers and tasks that have used up their retries. */
   readonly givenUp: number;
 }
 
@@ -81,7 +81,7 @@ export interface JobDetails {
   readonly name: string;
   readonly key: string;
   readonly status: "waiting" | "running" | "given up";
-  /** When it is due, or was given up. Null while it runs. */
+  /** When it is due, or when it failed for good. Null while it runs. */
   readonly atMs: number | null;
   readonly attempts: number;
   readonly lastError: string | null;

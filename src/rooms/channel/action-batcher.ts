@@ -13,7 +13,7 @@ const HOLD_BACK_FROM_SHARE = 0.9;
 type Results = Map<Call, MaybePromise<HandlerResult>>;
 
 interface BatchedRoom {
-  /** Resolves when no further push is worth waiting for. Undefined: none is. */
+  /** Resolves when no further push is worth waiting for. Returns undefined if the batch can start at once. */
   waitForPushes(): Promise<void> | undefined;
   releasePush(push: Message): void;
   /**

@@ -7,8 +7,9 @@ const PAUSE_MS_MAX = 2;
 const ENOUGH_PUSHES = 50;
 
 /**
- * A client that keeps several actions under way sends a new one for each reply. Without a pause after the replies, those would just miss
- * the next commit, and the client would need twice as many commits. A client that awaits each reply never waits here.
+ * Delays the next batch of a client's actions. A client that keeps several actions in flight sends a new one for each reply. Without a
+ * pause after the replies, those would just miss the next commit, and the client would need twice as many commits. A client that awaits
+ * each reply never waits here.
  */
 export class BatchDelay {
   readonly #clock: Clock;
@@ -23,7 +24,7 @@ export class BatchDelay {
     this.#waiting = waiting;
   }
 
-  /** So many actions have got their replies. A pause that is longer than they have taken would not pay. */
+  /** Call it when `count` actions have got their replies. A pause that is longer than they have taken would not pay. */
   answered(count: number, beganAtMs: number): void {
     const nowMs = this.#clock.monotonic();
 
@@ -49,7 +50,7 @@ export class BatchDelay {
     });
   }
 
-  /** Another push waits. */
+  /** Call it when another push has begun to wait. */
   arrived(): void {
     if (this.#waiting.size >= this.#expected) this.#endPause?.();
   }

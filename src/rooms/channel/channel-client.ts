@@ -14,7 +14,7 @@ import type { Client, Dismissal } from "../clients/clients.js";
 export class ChannelClient implements Client {
   readonly member: string | undefined;
   takesDiffs = false;
-  /** The channel's calls count only in the room with this epoch. */
+  /** The channel's calls run only in the room with this epoch. */
   epoch: string;
   readonly #channel: AttachedChannel;
   readonly #hasNewerPeer: () => boolean;
@@ -43,7 +43,7 @@ export class ChannelClient implements Client {
     if (this.#channel.alive) sendRoomEvent(this.#channel, event, payload);
   }
 
-  /** Through the mailbox, because the pushes that run or wait are meant for the room before. */
+  /** The change goes through the mailbox, because the pushes that run or wait are meant for the room before. */
   changeEpoch(epoch: string, isNewInstance: boolean): void {
     // Only `simurgh/client` holds pushes back while it is joined.
     if (isNewInstance && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});

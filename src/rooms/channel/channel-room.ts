@@ -18,8 +18,8 @@ import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
 /**
- * `store unavailable` for an action that cannot have counted ahead of the client's earlier actions with this reply. Clients of 0.4 retry
- * those only then.
+ * `store unavailable` for an action that cannot have committed ahead of the client's earlier actions with this reply. Clients of 0.4 retry
+ * the earlier actions only if they get it.
  */
 const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
 
@@ -132,7 +132,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   callAction(channel: AttachedChannel, name: string, payload: unknown): Promise<Reply> {
     const collected = this.#collected;
-    // Before the request, whose id may depend on the whole payload.
+    // The payload is checked before the request is built, because the id of the request may depend on the whole payload.
     const refusal = collected && this.#rooms.clientLimits.admitPayload(payload);
     if (refusal !== undefined) return Promise.resolve(refusal);
 
@@ -278,7 +278,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     };
   }
 
-  /** A handler that runs again for a repeated push gives its calls the same ids. */
+  /** A handler that runs again for a retried push gives its calls the same ids. */
   #idOf({ call, pushKey }: AttachedChannel, name: string): string | undefined {
     if (call === undefined || pushKey === undefined) return undefined;
 

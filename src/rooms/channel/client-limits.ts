@@ -10,7 +10,7 @@ import { LOG_MS } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { hasTooManyPieces, PAYLOAD_PIECES_MAX } from "./payload-limits.js";
 
-/** The share of the rooms' memory that a client can take at once, and again for each time that replies are kept. */
+/** The share of the rooms' memory that a client can take at once, and again in each `LOG_MS`, which is how long replies are kept. */
 const CLIENT_SHARE = 1 / 8;
 
 /** An action costs this much memory beside its response: its reply among the recent ones, and in the log. */
@@ -28,7 +28,7 @@ export class ClientLimits {
   /** Only clients whose buckets are not full. */
   readonly #byClient = new Map<ClientKey, Buckets>();
   readonly #holders = new RoomHolders();
-  /** Stand for connections, which the map above must not keep alive. */
+  /** A key for each connection without a user. It stands in for the session, which the map above must not keep alive. */
   readonly #keys = new WeakMap<AttachedSession, object>();
 
   /** `bytesOfRoom` returns undefined for a room that is not open on this node. */

@@ -6,7 +6,7 @@
 import { bytesOf } from "../../channels/delivery/payload.js";
 import { isContainer } from "../state/plain-json.js";
 
-/** For objects, lists and keys together. If objects have the same keys in the same order, those keys count once. */
+/** Maximum objects, lists and keys of a payload, together. If objects have the same keys in the same order, those keys count once. */
 export const PAYLOAD_PIECES_MAX = 30_000;
 
 /** A node in a trie of the sequences of keys. Most have one child, for which a map would take ten times the memory. */

@@ -24,7 +24,7 @@ const INVALID_REJOIN = new Refusal("invalid payload", {
   issues: [{ message: "expected { epoch }, with the epoch of the last room_state", path: [REJOIN_PARAM] }],
 });
 
-/** The room has ended during the join. The next join learns its fate, or enters the next room. */
+/** The room has ended during the join. The next join learns how the room has ended, or enters the next room. */
 const ROOM_CHANGED = new Refusal("room changed", { retry_after_ms: 1 });
 
 /** No room has this epoch, so an action with it never runs. */
@@ -185,7 +185,7 @@ export class RoomEntry {
     const { room } = maintenance;
     const failure =
       (await room.refresh()) ??
-      // Again after the read: other joins of this client may have read large rooms meanwhile.
+      // Checked again after the read: other joins of this client may have read large rooms meanwhile.
       this.#rooms.clientLimits.admitToRoom(session, topic) ??
       (await maintenance.postponeEnd()) ??
       (await this.#findOutcome(room));
@@ -207,7 +207,10 @@ export class RoomEntry {
     return undefined;
   }
 
-  /** Before the reply to the join, upon which clients send their waiting pushes. Resolves with the refusal, if there is one. */
+  /**
+   * Tells the client that its earlier room has ended or is gone. This precedes the reply to the join, upon which clients send their waiting
+   * pushes. Resolves with the refusal, if there is one.
+   */
   async #sendOutcome(
     channel: AttachedChannel,
     room: OpenRoom,
@@ -241,7 +244,7 @@ export class RoomEntry {
     return undefined;
   }
 
-  /** The action cannot run any more, so it needs no payload. If it has counted, its repetition gets the first reply. */
+  /** The action cannot run any more, so it needs no payload. If it has committed, this retry gets the first reply. */
   async #firstReplyTo(channel: AttachedChannel, ref: string, event: string): Promise<Reply> {
     const { topic, client, session, callbacks } = channel;
     const { clientLimits } = this.#rooms;

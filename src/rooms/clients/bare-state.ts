@@ -6,7 +6,7 @@ import { INHERITED_NAMES, prototypeWithout } from "../state/inherited-names.js";
 import { keysOf } from "../state/large-objects.js";
 import { isContainer, isPlainObject } from "../state/plain-json.js";
 
-/** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged parts. */
+/** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged containers. */
 class BareStates {
   readonly #prototype: object;
   readonly #containers = new WeakMap<object, Json>();

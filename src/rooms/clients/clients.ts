@@ -133,7 +133,7 @@ export class Clients {
     this.#behind.delete(client);
   }
 
-  /** Calls `onCommitted` when an action has counted, before any client gets a state with it. A repetition replaces the earlier watcher. */
+  /** Calls `onCommitted` when an action has committed, before any client gets a state with it. A retry replaces the earlier watcher. */
   watch(id: string, onCommitted: () => void): Cancel {
     this.#watchers.set(id, onCommitted);
 
@@ -193,7 +193,7 @@ export class Clients {
     });
   }
 
-  /** Also if the client reads slowly: a reply must not precede the state that has its change. */
+  /** Updates a client that is behind, even if it reads slowly: a reply must not precede the state that has its change. */
   catchUpWith(client: Client): void {
     const shown = this.#behind.has(client) ? this.#clients.get(client) : undefined;
     if (shown !== undefined) this.#update(client, shown);

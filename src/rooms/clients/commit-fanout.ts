@@ -26,7 +26,7 @@ export class CommitFanout implements Audience {
   readonly #clients: Clients;
   readonly #host: RoomHost;
   readonly #output: Output;
-  /** The version of the newest record that was announced. */
+  /** The version of the newest record that `deliver` was given. */
   #version = 0;
 
   constructor(topic: string, clients: Clients, host: RoomHost) {
@@ -59,7 +59,7 @@ export class CommitFanout implements Audience {
     this.#output.add(steps, this.#version);
   }
 
-  /** Calls `done` when all that was announced so far is sent. */
+  /** Calls `done` when all that `deliver` was given so far is sent. */
   whenSent(done: () => void): void {
     this.#output.add([done], this.#version);
   }

@@ -3,7 +3,7 @@ import type { Cancel, Clock } from "../../shared/clock.js";
 import { Fifo } from "../../shared/fifo.js";
 import { comparePlaces, type Place, placeOf } from "../commit/history-id.js";
 
-/** How long one side waits for the other. After this time, a late message is better than a room that stands still. */
+/** How long one side waits for the other. After that, a late message is better than a room that stands still. */
 const STALL_MS = 5_000;
 
 /** A function that sends something and MUST NOT throw, or the place of a broadcast that the history delivers. */
@@ -14,7 +14,7 @@ export interface Audience {
   readonly hasClients: boolean;
   /** Also true while a client is joining. */
   readonly isFollowed: boolean;
-  /** A broadcast of the history was not there in its place. It may come later, or have come before. */
+  /** The history had not delivered a broadcast when its place came. It may come later, or have come before. */
   misordered(): void;
   /** A broadcast was delivered after a later one, or for the second time. */
   redelivered(): void;
@@ -78,7 +78,7 @@ export class Output implements DeliveryGate {
     const isRedelivered = place !== undefined && this.#hasArrived(place);
     if (place !== undefined && !isRedelivered) this.#arrived = place;
 
-    // It is not left out, because it has a position of its own, and a client that resumes would get it after all.
+    // A redelivered broadcast is not left out, because it has a position of its own, and a client that resumes would get it after all.
     const deliverAndTell = (): void => {
       deliver();
       if (isRedelivered) this.#audience.redelivered();
@@ -177,7 +177,7 @@ export class Output implements DeliveryGate {
     });
   }
 
-  /** For the oldest of all that wait. */
+  /** How much longer the oldest batch or delivery may wait. */
   #patienceLeftMs(): number {
     const nowMs = this.#clock.monotonic();
     const batchAtMs = this.#batches.peek()?.addedAtMs ?? nowMs;

@@ -7,19 +7,19 @@ import { INHERITED_VALUES } from "../state/inherited-names.js";
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;
 
-/** Lists and objects that were found to be plain JSON, and frozen in all their parts. `Object.isFrozen` says neither. */
+/** Lists and objects that were found to be plain JSON, and deeply frozen. `Object.isFrozen` says neither. */
 const constants = new WeakSet<object>();
 
 /** A view has returned what an object inherits, such as `Object` for `hands.constructor`. */
 class InheritedValue extends TypeError {}
 
-/** Whether `viewToJson` passes on this value as it is, as it does with the parts of a state. */
+/** Whether `viewToJson` passes on this value as it is, as it does with the containers of a state. */
 export function isConstant(value: unknown): value is JsonContainer {
   return typeof value === "object" && value !== null && constants.has(value);
 }
 
 /**
- * The result of a view as a client would parse it. Parts of the frozen state stay the same objects, and are read only the first time.
+ * The result of a view as a client would parse it. Containers of the frozen state stay the same objects, and are read only the first time.
  * Throws `payload_not_json` for values that JSON cannot write, and with `refusesInherited` a TypeError for an inherited value.
  */
 export function viewToJson(result: unknown, { refusesInherited = false } = {}): Json {
@@ -51,7 +51,7 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
   if (INHERITED_VALUES.has(value)) throw new InheritedValue();
 
   if (!isPlain(value)) {
-    // Under its key, because `toJSON` is called with it.
+    // The value is stringified under its key, because `toJSON` is called with it.
     const [parsed] = Object.values<Json>(JSON.parse(JSON.stringify({ [key]: value })));
     return parsed;
   }

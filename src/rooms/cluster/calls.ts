@@ -11,7 +11,7 @@ import type { RoomContext } from "../room-context.js";
 const TAKEOVER_MS_MIN = 500;
 const TAKEOVER_MS_MAX = 4_000;
 
-/** Between them, the owner has this many times what replies have taken lately. A second writer would only slow a busy room down. */
+/** Within those bounds, the owner has this many times what replies have taken lately. A second writer would only slow a busy room down. */
 const PATIENCE = 4;
 
 /** Maximum bytes of the payloads and assigns in a group of several actions. A group must fit into one message between nodes. */
@@ -20,7 +20,7 @@ const GROUP_BYTES_MAX = 100_000;
 /** A writer has not answered in time. */
 export interface Silence {
   readonly node: string;
-  /** 1 the first time for these operations. */
+  /** How often these operations have timed out, from 1. */
   readonly count: number;
 }
 
@@ -29,7 +29,7 @@ type Send = (operations: readonly Operation[], silence: Silence | undefined) => 
 
 /** Operations that travel in one message, also when they are sent again. So no writer gets one of them without those before it. */
 interface Group {
-  /** In their order. */
+  /** The calls without a reply, in their order. */
   readonly unanswered: Set<Call>;
   readonly beganAtMs: number;
   /** How often a writer has not answered in time. */
@@ -51,7 +51,7 @@ export class Calls {
   readonly #calls = new Map<string, Call>();
   /** `waitingMax` counts a group once, so that the groups of some clients do not get the actions of others refused. */
   #groupCount = 0;
-  /** A moving average. */
+  /** A moving average of the time until a reply. */
   #replyMs = 0;
   #bytes = 0;
 
@@ -124,7 +124,7 @@ export class Calls {
     }
   }
 
-  /** The node stops. */
+  /** Fails all calls, because the node stops. */
   abandon(): void {
     for (const call of this.#calls.values()) this.#settle(call, failures.timeout);
   }
@@ -138,7 +138,7 @@ export class Calls {
     let bytes = 0;
 
     for (const action of actions) {
-      // A repeated action may still wait in the group of an earlier connection. A new group could overtake that one.
+      // A retried action may still wait in the group of an earlier connection. A new group could overtake that one.
       const isWaiting = this.#calls.has(action.id) || fitting.has(action.id);
       bytes += Buffer.byteLength(action.payload) + Buffer.byteLength(action.assigns);
       if (isWaiting || fitting.size >= spare || bytes > GROUP_BYTES_MAX) break;

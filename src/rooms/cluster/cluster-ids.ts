@@ -1,15 +1,15 @@
-/** Far more than a cluster has nodes. */
+/** Maximum ids that are remembered. That is far more than a cluster has nodes. */
 const IDS_MAX = 1_000;
 
 /**
- * The marks under which this cluster can appear in its store. Nodes with the same secret have the same mark. Linked nodes are one cluster
- * although their marks differ, as while a secret is rotated, and they stay one in a split.
+ * The ids under which this cluster can appear in its store. Nodes with the same secret have the same id. Linked nodes are one cluster
+ * although their ids differ, as while a secret is rotated, and they stay one in a split.
  */
 export class ClusterIds {
   readonly own: string;
-  /** The mark in the cluster's lease. A new node must learn it, also if the node with that mark has gone. */
+  /** The id in the cluster's lease. A new node must learn it, also if the node with that id has gone. */
   ofLease: string | undefined = undefined;
-  /** The one that was heard longest ago first. */
+  /** The ids that linked nodes have announced, the least recently heard first. */
   readonly #heard = new Set<string>();
 
   constructor(own: string) {

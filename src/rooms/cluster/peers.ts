@@ -13,19 +13,22 @@ import type { Uptime } from "./uptime.js";
 
 const TOPIC = "phx_rooms";
 
-/** Announcements are repeated, because an engine may drop one. */
+/** The interval of announcements. They are repeated, because an engine may drop one. */
 const ANNOUNCE_MS = 5_000;
 
-/** A node that has been silent for this time is forgotten, in case the engine does not report that it is gone. */
+/** The silence after which a node is forgotten, in case the engine does not report that it is gone. */
 const FORGET_MS = 3 * ANNOUNCE_MS;
 
 /** The longest time that a starting node waits for the announcements of the others. Nodes without rooms send none. */
 const INTRODUCTION_MS = 500;
 
-/** A node that has made a commit within this time works, although it may be slow. */
+/** How long after its last commit a node counts as working, although it may be slow. */
 const WORKING_MS = 400;
 
-/** Among the names of its actions, a node announces that a channel has members, and that it knows the option `only` of a call. */
+/**
+ * A node's capabilities for a channel are the names of its actions, and these two: the channel has members, and the node knows the option
+ * `only` of a call.
+ */
 export const MEMBERS_CAPABILITY = "phx_members";
 const ONLY_CAPABILITY = "phx_only";
 
@@ -33,7 +36,7 @@ export function capabilitiesOf({ actions, members }: RoomDefinition): string[] {
   return [...actions.keys(), ONLY_CAPABILITY, ...(members === undefined ? [] : [MEMBERS_CAPABILITY])];
 }
 
-/** The names that the writer of these operations must have announced. */
+/** The capabilities that the writer of these operations must have announced. */
 export function capabilitiesFor(operations: readonly Operation[]): string[] {
   const names: string[] = [];
 
@@ -55,7 +58,7 @@ interface Announcement {
   readonly process: string;
   readonly store: string;
   readonly stage: "starting" | "ready" | "draining" | "stopped";
-  /** The code that the node has, by the pattern of the route. `names` are those of `capabilitiesOf`. */
+  /** The node's capabilities, by the pattern of the route. `names` come from `capabilitiesOf`. Released nodes know the field as `code`. */
   readonly code: Readonly<
     Record<string, { readonly stateVersion: number; readonly names: readonly string[] }>
   >;
@@ -65,14 +68,18 @@ interface Announcement {
   readonly startedAtMs?: number;
 }
 
-/** With what the sender adds each time. */
+/** An announcement with the fields that the sender computes for each message. */
 interface SentAnnouncement extends Announcement {
   /** By the node's own clock. A starting node needs the time of the others before their first statuses arrive. */
   readonly sentAtMs: number;
   readonly uptimeMs: number;
+  /** The sender's cluster ids. Released nodes know the field by this name. */
   readonly marks?: readonly string[];
   readonly storeAges: StoreAges;
-  /** The node runs, but has another store than an older one. Its stage then says `stopped`, so that no node sends it operations. */
+  /**
+   * Whether the node is fenced: it runs, but has another store than an older node. Its stage then says `stopped`, so that no node sends it
+   * operations. Released nodes know the field by this name.
+   */
   readonly standsBack: boolean;
 }
 
@@ -91,13 +98,13 @@ export interface Requirements {
   readonly pattern: string;
   /** The version of the stored state, or 0. */
   readonly stateVersion: number;
-  /** The names of `capabilitiesFor`. */
+  /** The result of `capabilitiesFor`. */
   readonly capabilities?: readonly string[] | undefined;
   readonly jobs?: readonly Job[] | undefined;
 }
 
 /**
- * The other nodes that serve rooms from the same store, and the code that they have.
+ * The other nodes that serve rooms from the same store, and their capabilities.
  *
  * `NodeStatuses` cannot serve as this table: it forgets a node whose statuses are overdue, but a linked node with older code must prevent
  * a migration however long it is silent.
@@ -178,7 +185,7 @@ export class Peers {
     this.#announce();
   }
 
-  /** False if an older node uses another store. This node then serves no rooms. */
+  /** False if an older node uses another store. This node is then fenced, and serves no rooms. */
   get haveCommonStore(): boolean {
     return !this.#conflict.isFenced;
   }
@@ -285,7 +292,7 @@ export class Peers {
     if (peer !== undefined) peer.isSuspect = false;
   }
 
-  /** The node that should commit an operation. Undefined: no node has the code for it. */
+  /** The node that should commit an operation. Undefined: no node has the capabilities for it. */
   chooseWriter(requirements: Requirements, silence: Silence | undefined): string | undefined {
     if (silence === undefined) return this.rank(requirements)[0];
 
@@ -418,7 +425,7 @@ export class Peers {
   }
 }
 
-/** The version of the state that a node would write. Undefined: it lacks the code. */
+/** The version of the state that a node would write. Undefined: it does not meet the requirements. */
 function versionFor(
   { pattern, stateVersion, capabilities = [] }: Requirements,
   { code }: Announcement,

@@ -1,6 +1,6 @@
 import { textHash } from "../../shared/text-hash.js";
 
-/** A node that has the code for a room. */
+/** A node that meets the requirements of a room. */
 export interface Candidate {
   readonly node: string;
   /** The version of the state that its code writes. */
@@ -9,7 +9,7 @@ export interface Candidate {
   readonly isLeaving: boolean;
   /** Whether it has failed to answer, or is still starting. */
   readonly isSuspect: boolean;
-  /** Whether it runs or inherits a task of the room. */
+  /** Whether it runs a task of the room, or is the successor for one. */
   hasTask(): boolean;
 }
 
@@ -21,7 +21,7 @@ export interface Candidate {
  * rendezvous hash spreads the rooms, and moves few of them when a node comes or goes.
  */
 export function rankNodes(room: string, candidates: readonly Candidate[]): string[] {
-  // A migration would abort the task of an old node. A new node must be able to commit for its own.
+  // A migration would abort the task of a node with older code. A node with newer code must be able to commit for its own task.
   const staying = candidates.filter((one) => !one.isLeaving || one.hasTask());
   const oldestVersion = Math.min(...staying.map(({ stateVersion }) => stateVersion));
   const allowed = candidates.filter((one) => one.stateVersion <= oldestVersion || one.hasTask());

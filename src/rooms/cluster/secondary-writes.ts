@@ -2,13 +2,13 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import { leaveAndFinalTaskTimes } from "../jobs/due-work.js";
 import type { RoomRecord } from "../record.js";
 
-/** A guest leaves a due timer to the first cluster for this time. After that, its own clients would wait in vain. */
+/** How long a secondary cluster leaves a due timer to the primary cluster. After that, its own clients would wait in vain. */
 const TIMER_WAIT_MS = 3_000;
 
-/** Meanwhile it reads the room this often, because it hears no commits of that cluster. */
+/** The interval at which a secondary cluster reads the room meanwhile, because it hears no commits of the primary. */
 export const SECONDARY_POLL_MS = 20;
 
-/** Whether a guest in the store must not write a room yet. No action may overtake a due timer, so the commit would fire it. */
+/** Whether a secondary cluster must not write a room yet. No action may overtake a due timer, so the commit would fire it. */
 export function awaitsTimer(
   record: RoomRecord | undefined,
   definition: RoomDefinition,

@@ -2,16 +2,16 @@ import { PauseDetector } from "../../shared/pause-detector.js";
 import { DEDUPLICATION_WINDOW_MS } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 
-/** `simurgh/client` repeats a push for this time. A repetition can wait for the rest of the window. */
+/** How long `simurgh/client` retries a push. A retry can wait for the rest of the deduplication window. */
 const CLIENT_RETRY_MS = 60_000;
 const WAIT_MS_MAX = DEDUPLICATION_WINDOW_MS - CLIENT_RETRY_MS;
 
-/** Within this time after a freeze, the node reads what has waited in its sockets. */
+/** How long a node needs after a freeze to read what has waited in its sockets. */
 const WAKING_MS = 2_000;
 
 /**
- * A room forgets the id of an action after some minutes. A call that has waited on this node for so long may have been repeated on
- * another one meanwhile, and would count again. This class detects such calls. Its times are those of `now`.
+ * A room forgets the id of an action after some minutes. A call that has waited on this node for so long may have been retried on
+ * another one meanwhile, and would commit again. This class detects such calls. Its times are those of `now`.
  */
 export class StaleCalls {
   readonly #context: RoomContext;
@@ -38,7 +38,7 @@ export class StaleCalls {
     return knownSinceMs < this.#pauses.resumedAtMs + WAKING_MS;
   }
 
-  /** Whether a push has waited for too long, as behind a slow handler. A client repeats no push while its channel lives. */
+  /** Whether a push has waited for too long, as behind a slow handler. A client retries no push while its channel lives. */
   isTooOld(arrivedAtMs: number, isRetry: boolean, hasClient: boolean): boolean {
     if (hasClient && !isRetry) return false;
     return this.now() - arrivedAtMs > (isRetry ? WAIT_MS_MAX : DEDUPLICATION_WINDOW_MS);

@@ -1,6 +1,6 @@
 import type { RoomContext } from "../room-context.js";
 
-/** A node that has vanished without a stop still counts for this time, because it may be restarting or cut off. */
+/** How long a node that has vanished without a stop is remembered, because it may be restarting or cut off. */
 const VANISHED_MS = 15_000;
 
 /** For how many milliseconds linked nodes have used each store. Unlike times, ages do not depend on a correct clock. */
@@ -15,7 +15,7 @@ interface StoreUser {
 
 /**
  * If linked nodes served rooms from different stores, the same room would exist twice. So only the nodes with the store that has been in
- * use for longest serve rooms. The others stand back, and are not ready.
+ * use for longest serve rooms. The others are fenced, and are not ready.
  *
  * The table of `Peers` cannot serve: it leaves out the nodes of other stores, and drops a node with its link. A short break of the link
  * would then let both stores serve rooms.
@@ -58,7 +58,7 @@ export class StoreConflict {
     const { node, store, storeAges } = user;
     this.#users.set(node, { user });
 
-    // A node inherits the age of its store, so that neither a deploy nor a restart makes a cluster young.
+    // A node adopts the age of its store, so that neither a deploy nor a restart makes a cluster young.
     const nowMs = this.#context.clock.monotonic();
     for (const one of [store, this.#store]) {
       const sinceMs = nowMs - (storeAges[one] ?? 0);

@@ -1,6 +1,6 @@
 import type { RoomContext } from "../room-context.js";
 
-/** If the cluster has taken no clients for this time, or this node has stood still, that was an outage. */
+/** The longest gap that is no outage. In a gap, the cluster takes no clients, or this node stands still. */
 const OUTAGE_MS = 2_000;
 
 interface StoreHealth {
@@ -8,7 +8,7 @@ interface StoreHealth {
 }
 
 /**
- * For how long members have been able to connect, as far as this node knows. In doubt it is too short, which only delays a leave.
+ * For how long members have been able to connect, as far as this node knows. The figure errs on the short side, which only delays a leave.
  *
  * `PauseDetector` cannot serve: a pause is over when it is noticed, but an outage lasts until a node takes clients again.
  */

@@ -36,7 +36,7 @@ export interface Notice {
   readonly from: string;
 }
 
-/** There is a commit that only the store can tell. */
+/** A notice without content: there is a new commit, which the node must read from the store. */
 export type BareNotice = Partial<Pick<Notice, "from">>;
 
 interface CommitListener {
@@ -97,7 +97,9 @@ export class CommitLink implements Subscriber {
     const { event, content } = broadcast;
     const isHeavy = typeof content === "string" && content.length >= HEAVY_FROM_LENGTH && isDense(content);
     if (isHeavy && event === "changes") {
-      // `publish` writes this field last.
+      // A heavy notice is not parsed, but its sender is still needed: a notice from another store is ignored, and a commit shows that its
+      // node works. Only the payload names the sender, and `JSON.parse` cannot read one field. Released nodes send the same format, so the
+      // name cannot move to a header. `publish` writes `from` last, so the last match is that field, whatever the state contains.
       this.#listener.onNotice(JSON.parse(`{${content.slice(content.lastIndexOf('"from":'))}`));
       return;
     }
@@ -126,7 +128,7 @@ export interface RequestListener {
   onOperations(room: string, operations: readonly Forwardable[]): boolean;
   /** Another node has no memory for operations of this one. */
   onRefused(room: string, ids: readonly string[]): void;
-  /** This node is next in line for a busy room, inherits its tasks, or should check its members. */
+  /** This node is next in line for a busy room, is the successor for its tasks, or should check its members. */
   onStandby(room: string): void;
 }
 

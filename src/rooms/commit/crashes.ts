@@ -32,7 +32,7 @@ const FROZEN_STATE = {
   fix: "return new objects, and copy a list before you sort it",
 };
 
-/** Errors are stored with every commit. */
+/** Maximum characters of a job's error, because every commit stores it. */
 const ERROR_LENGTH_MAX = 200;
 
 /** What a job keeps of an error: the beginning of its message. */

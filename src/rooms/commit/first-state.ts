@@ -7,7 +7,7 @@ import type { RoomContext } from "../room-context.js";
 import { toState } from "../state/state.js";
 import { reportCrash } from "./crashes.js";
 
-/** A load that hangs must not keep its room from beginning for ever. */
+/** The longest time that a load may take. One that hangs must not keep its room from beginning for ever. */
 const LOAD_MS_MAX = 30_000;
 
 type Load =
@@ -48,7 +48,7 @@ export class FirstState {
     return failures.busy;
   }
 
-  /** The room may have begun since the load, and may have changed what the application's database has. */
+  /** Drops the loaded state. The room may have begun since the load, and may have changed what the application's database has. */
   forget(): void {
     if (this.#load.kind === "running") this.#load.cancelTimeout();
     if (this.#load.kind !== "none") this.#load = { kind: "none" };

@@ -8,14 +8,17 @@ const BUSY_FROM_WRITES = 16;
 /** The longest time that a commit waits for the writes of other rooms. */
 const WAIT_MS_MAX = 50;
 
-/** While operations keep arriving, a commit waits for up to this time, and this many turns of the event loop. */
+/** The longest wait of a commit while operations keep arriving: in milliseconds, and in turns of the event loop. */
 const ARRIVALS_MS_MAX = 5;
 const TURNS_MAX = 40;
 
-/** The replies of the commit before leave at the end of the first turn, so the actions that follow them need further turns. */
+/**
+ * The turns without a new operation that end the wait. The replies of the commit before leave at the end of the first turn, so the actions
+ * that follow them need further turns.
+ */
 const QUIET_TURNS = 3;
 
-/** Lets a commit begin later if it then gets more operations. There is one for all rooms of a node. */
+/** Group commit: delays a commit briefly to batch more operations. There is one for all rooms of a node. */
 export class GroupCommit {
   readonly #context: RoomContext;
   readonly #isWorthwhile: boolean;
@@ -49,7 +52,7 @@ export class GroupCommit {
     }
   }
 
-  /** Returns the same promise. */
+  /** Counts a write as under way until it settles. Returns the same promise. */
   track<Result>(write: Promise<Result>): Promise<Result> {
     if (!this.#isWorthwhile) return write;
 

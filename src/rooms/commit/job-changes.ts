@@ -28,11 +28,11 @@ const LOST_NODE = "its node has died or frozen";
 export interface JobWriter {
   readonly topic: string;
   readonly definition: RoomDefinition;
-  /** Other nodes may then have been unable to renew a lease, or to say that they have clients in the room. */
+  /** After a failure of the store, other nodes may have been unable to renew a lease, or to say that they have clients in the room. */
   readonly hasStoreFailedLately: boolean;
   /** How many more tasks the node can start. */
   readonly freeTasks: number;
-  /** Earlier than the job says, if the process that runs it is lost. */
+  /** When a job is due. That is earlier than the job says if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
   isSuccessorFor(job: Job): boolean;
   /** The node that should continue a task which this one releases. Undefined: any. */
@@ -62,7 +62,7 @@ export class JobChanges {
     this.#nowMs = nowMs;
   }
 
-  /** As the application and its operators know it. */
+  /** The topic as the application and its operators know it, also in a room of final tasks. */
   get #topic(): string {
     const { topic } = this.#writer;
     return endedTopicOf(topic) ?? topic;
@@ -80,7 +80,7 @@ export class JobChanges {
     const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
     if (reply.status === "ok") return reply;
 
-    // A task need not await its updates. Those that follow must not continue as if this one had counted.
+    // A task need not await its updates. Those that follow must not continue as if this one had committed.
     const { reason } = Object(reply.response);
     this.#context.logger.warn("update of a task failed", {
       topic: this.#writer.topic,
@@ -197,7 +197,7 @@ export class JobChanges {
       const isDue = this.#writer.isSuccessorFor(job) || this.#writer.dueAtMsOf(job) <= nowMs;
       if (!hasCapacity || !isDue) continue;
 
-      // A lease also runs out while the store is away, which says nothing about the task.
+      // A lease also runs out while the store is unreachable, which says nothing about the task.
       const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;
       if (hasLostNode) this.#recoverTask(job);
       else this.#takeTask(job);

@@ -1,9 +1,9 @@
 import type { Job } from "../record.js";
 
-/** A task starts again elsewhere if its process has not renewed its own lease for this time. */
+/** The length of a process's lease. If the process does not renew it, its tasks start again elsewhere. */
 export const PROCESS_LEASE_MS = 5_000;
 
-/** The lease of a task in its room. It decides only if no node has noticed the loss of the process. */
+/** The length of a task's lease in its room. It decides only if no node has noticed the loss of the process. */
 export const ROOM_LEASE_MS = 60_000;
 
 /** When a task's lease should be renewed. */
@@ -17,7 +17,7 @@ export const RESERVATION_MS = 5_000;
 /** A task is dropped when this many attempts in a row have lost their node: the task may be what kills the nodes. */
 export const LOST_ATTEMPTS_MAX = 5;
 
-/** Keys are stored with every commit. */
+/** Maximum characters of a job's key, because every commit stores it. */
 export const KEY_LENGTH_MAX = 200;
 
 export class KeyTooLong extends RangeError {}

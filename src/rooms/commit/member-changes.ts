@@ -14,10 +14,10 @@ import type { RoomContext } from "../room-context.js";
 import { retryDelayMs } from "./jobs.js";
 import { DONE, type WorkingCopy } from "./working-copy.js";
 
-/** After a second outage, a member gets at most this time again. Otherwise a daily restart would put off a long wait for ever. */
+/** The longest further wait that a member gets after a second outage. Otherwise a daily restart would put off a long wait for ever. */
 const FURTHER_WAIT_MS_MAX = 60_000;
 
-/** While an outage lasts, a leave is put off in steps of at least this time. */
+/** The shortest step by which a leave is put off while an outage lasts. */
 const POSTPONEMENT_MS_MIN = 500;
 
 export interface MemberWriter {

@@ -58,11 +58,11 @@ export interface Writer extends StateLimits, JobWriter, MemberWriter {
   /** See `FirstState.get`. */
   firstState(): Json | Reply;
   readonly hasClients: boolean;
-  /** Whether another cluster does the due work of the room. */
+  /** Whether this node is in a secondary cluster, so that the primary cluster does the due work of the room. */
   readonly isSecondary: boolean;
   hasHistory(event: string): boolean;
   isInHistory(historyId: string): boolean;
-  /** How long the history recognises a repeated broadcast. */
+  /** How long the history deduplicates a broadcast. */
   readonly historyMs: number;
 }
 
@@ -75,7 +75,7 @@ export interface Proposal {
   readonly lateTimers: number;
   /** Timers and tasks that fail for good in this commit. */
   readonly failedJobs: number;
-  /** Tasks that this node starts if the commit counts. */
+  /** Tasks that this node starts if the store accepts the commit. */
   readonly newTasks: number;
   /** Whether it gives this process a lease, or renews one. */
   readonly hasLeases: boolean;
@@ -209,7 +209,7 @@ export class NextCommit {
     else this.#addReply(stored);
   }
 
-  /** Gives a reply again that an earlier commit has given. */
+  /** Answers a retry with the reply that an earlier commit has given. */
   replayReply(reply: StoredReply): void {
     this.#room.outputBytes += Buffer.byteLength(JSON.stringify(reply));
     this.#deduplicatedIds.push(reply[0]);
@@ -472,7 +472,7 @@ export class NextCommit {
     return [{ endTag: tag, dueAtMs: nowMs, tasks, state: needsState ? state : undefined, stateVersion }];
   }
 
-  /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are away. */
+  /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are offline. */
   #epochAfter({ epoch, tag, outbox, committedAtMs }: RoomRecord): string {
     const isLeftBehind = outbox.length > 0 && !tag.startsWith(this.#context.ids.process);
     const isForgotten = isLeftBehind && this.#next.nowMs - committedAtMs >= this.#writer.historyMs;

@@ -3,7 +3,7 @@ import type { RoomContext } from "../room-context.js";
 
 interface Queued {
   readonly operation: Operation;
-  /** Monotonic. A repetition keeps it, as it keeps its place. */
+  /** Monotonic. A retry keeps it, as it keeps its place. */
   readonly queuedAtMs: number;
 }
 

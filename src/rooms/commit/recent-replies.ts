@@ -44,7 +44,7 @@ export async function readReplies(entries: readonly string[], pacer: Pacer): Pro
   return log;
 }
 
-/** The replies that a room has given lately. The node that writes the room needs them to recognise a repeated operation. */
+/** The replies that a room has given lately. The node that writes the room needs them to deduplicate retries. */
 export class RecentReplies {
   readonly #context: RoomContext;
   /** `unknown` until this node writes the room, or prepares to. */
@@ -95,7 +95,7 @@ export class RecentReplies {
     this.#status = "loading";
 
     const log = await readLog();
-    // The newest first: if an id was used again, its latest reply counts.
+    // The newest first: if an id was used again, its latest reply wins.
     const commits = lineageOf(log ?? [], tag, undefined).commits.toReversed();
     await this.#context.pacer.forEach(commits, (commit) => {
       if (!isForgotten()) this.#add({ ...commit, ids: commit.ids.filter((id) => !byId.has(id)) });

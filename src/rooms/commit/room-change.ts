@@ -31,7 +31,7 @@ export interface Scene {
   readonly member: Member | undefined;
 }
 
-/** The `room` that one callback gets. It only takes notes: the working copy decides whether they count. */
+/** The `room` that one callback gets. It only records the effects: the working copy decides whether they are applied. */
 export class RoomChange implements UntypedRoom {
   readonly topic: string;
   readonly now: number;
@@ -121,7 +121,7 @@ export class RoomChange implements UntypedRoom {
     throw new TypeError("a room cannot be sent: return the values that the client needs");
   }
 
-  /** Ends the change. Later calls of the application throw, because they could not count. */
+  /** Ends the change. Later calls of the application throw, because they could not take effect. */
   finish(): Effects {
     const effects = this.#open("finish");
     this.#effects = undefined;

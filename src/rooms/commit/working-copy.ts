@@ -26,7 +26,7 @@ export const DONE = new Reply("ok", undefined);
 const RECORD_BYTES = 1_000;
 const JOB_BYTES = 200;
 
-/** For the errors and the failed jobs of a room together. */
+/** Maximum bytes of a room's errors and failed jobs together. */
 const FAILURES_BYTES_MAX = 256_000;
 
 /** A state fits into a record twice if it takes up to this share of it. */
@@ -35,15 +35,15 @@ export const COPIED_STATE_SHARE = 0.25;
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
 
-/** Each action that uses an object copies it, which takes about 100 ms with this many keys. */
+/** Maximum keys of an object. Each action that uses an object copies it, which takes about 100 ms with this many keys. */
 const KEYS_MAX = 50_000;
 
-/** An action that reads this many objects and lists, as `find` may, takes about as long. */
+/** Maximum objects and lists of a state. An action that reads them all, as `find` may, takes about as long. */
 const CONTAINERS_MAX = 50_000;
 
 export interface StateLimits {
   readonly stateBytesMax: number;
-  /** That of the store, if it has one. */
+  /** The store's limit for a record, if it has one. */
   readonly recordBytesMax: number | undefined;
   /** False: the node has little memory left, so a large state must not grow. */
   readonly hasMemoryToGrow: boolean;
@@ -65,9 +65,9 @@ export interface CommitHead {
 
 export interface ChangeOptions {
   readonly kind: CallbackKind;
-  /** Of the action, timer or task. */
+  /** The name of the action, timer or task. */
   readonly name?: string;
-  /** That of `edit`. */
+  /** See `EditRequest.input`. */
   readonly input?: readonly string[];
   /** `room.member`. */
   readonly member?: Member | undefined;
@@ -102,7 +102,7 @@ export class WorkingCopy {
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
   outputBytes = 0;
-  /** For one action. */
+  /** Maximum bytes of the broadcasts and the reply of one action. */
   readonly outputBytesMax: number;
   /** `absent`: the room does not exist, has ended before, or is idle. `ending`: a callback of this commit ends it. */
   status: "absent" | "open" | "ending";
@@ -128,7 +128,7 @@ export class WorkingCopy {
     this.status = base?.status === "open" ? "open" : "absent";
     this.outbox = outbox;
 
-    // The final tasks of an earlier room are dropped, because the writer has just handed them over.
+    // The final tasks of an earlier room are dropped, because the writer has just moved them into their own room.
     if (base !== undefined) {
       for (const job of base.jobs) this.jobs.set(idOf(job), job);
       for (const job of base.failedJobs) if (!isExpired(job, next.nowMs)) this.failedJobs.set(idOf(job), job);

@@ -11,10 +11,10 @@ import { isNewerThanCode } from "../state/state.js";
 /** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
 export const TICK_MS = 500;
 
-/** A node prepares for work that is due within this time, so that timers fire on time although a tick is late. */
+/** How far ahead a node prepares for due work, so that timers fire on time although a tick is late. */
 export const LOOK_AHEAD_MS = 2 * TICK_MS;
 
-/** Each node leaves due work to the node before it in the ranking for this time. */
+/** How long each node leaves due work to the node before it in the ranking. */
 const TURN_MS = 1_000;
 
 /** Nodes further back in the ranking wait no longer than this many turns. */
@@ -23,14 +23,14 @@ const TURNS_MAX = 5;
 /** So many nodes, in the order of the owners, look for what a lost process has left in a room. The first one may be that process. */
 export const SEARCHING_NODES = 3;
 
-/** A node prepares for the work that is due until this time. */
+/** The latest due time for which a node prepares now. */
 export function horizonMsOf({ clock, restMs }: RoomContext): number {
   return clock.now() + LOOK_AHEAD_MS + restMs();
 }
 
 /** When a node has work in a room, although no operation waits. `Infinity`: never. */
 export interface DueWork {
-  /** The node must renew the lease of a task that it runs, or take a task that it inherits. */
+  /** The node must renew the lease of a task that it runs, or take a task for which it is the successor. */
   readonly ownAtMs: number;
   /** A timer, a task, the outbox or the end of the room is due. Any node with the code can do this. */
   readonly sharedAtMs: number;
@@ -59,7 +59,9 @@ export function dueWorkOf(record: RoomRecord | undefined, writer: Writer): DueWo
   return { ownAtMs, sharedAtMs: Math.min(sharedAtMs, otherAtMs ?? sharedAtMs) };
 }
 
-/** When members leave, if this node has the code for that, and when final tasks are handed over. Like timers, both are part of a commit. */
+/**
+ * When members leave, if this node has the code for that, and when final tasks move to their room. Like timers, both are part of a commit.
+ */
 export function leaveAndFinalTaskTimes(record: RoomRecord, definition: RoomDefinition): number[] {
   const times = record.finalTasks.map(({ dueAtMs }) => dueAtMs);
   if (definition.members === undefined) return times;

@@ -1,6 +1,7 @@
 /**
  * Tasks that outlive their room. The commit that ends the room holds them in its record. Before the next commit drops them, they move
- * into a room of their own, with the last state. There they have the leases and retries of all tasks, and no successor can reach them.
+ * into a room of their own, with the last state. There they have the leases and retries of all tasks, and the topic's next room cannot
+ * reach them.
  */
 
 import type { RoomDefinition, UntypedTask } from "../../channels/room-definition.js";

@@ -13,7 +13,7 @@ const PLACE_BYTES = { list: 8, object: 24 };
 /** A state with which tasks have begun. */
 export class HeldState {
   holders = 0;
-  /** The memory for its parts that the next held state, or else the room, no longer has. */
+  /** The memory for its containers that the next held state, or else the room, no longer has. */
   bytes = 0;
   readonly #definition: RoomDefinition;
   readonly #record: RoomRecord;
@@ -21,7 +21,7 @@ export class HeldState {
 
   constructor(definition: RoomDefinition, record: RoomRecord) {
     this.#definition = definition;
-    // With a task for each guest, the old lists of jobs would take more than the states.
+    // With a task for each member, the old lists of jobs would take more than the states.
     this.#record = { ...record, ...NO_JOBS_OR_MEMBERS };
   }
 
@@ -36,7 +36,7 @@ export class HeldState {
   }
 }
 
-/** The states that the tasks of a room keep alive. They share most parts with each other and with the room, so only the rest is counted. */
+/** The states that the tasks of a room keep alive. They share most containers with each other and the room, so only the rest counts. */
 export class HeldStates {
   readonly #definition: RoomDefinition;
   readonly #memory: RoomMemory;
@@ -76,7 +76,7 @@ export class HeldStates {
     this.#held.splice(index, 1);
     this.#memory.hold(-held.bytes);
 
-    // The state before may share these parts.
+    // The state before may share these containers.
     const older = this.#held[index - 1];
     if (older !== undefined) this.#charge(older, held.bytes);
   }
@@ -88,7 +88,7 @@ export class HeldStates {
   }
 }
 
-/** An estimate of the memory for the parts of `before` that `after` does not have. */
+/** An estimate of the memory for the values of `before` that `after` does not have. */
 function replacedBytes(before: Json, after: Json | undefined): number {
   if (before === after) return 0;
 

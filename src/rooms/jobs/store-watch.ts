@@ -19,13 +19,13 @@ import { horizonMsOf } from "./due-work.js";
 const DUE_PAGE = 1_000;
 const DUE_PAGES = 10;
 
-/** A room is compared with the store when this node has heard nothing of it for this time. */
+/** The silence after which this node compares a room with the store. */
 const QUIET_MS = 1_000;
 
 /** Rooms that are compared in one round. With more quiet rooms, each is compared less often. */
 const COMPARED_MAX = 250;
 
-/** After the store has returned, the other processes get this time to renew their leases. */
+/** How long the other processes have to renew their leases after the store has returned. */
 const RENEWAL_GRACE_MS = 1_500;
 
 /** How often the store is asked for its time. Where requests cost money, only the drift of the node's clock is corrected. */

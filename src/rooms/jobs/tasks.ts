@@ -14,7 +14,7 @@ import { UpdateBatcher } from "./update-batcher.js";
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
   update(operation: TaskUpdate): Promise<Reply>;
-  /** It waits for the store, however long that is away. */
+  /** The end of an attempt waits for the store, however long that is unreachable. */
   end(operation: TaskEnd): void;
 }
 
@@ -193,7 +193,7 @@ class Attempt {
     const update =
       batchEnded === undefined ? this.#commit(change) : batchEnded.then(() => this.#commit(change));
 
-    // A task need not await its updates. If one fails, later ones must not continue as if it had counted.
+    // A task need not await its updates. If one fails, later ones must not continue as if it had committed.
     update.catch((cause: unknown) => this.#fail(cause));
     this.#lastUpdate = update;
     return batchEnded === undefined ? update : this.#batcher.endWhenAwaited(update);

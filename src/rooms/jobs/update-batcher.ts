@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from "../../shared/clock.js";
 
-/** A task that does not await its updates, such as one that streams words, causes one commit in this time. */
+/** The interval between the commits of a task that does not await its updates, such as one that streams words. */
 const BATCH_MS = 50;
 
 /** Holds back the updates of a task that follow each other quickly, so that they share a commit. An update that is awaited never waits. */
@@ -47,7 +47,7 @@ export class UpdateBatcher {
     this.#batch?.end();
   }
 
-  /** Returns a promise with the same result. */
+  /** Returns a promise with the same result. If the task awaits it, the batch ends at once. */
   endWhenAwaited(update: Promise<void>): Promise<void> {
     return WatchedPromise.of(update, () => {
       this.#awaits = true;
@@ -56,7 +56,13 @@ export class UpdateBatcher {
   }
 }
 
-/** `await` calls `then` of a subclass, but not that of a plain promise. */
+/**
+ * Notices that a task awaits its update. Nothing else tells the two kinds of task apart: without it, either each awaited update would wait
+ * for `BATCH_MS`, or a task that streams would cause far more commits.
+ *
+ * It is a subclass because `await` calls the `then` of a subclass, but not that of a plain promise. A bare thenable would notice too, but
+ * `task.update` returns a real `Promise`.
+ */
 class WatchedPromise extends Promise<void> {
   #onAwaited: (() => void) | undefined = undefined;
 

@@ -17,7 +17,7 @@ const PUSHES_SHARE = 0.5;
 const BYTES_FOR_A_READ = 8_000_000;
 const READS_MIN = 4;
 
-/** Entries of the log that are written within this time are counted together. */
+/** The length of the periods in which entries of the log are counted together. */
 const PERIOD_MS = 1_000;
 
 /** The memory of all rooms of a node: their states, waiting actions, recent replies and logs. The figures are estimates. */

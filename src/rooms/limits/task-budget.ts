@@ -5,7 +5,10 @@ const COPIED_BYTES_MAX = 4_000_000;
 export class TaskBudget {
   /** Tasks that run, or that a commit under way would start. */
   count = 0;
-  /** Tasks that have failed with a frozen state or a draft. They get plain copies, and wait until the node has memory for them. */
+  /**
+   * The callbacks of tasks that have thrown because of a frozen state or a draft. They get plain copies, and wait until the node has memory
+   * for them.
+   */
   readonly needCopies = new WeakSet<object>();
   #copiedBytes = 0;
 

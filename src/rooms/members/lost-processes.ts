@@ -9,10 +9,10 @@ import { readRoomsWithMembers } from "./rooms-with-members.js";
 /** Rooms that are read at once. */
 const BATCH = 100;
 
-/** Each node leaves the last sweep to the node before it for this time. */
+/** How long each node leaves the last sweep to the node before it. */
 const TURN_MS = 10_000;
 
-/** After a rollback, no node may have the code for the members of a room. Their process is remembered for this time. */
+/** How long a lost process is remembered if no node has the code for the members of its rooms, as after a rollback. */
 const KEPT_MS = 7 * 86_400_000;
 
 interface Progress {
@@ -24,13 +24,13 @@ interface Progress {
 
 /**
  * Cleans up after processes whose lease has run out. A first sweep disconnects their members. A last one, when no operation of the
- * process can count any more, does so again, and removes its list of rooms and its lease.
+ * process can commit any more, does so again, and removes its list of rooms and its lease.
  */
 export class LostProcesses {
   readonly #host: RoomHost;
   readonly #routes: RoomRoutes;
   readonly #open: (topic: string) => MemberConnections | undefined;
-  /** Of any channel with members. */
+  /** The pattern of any one channel with members. */
   readonly #pattern: string | undefined;
   readonly #progress = new Map<string, Progress>();
 

@@ -28,7 +28,7 @@ export class MemberConnections {
   readonly #channels = new Map<string, number>();
   /** By member. Each has one operation under way at most, so that they keep their order. */
   readonly #requests = new Map<string, Promise<Reply>>();
-  /** Members whose last operation has failed, and may still count. */
+  /** Members whose last operation has failed, and may still commit. */
   readonly #unsettled = new Set<string>();
   /** The members in the newest record, and whether each is connected here. */
   #recorded = new Map<string, boolean>();
@@ -83,7 +83,7 @@ export class MemberConnections {
     if (record !== undefined && record.epoch !== this.#checkedEpoch) void this.#checkOtherProcesses(record);
   }
 
-  /** Repeats what has failed. */
+  /** Retries the operations that have failed. */
   tick(): void {
     for (const member of this.#unsettled) if (!this.#requests.has(member)) this.#report(member);
   }
@@ -147,7 +147,7 @@ export class MemberConnections {
     return this.#room.call({ ...request, id: context.ids.next(), deadlineMs });
   }
 
-  /** A store that has gone back in time can name a process that no longer attends the room, or has stopped long ago. */
+  /** A store that has gone back in time can name a process that no longer has members in the room, or has stopped long ago. */
   async #checkOtherProcesses(record: RoomRecord): Promise<void> {
     const { requestLink, leases, peers, storeHealth } = this.#host;
     const processes = new Set(membersOf(record).flatMap(({ info }) => info.processes));

@@ -65,5 +65,5 @@ export function bytesOfMembers(members: Iterable<RoomMember>): number {
   return bytes;
 }
 
-/** Of a member with two processes, beside its user and assigns. */
+/** The bytes of a member with two processes, beside its user and assigns. */
 const MEMBER_BYTES = 180;

@@ -22,12 +22,12 @@ const PAGES = 64;
 const PAGE_TOPICS = 50;
 
 /**
- * A page counts as stored for this time. Other nodes remove it no sooner than `ROOM_LEASE_MS` after the end of the lease, and an
- * operation lasts 30 s at most. So no member enters through a process that has lost its list, however long that process was frozen.
+ * How long a process trusts that a page is still stored. Other nodes remove it no sooner than `ROOM_LEASE_MS` after the end of the lease,
+ * and an operation lasts 30 s at most. So no member enters through a process that has lost its list, however long that process was frozen.
  */
 const TRUSTED_MS = 20_000;
 
-/** A process removes its list when it has had no members for this time. */
+/** How long a process keeps its list after its last member has gone. */
 const UNUSED_MS = 10_000;
 
 export interface StoredPage extends SystemRecord<readonly string[]> {
@@ -45,7 +45,7 @@ interface Page {
   readonly writing: SingleFlight;
 }
 
-/** The list of any process. */
+/** Reads the list of any process. */
 export async function readRoomsWithMembers(store: RoomStore, process: string): Promise<StoredPage[]> {
   const keys = Array.from({ length: PAGES }, (_, page) => roomsWithMembersKey(process, page));
   const tags = await store.tags(keys);
@@ -135,7 +135,7 @@ export class RoomsWithMembers {
     const { clock, ids } = this.#context;
     const atMs = clock.elapsed();
     const base = page.stored?.record;
-    // This write may drop a topic that the page has had, and may count without an answer.
+    // This write may drop a topic that the page has had, and may take effect without an answer.
     delete page.stored;
 
     await this.#leases.hold();

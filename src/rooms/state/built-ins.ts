@@ -8,7 +8,10 @@ import { isContainer } from "./plain-json.js";
 
 /**
  * Calls `work`, during which `structuredClone` and `v8.serialize` accept drafts. The platform's functions refuse a proxy, and a callback
- * may catch that error. No other code sees the replacements, because `work` is synchronous.
+ * may catch that error. So it is not enough to run the callback again on a copy after the error. JavaScript has no hook by which a proxy
+ * could clone itself, and a plain copy for every callback would cost as much as the whole state (decision 21).
+ *
+ * The two functions are therefore replaced. No other code sees the replacements, because `work` is synchronous.
  */
 export function withCloneableDrafts<Result>(drafts: Drafts, work: () => Result): Result {
   const restoreClone = acceptDrafts(globalThis, "structuredClone", drafts);

@@ -33,8 +33,8 @@ export function ownValue(object: JsonObject, key: string | number): Json | undef
 }
 
 /**
- * Returns a new, deep-frozen state. Each list and object on the path of a change is copied once. All other parts are shared with `state`
- * and `changes`, which are therefore frozen too. Throws a TypeError for a change that does not fit.
+ * Returns a new, deep-frozen state. Each list and object on the path of a change is copied once. All other containers are shared with
+ * `state` and `changes`, which are therefore frozen too. Throws a TypeError for a change that does not fit.
  */
 export function applyChanges(state: Json, changes: readonly Change[]): Json {
   const objects = new Set<Json>();

@@ -3,7 +3,7 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 /** A state with up to this many values is always worth a copy, which costs less than a commit. */
 const SMALL_VALUES_MAX = 1_000;
 
-/** Using a property of a draft takes about as long as copying and settling this many values. */
+/** Using a property of a draft takes about as long as copying and finalizing this many values. */
 const VALUES_PER_USE = 2;
 
 /** Only a draft can count uses. Each run lowers the measured cost by this share of a copy's cost, so a draft is tried again in time. */

@@ -74,7 +74,7 @@ export class DiffWork {
     if (known !== undefined) return known;
 
     this.#stepsLeft -= STEPS_PER_CONTAINER;
-    // The brackets, and a comma after each part but the last.
+    // The brackets, and a comma after each value but the last.
     let bytes = 1;
 
     if (isList(value)) {

@@ -22,23 +22,23 @@ const CHANGES_MAX = 1_000;
 /** A state that differs in more values, counting the lists and objects around them, is sent as a whole without further comparing. */
 const DIFFERENCES_MAX = 30_000;
 
-/** Lets diffs whose states have parts in common, such as the views of one room, compare each pair of those parts once. */
+/** Lets diffs whose states have containers in common, such as the views of one room, compare each pair of those containers once. */
 export interface CommonContainers {
-  /** Whether other diffs may meet this part too. If so, it MUST never change. */
+  /** Whether other diffs may meet this container too. If so, it MUST never change. */
   has(container: JsonContainer): boolean;
-  /** Filled by the diffs: by the new part, then by the old one. */
+  /** Filled by the diffs: by the new container, then by the old one. */
   readonly compared: Map<JsonContainer, Map<JsonContainer, Comparison>>;
 }
 
 interface Comparison {
   readonly changes: readonly Change[];
-  /** The new part has at least this size. */
+  /** The new container has at least this size. */
   readonly passedBytes: number;
 }
 
 /**
  * The changes that give one state the JSON text of another, with its order of keys. Empty if the texts are equal. As JSON, the changes
- * are never larger than one `set` of the new state. Parts that are the same object in both states are not read.
+ * are never larger than one `set` of the new state. Containers that are the same object in both states are not read.
  */
 export function diff(before: Json, after: Json, common?: CommonContainers): Change[] {
   return new Differ(new DiffWork(), common).run(before, after).changes;
@@ -189,7 +189,7 @@ class Differ {
       this.#replaceIfBetter(checkpoint, place, ["splice", HERE, start, removed, after.slice(start, end)]);
   }
 
-  /** Replaces the changes since a mark by one that has the same effect, if they are too many or larger. */
+  /** Replaces the changes since a checkpoint by one that has the same effect, if they are too many or larger. */
   #replaceIfBetter(checkpoint: Checkpoint, place: Place, change: Change): void {
     this.#differences++;
     if (this.#hasGivenUp) return;

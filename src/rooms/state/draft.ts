@@ -1,6 +1,6 @@
 /**
  * A state is immutable, but an action changes it in place. So the action gets a plain copy if that is cheap. Otherwise it gets a draft:
- * a proxy that copies only the parts that the action reads.
+ * a proxy that copies only the containers that the action reads.
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
@@ -16,9 +16,9 @@ const PLAIN_FROM_ITEMS = 16;
 
 /** The copies and drafts of one callback. */
 export class Drafts {
-  /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen part of the state. */
+  /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen container of the state. */
   readonly #seen = new Map<object, Draft | "added">();
-  /** The parts of the state, by their plain copies. */
+  /** The containers of the state, by their plain copies. */
   readonly #origins = new Map<object, Json>();
   readonly names: HiddenNames;
   /** How often the callback has read, tested or set a property of a draft. */

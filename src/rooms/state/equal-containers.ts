@@ -5,8 +5,8 @@ import { isJsonContainer, isList, isObject, ownValue } from "./changes.js";
 const TEXT_LENGTH_MAX = 4_000_000;
 
 /**
- * Returns a value with the JSON text of `newState`, in which the parts that `oldState` has too are the objects of `oldState`. A page can
- * then skip rendering them. Items of a list are also found at another index. Changes neither argument.
+ * Returns a value with the JSON text of `newState`, in which the containers that `oldState` has too are the objects of `oldState`. A page
+ * can then skip rendering them. Items of a list are also found at another index. Changes neither argument.
  */
 export function keepEqualContainers(oldState: Json | undefined, newState: Json): Json {
   let textLength = 0;

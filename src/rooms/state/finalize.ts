@@ -8,7 +8,7 @@ import { freezeCopy, frozenObjectOf, keysOf, shallowCopy } from "./large-objects
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
-/** The values of one callback. */
+/** Finalizes the values of one callback. */
 export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
   readonly addedNames: string[] = [];
@@ -37,12 +37,12 @@ export class Finalizer {
       ? this.#finalizeAll(draft.copy, draft.base, depth, draft)
       : this.#finalizeTouched(draft, depth);
 
-    // The parts that it has kept were checked only for the place that it had before.
+    // The draft may have moved deeper. The containers that it has kept were checked only for its old depth.
     if (depth > draft.depth && depth + depthOf(finalized) > DEPTH_MAX) throw new TooDeep();
     return finalized;
   }
 
-  /** `draft` is set if `part` is its copy, which has frozen parts of the state. */
+  /** `draft` is set if `container` is its copy, which has frozen containers of the state. */
   #finalizeAll(container: Container, old: Json | undefined, depth: number, draft?: Draft): Json {
     const finalizeValue: FinalizeValue = (key, value, oldValue) => {
       if (draft !== undefined && oldValue !== undefined && value === oldValue) return oldValue;
@@ -96,7 +96,7 @@ export class Finalizer {
       next ??= shallowCopy(base);
       put(next, key, finalized);
     }
-    // It is a copy of a part of the state, with settled values.
+    // It is a copy of a container of the state, with finalized values.
     return next === undefined ? base : (freezeCopy(next, base) as Json);
   }
 

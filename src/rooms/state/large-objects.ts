@@ -1,6 +1,6 @@
 /**
  * V8 keeps an object with many keys as a hash table, and sorts its keys for each spread, `Object.keys` and `Object.entries`. That takes
- * ten times as long as reading its values. The parts of a state never change, so their keys are listed once.
+ * ten times as long as reading its values. The containers of a state never change, so their keys are listed once.
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
@@ -20,7 +20,7 @@ export function keysOf(object: JsonObject): readonly string[] {
   return keys;
 }
 
-/** A writable copy of a part of a state. */
+/** A writable copy of a container of a state. */
 export function shallowCopy(container: Container): Container {
   // `slice` is a hundred times slower for a frozen list.
   if (Array.isArray(container)) return Array.from(container);
@@ -36,7 +36,7 @@ export function freezeCopy(copy: Container, original: Container): Container {
   return Object.freeze(copy);
 }
 
-/** A new part of a state. `keys` are in the order of `Object.keys`. Those without a value are left out. */
+/** A new object of a state. `keys` are in the order of `Object.keys`. Those without a value are left out. */
 export function frozenObjectOf(keys: readonly string[], values: readonly (Json | undefined)[]): JsonObject {
   const object = objectOf(keys, (_key, index) => values[index]);
 

@@ -1,7 +1,7 @@
 import type { Json } from "../../shared/json.js";
 import { NotJson } from "./state-errors.js";
 
-/** An object or a list. */
+/** An object or a list, which need not be JSON yet. See also `JsonContainer`. */
 export type Container = object;
 
 export function isContainer(value: unknown): value is Container {
@@ -45,7 +45,7 @@ export function depthOf(value: Json): number {
   return depth;
 }
 
-/** Freezes a parsed JSON value and all its parts. */
+/** Freezes a parsed JSON value and all that it contains. */
 export function deepFreeze<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
 

@@ -34,7 +34,7 @@ export function sizeOf(state: Json): StateSize {
   return tally;
 }
 
-/** The same, for a state that shares most of its parts with an earlier one. */
+/** The same, for a state that shares most of its containers with an earlier one. */
 export function sizeAfter(before: Json, after: Json): StateSize {
   if (!isContainer(before) || !isContainer(after) || sizes.has(after)) return sizeOf(after);
 
@@ -117,7 +117,7 @@ class Tally implements StateSize {
     this.heapBytes += sign * (HEAP_BYTES.leaf + HEAP_BYTES.character * text.length);
   }
 
-  /** Replaces one value by another, without reading the parts that they share. */
+  /** Replaces one value by another, without reading the containers that they share. */
   follow(before: Json, after: Json): void {
     if (before === after || !this.#mayRead(1)) return;
 

@@ -13,13 +13,20 @@ import { isContainer } from "./plain-json.js";
 import { NotJson } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
 
-/** What V8 and JavaScriptCore say about a change of a frozen object. */
+/**
+ * What V8 and JavaScriptCore say about a change of a frozen object.
+ *
+ * This pattern, `isFailedClone` and `isFailedCall` depend on the wording of errors, because nothing else identifies them. A change of a
+ * frozen object and a call of a missing method throw a plain `TypeError` without a code, and `v8.serialize` throws a plain `Error`. A
+ * rerun after every error would mistake the application's own bugs for these cases. If a wording changes, the rerun or the hint is lost,
+ * and the original error is reported.
+ */
 const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
 
 /** What a callback has made of a state. */
 export interface Edit<Result, State> {
   readonly result: Result;
-  /** Undefined if the change does not count. */
+  /** Undefined if the change is discarded. */
   readonly change: { readonly state: State } | undefined;
 }
 
@@ -27,7 +34,7 @@ export interface EditRequest<Result> {
   readonly state: Json;
   /** The text that the callback gets from its caller, such as its payload. */
   readonly input: readonly string[];
-  /** For each object of the next state. */
+  /** Maximum keys of each object of the next state. */
   readonly keysMax: number;
   readonly choice: CopyChoice;
   /** True: the callback gets a plain copy even if a draft would be faster. */
@@ -70,7 +77,7 @@ export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   throw first.cause;
 }
 
-/** In any case of letters, because programs often make a key of a word in lower case. */
+/** The search ignores case, because programs often make a key of a word in lower case. */
 function inheritedNamesIn(input: readonly string[]): string[] {
   const texts = input.filter((text) => ANY_INHERITED_NAME.test(text)).map((text) => text.toLowerCase());
   if (texts.length === 0) return [];

@@ -5,41 +5,41 @@ import type { RoomStore } from "../store.js";
 import { CLUSTER_LEASE_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
-/** One node of the cluster renews the lease after this time, or after the idle period of the engine if that is longer. */
+/** The interval at which one node of the cluster renews the lease, unless the idle period of the engine is longer. */
 const PERIOD_MS = 10_000;
 
-/** A guest takes the lease when it has seen no renewal for this many periods. */
+/** A secondary cluster takes the lease when it has seen no renewal for this many periods. */
 const SILENT_PERIODS = 3;
 
-/** A guest reads the lease this often. */
+/** The interval at which a secondary cluster reads the lease. */
 const LOOK_MS = 1_000;
 
-/** A new node may not have heard its own cluster yet. So it tells nobody that it is a guest before this time. */
+/** How long a new node waits before it reports that its cluster is secondary. It may not have heard its own cluster yet. */
 const REPORT_AFTER_MS = 2_000;
 
-/** A guest that has waited for longer is hardly the next release. It leaves the first cluster time for a restart. */
+/** The longest overlap of two releases. A secondary cluster that has waited longer leaves the primary time for a restart. */
 const DEPLOY_MS = 120_000;
 
-/** A cluster that starts again within this time gets the lease back from its guest. */
+/** How long after a takeover the former primary cluster can start again and get the lease back. */
 const RETURN_MS = 300_000;
 
 const FIX =
   "give each cluster its own store or --prefix, and all nodes of one cluster the same SIMURGH_SECRET";
 
 interface Lease {
-  /** The mark of the node that has renewed the lease. */
+  /** The cluster id of the node that has renewed the lease. Existing stores have the field under this name. */
   readonly mark: string;
-  /** The identity of the store. In a copy, such as a restored backup, the lease does not count. */
+  /** The identity of the store. In a copy, such as a restored backup, the lease is void. */
   readonly store: string;
   readonly node: string;
-  /** Of the channels with state. Another application may keep other rooms in the same store. */
+  /** The patterns of the channels with state. Another application may keep other rooms in the same store. */
   readonly patterns: readonly string[];
   readonly renewedAtMs: number;
   readonly periodMs: number;
   readonly isReleased?: boolean;
-  /** A node of another cluster, for the log. */
+  /** A node of a secondary cluster, for the log. Existing stores have the field under this name. */
   readonly guest?: string;
-  /** The cluster from which a guest has taken the lease. */
+  /** The cluster from which a secondary cluster has taken the lease. */
   readonly earlier?: { readonly mark: string; readonly untilMs: number } | undefined;
 }
 
@@ -48,7 +48,7 @@ interface Secondary {
   readonly lease: Lease;
   /** For how long the store has answered without a renewal. */
   silentMs: number;
-  /** The others are monotonic. */
+  /** This time and the two below are monotonic. */
   readonly sinceMs: number;
   readonly lookedAtMs: number;
   reportedAtMs: number | undefined;
@@ -64,7 +64,9 @@ export interface LeaseUser {
   idlePeriodMs(): number;
 }
 
-/** Which cluster runs the timers, tasks and migrations in a store. Any other cluster is its guest. See decision 24. */
+/**
+ * Which cluster runs the timers, tasks and migrations in a store. That is the primary cluster, and any other is secondary. See decision 24.
+ */
 export class ClusterLease {
   readonly #store: RoomStore;
   readonly #context: RoomContext;
@@ -100,7 +102,7 @@ export class ClusterLease {
     try {
       await this.#looking.run(() => this.#look(clusterIds));
     } catch (cause) {
-      // The holder may be unable to write, too.
+      // The primary cluster may be unable to write, too.
       if (this.#role.kind === "secondary") this.#role.silentMs = 0;
       throw cause;
     }
@@ -112,7 +114,7 @@ export class ClusterLease {
     if (clusterIds === undefined) return;
 
     await this.#looking.current;
-    // A guest may write in between.
+    // A secondary cluster may write in between.
     for (let attempt = 0; attempt < 2 && this.#role.kind === "primary"; attempt++) {
       const stored = await readSystemRecord<Lease>(this.#store, CLUSTER_LEASE_KEY);
       if (stored === undefined || !clusterIds.has(stored.value.mark) || !isLastNode()) return;
@@ -151,7 +153,7 @@ export class ClusterLease {
     const { clock, logger } = this.#context;
     const lease = stored?.value;
     const beganAtMs = clock.monotonic();
-    // Before the write, because a full store needs the idle ends of its rooms.
+    // The role changes before the write, because a full store needs the idle ends of its rooms.
     this.#becomePrimary();
 
     if (lease?.guest !== undefined) {

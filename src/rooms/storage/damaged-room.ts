@@ -2,7 +2,7 @@ import { SimurghError } from "../../shared/errors.js";
 import { isDense, parseInSteps } from "../../shared/json-in-steps.js";
 import type { Pacer } from "../../shared/pacer.js";
 
-/** What the store has of a room cannot be read. A refusal, because the other rooms of the store are not affected. */
+/** What the store has of a room cannot be read. The error is a refusal, because the other rooms of the store are not affected. */
 export class DamagedRoom extends SimurghError {
   constructor(damage: string) {
     const fix =

@@ -6,7 +6,7 @@ import type { DueRoom, RoomStore } from "../store.js";
 import { ENDED_PREFIX, endedKey } from "./system-keys.js";
 import { readSystemRecord, removeSystemRecords, writeSystemRecord } from "./system-records.js";
 
-/** How long a client that was away is told that its room has ended. */
+/** How long a client that was offline is told that its room has ended. */
 const KEPT_MS = 3_600_000;
 
 /** Keys of one request for tags, and the requests of one removal. */

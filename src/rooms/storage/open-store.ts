@@ -28,7 +28,7 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
         resolve(result);
       }, reject);
 
-      // By then a store in memory has answered, and needs no timer.
+      // After one microtask, a store in memory has answered, and needs no timer.
       void Promise.resolve().then(() => {
         if (isAnswered) return;
 

@@ -6,10 +6,10 @@ import type { DueRoom, RoomStore } from "../store.js";
 import { PROCESS_LEASE_PREFIX } from "./system-keys.js";
 import { readSystemRecord, replaceSystemRecord, type SystemRecord } from "./system-records.js";
 
-/** A process renews its lease after this time. */
+/** The interval at which a process renews its lease. */
 const RENEW_MS = 1_500;
 
-/** A process gives up its lease when it has not needed it for this time. */
+/** How long a process keeps a lease that it does not need. */
 const UNUSED_MS = 10_000;
 
 /** Of the time between two looks at a lease, only this much counts as silence. During the rest, the store may have stalled. */

@@ -70,7 +70,7 @@ export class RoomStorage {
       const record = stored.format === ROOM_FORMAT ? stored : await this.#withState(stored, known);
       if (record !== undefined) return { record: inStoreEpoch(record, storeEpoch), storeEpoch };
 
-      // A newer record must have freed the slot. If there is none, the room must not begin anew in silence.
+      // A newer record must have freed the slot. If there is none, the room must not begin anew silently.
       if (stored.tag === tagWithoutSnapshot)
         throw new DamagedRoom(`the store has lost the snapshot of ${this.#topic}`);
       tagWithoutSnapshot = stored.tag;

@@ -6,10 +6,10 @@ import type { RoomStore } from "../store.js";
 import { FORMAT_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
-/** A node reads the setting after this time. */
+/** The interval at which a node reads the setting. */
 const REFRESH_MS = 4_000;
 
-/** It writes a large room only if it has read the setting within this time. */
+/** Maximum age of a node's copy of the setting when it writes a large room. */
 export const FORMAT_AGE_MS_MAX = 5_000;
 
 /** The default of `stateBytesMax` with format 2. */

@@ -1,7 +1,7 @@
 import { isStoreRefusal, stackOf } from "../../shared/errors.js";
 import type { RoomContext } from "../room-context.js";
 
-/** After a failure of the store, the other nodes get this time to say that they still have clients in a room. */
+/** How long the other nodes have, after a failure of the store, to say that they still have clients in a room. */
 const RECOVERY_MS = 10_000;
 
 /** Whether this node can reach its store. */

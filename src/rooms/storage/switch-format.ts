@@ -10,7 +10,7 @@ import { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./store-format.js";
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "./system-keys.js";
 
-/** Within this time, each running node reads the setting. */
+/** The longest time until each running node has read the setting. */
 const NOTICE_MS = FORMAT_AGE_MS_MAX + 1_000;
 
 const PAGE = 100;

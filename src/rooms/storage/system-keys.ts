@@ -2,7 +2,10 @@
 
 import type { Slot } from "../record.js";
 
-/** An application can have rooms under other names that begin with `phx_`. */
+/**
+ * An application can have rooms under other names that begin with `phx_`. Existing stores have these keys, so `attended` (rooms with
+ * members), `note` (admin requests) and `last` (final tasks) keep their spelling.
+ */
 const SYSTEM_KEY = /^phx_(format|cluster|process|attended|note|ended|snapshot|last)(:|$)/;
 
 export function isSystemKey(name: string): boolean {
@@ -23,7 +26,7 @@ export function roomsWithMembersKey(process: string, page: number): string {
   return `phx_attended:${process}:${page}`;
 }
 
-/** With a unique id: the request of a command to the nodes. The node that fulfils it removes it. See `admin-requests.ts`. */
+/** With a unique id: an admin request, from a command to the nodes. The node that fulfils it removes it. See `admin-requests.ts`. */
 export const ADMIN_REQUEST_PREFIX = "phx_note:";
 
 export const ENDED_PREFIX = "phx_ended:";

@@ -1,4 +1,4 @@
-/** Small values that the nodes keep in the store for themselves. `system-keys.ts` lists them. */
+/** System records: small values that the nodes keep in the store for themselves. `system-keys.ts` lists their keys. */
 
 import { EMPTY_ENTRY } from "../record.js";
 import type { Ids } from "../room-context.js";
@@ -53,7 +53,8 @@ export async function replaceSystemRecord<Value>(
   const write = (replaced: SystemRecord<Value> | undefined) =>
     writeSystemRecord(store, key, replaced, content(), ids);
 
-  // A write without an answer may have counted, or another node has removed the record.
+  // After a conflict, the record is read and written once more: an earlier write with an unknown outcome may have taken effect, or another
+  // node may have removed the record.
   const written = (await write(base)) ?? (await write(await readSystemRecord(store, key)));
   if (written === undefined) throw new Error(`the store has refused ${key} twice`);
   return written;

@@ -1,4 +1,4 @@
-/** A node that has written without a break for this time takes one. */
+/** How long a node writes before it takes a break. */
 const TURN_MS = 500;
 
 /** The break lasts as long as this many writes, which is enough for another node to read the room and write it. */
@@ -6,8 +6,8 @@ const BREAK_WRITES = 8;
 const BREAK_MS_MAX = 100;
 
 /**
- * Keeps a busy writer from starving the other side of a split, whose claims do not reach it. Each of its commits makes their drafts
- * outdated. Times are of a monotonic clock.
+ * Keeps a busy writer from starving the other side of a split, whose claims do not reach it. Each of its commits makes the other side's
+ * working copy stale. Times are of a monotonic clock.
  */
 export class WriteTurns {
   #turnBeganAtMs = 0;
