@@ -60,11 +60,11 @@ export interface SchemaHandler {
 }
 
 /** Marks the channels of this copy of the package. Another copy does not recognise results such as `error()`. */
-export const ownMark: unique symbol = Symbol();
+export const packageBrand: unique symbol = Symbol();
 
 /** The callbacks of a channel without their types, which were checked at the definition. */
 export interface ChannelCallbacks {
-  readonly mark: typeof ownMark;
+  readonly brand: typeof packageBrand;
   readonly join: SchemaHandler | undefined;
   readonly events: ReadonlyMap<string, SchemaHandler>;
   readonly otherEvents:
@@ -499,7 +499,7 @@ export interface Channel<
 }
 
 const noCallbacks: ChannelCallbacks = {
-  mark: ownMark,
+  brand: packageBrand,
   join: undefined,
   events: new Map(),
   otherEvents: undefined,

@@ -3,7 +3,7 @@ import type { Frame, FrameBatch } from "./frame.js";
 /** Measures the memory that connections use. Shared data is counted once. */
 export interface BufferTally {
   /** A unique number. */
-  readonly mark: number;
+  readonly id: number;
   /** Adds bytes that belong to one connection only. */
   add(bytes: number): void;
   addFrame(frame: Frame | FrameBatch): void;

@@ -50,7 +50,7 @@ export class TopicHistory {
   readonly #subscribers = new Map<Subscriber, Progress>();
   readonly #backoff = new Backoff(1_000, 10_000);
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
-  #backlog = 0;
+  #earlierLeft = 0;
   #replay: Replay | undefined;
   /** The `since` of the latest join, until the server's notice comes. */
   #joinedSince: string | undefined;
@@ -170,10 +170,10 @@ export class TopicHistory {
 
   /** The notice that follows the reply to a join. */
   #beginResume(position: string, { recovered, count }: Notice): void {
-    const backlog = this.position === undefined ? count : 0;
+    const earlierCount = this.position === undefined ? count : 0;
     const isComplete = recovered && !this.#hasGap;
 
-    this.#backlog = backlog;
+    this.#earlierLeft = earlierCount;
     this.position = position;
     this.#joinedSince = undefined;
     this.#hasGap = false;
@@ -181,7 +181,7 @@ export class TopicHistory {
     for (const subscriber of this.#liveSubscribers()) {
       this.#notify(subscriber, {
         recovered: isComplete,
-        count: startOf(subscriber) ? count : count - backlog,
+        count: startOf(subscriber) ? count : count - earlierCount,
       });
     }
   }
@@ -198,7 +198,7 @@ export class TopicHistory {
 
   #receiversOfKeptEvent(): Subscriber[] {
     const live = this.#liveSubscribers();
-    return this.#backlog > 0 ? live.filter(startOf) : live;
+    return this.#earlierLeft > 0 ? live.filter(startOf) : live;
   }
 
   #liveSubscribers(): Subscriber[] {
@@ -219,7 +219,7 @@ export class TopicHistory {
 
   #advance(position: string): void {
     this.position = position;
-    if (this.#backlog > 0) this.#backlog--;
+    if (this.#earlierLeft > 0) this.#earlierLeft--;
   }
 
   #beginReplay(position: string, { recovered, count }: Notice, ref: string): void {

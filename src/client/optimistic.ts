@@ -9,9 +9,9 @@ interface Change {
   readonly push: Push;
   readonly update: Updater;
   /** `counted`: the server's next state has the push. `included`: its latest state has it. */
-  stage: "pending" | "counted" | "included";
+  stage: "pending" | "committed" | "included";
   /** Whether a state has arrived that may or may not have the push. */
-  isInDoubt: boolean;
+  isUncertain: boolean;
 }
 
 /**
@@ -30,18 +30,18 @@ export class OptimisticChanges {
     return this.#changes.size === 0;
   }
 
-  get isInDoubt(): boolean {
-    return [...this.#changes.values()].some(({ isInDoubt, stage }) => isInDoubt && stage !== "included");
+  get isUncertain(): boolean {
+    return [...this.#changes.values()].some(({ isUncertain, stage }) => isUncertain && stage !== "included");
   }
 
   /** Returns `shown` with the new change. */
   add(push: Push, update: Updater, shown: Json | undefined): Json | undefined {
-    const change: Change = { push, update, stage: "pending", isInDoubt: false };
+    const change: Change = { push, update, stage: "pending", isUncertain: false };
     this.#changes.set(push.id, change);
     return shown === undefined ? undefined : this.#apply(shown, change);
   }
 
-  advance(id: string, stage: "counted" | "included"): void {
+  advance(id: string, stage: "committed" | "included"): void {
     const change = this.#changes.get(id);
     if (change !== undefined && change.stage !== "included") change.stage = stage;
   }
@@ -59,14 +59,14 @@ export class OptimisticChanges {
     for (const change of this.#changes.values()) {
       const { transmissions, isStale } = change.push;
 
-      if (change.stage === "counted") change.stage = "included";
-      if (transmissions > 0 && (isStale || !arePushesNamed)) change.isInDoubt = true;
+      if (change.stage === "committed") change.stage = "included";
+      if (transmissions > 0 && (isStale || !arePushesNamed)) change.isUncertain = true;
     }
   }
 
   /** Returns the state to show, and forgets the changes that `latest` replaces. */
   rebase(latest: Json): Json {
-    if (this.#base === undefined || !this.isInDoubt) {
+    if (this.#base === undefined || !this.isUncertain) {
       this.#base = latest;
       for (const [id, { stage }] of this.#changes) if (stage === "included") this.delete(id);
     }
@@ -75,7 +75,7 @@ export class OptimisticChanges {
     for (const change of this.#changes.values()) state = this.#apply(state, change);
 
     // An updater that has thrown may have taken the doubt with it.
-    return this.#base === latest || this.isInDoubt ? state : this.rebase(latest);
+    return this.#base === latest || this.isUncertain ? state : this.rebase(latest);
   }
 
   #apply(state: Json, { push, update }: Change): Json {

@@ -9,9 +9,9 @@ import { bytesOf, encode, type Frame, faultOf, type ServerReply } from "./wire.j
 /** Milliseconds that a push waits for a connection, and then for its reply. */
 const replyMs = 10_000;
 /** The same in a topic with history or state, where the push is repeated. The server knows its id for twice this time. */
-const repeatMs = 60_000;
+const retryWindowMs = 60_000;
 /** Maximum bytes of a push with all its repetitions. Its size may be why the connection is closed. */
-const repeatedBytesMax = 1_000_000;
+const retriedBytesMax = 1_000_000;
 
 /** A ref is one of these prefixes and the id of the push. */
 const refPrefixes = { fresh: "once:", stale: "late:" };
@@ -30,7 +30,7 @@ export interface PushTopic {
   /** Whether the server accepts messages now. */
   readonly canPush: boolean;
   /** Whether the server recognises a repeated push. */
-  readonly canRepeat: boolean;
+  readonly canRetry: boolean;
 }
 
 /** Follows an optimistic push. */
@@ -148,13 +148,13 @@ export class Pushes {
     const push = id === undefined ? undefined : this.#pending.get(id);
     if (push === undefined) return false;
     // The push has crossed the end of its channel, and waits for the next join. `phx_error` can come late, after a slow `terminate`.
-    if (reply.code === "unmatched_topic" && (this.#queued.has(push) || mayRepeat(push))) return true;
+    if (reply.code === "unmatched_topic" && (this.#queued.has(push) || mayRetry(push))) return true;
 
     const retryAfterMs = retryAfterMsOf(reply);
     if (reply.code === "rate_limited" && retryAfterMs !== undefined) {
       this.rate.refused(retryAfterMs, Date.now());
       this.#hold(push, reply);
-    } else if (isOutage(reply) && mayRepeat(push)) {
+    } else if (isOutage(reply) && mayRetry(push)) {
       push.isStale = true;
       push.timeoutReply = reply;
 
@@ -169,7 +169,7 @@ export class Pushes {
 
   /** Only rooms and topics with history promise an order. In other topics, the retry need not wait for later pushes. */
   #hold(push: Push, reply: ServerReply): void {
-    if (push.topic.canRepeat) this.#held.set(push, reply);
+    if (push.topic.canRetry) this.#held.set(push, reply);
     else this.#requeue([push]);
 
     this.#reviewHeld(push.topic);
@@ -221,7 +221,7 @@ export class Pushes {
 
     const sent = this.all(topic).filter((push) => this.#isSent(push));
     for (const push of sent) {
-      if (mayRepeat(push)) push.isStale = true;
+      if (mayRetry(push)) push.isStale = true;
       else this.#settle(push, { status: "timeout", response: { reason: "connection lost" } });
     }
     this.#requeue(sent);
@@ -237,7 +237,7 @@ export class Pushes {
     for (const push of this.#queued) {
       if (topic && push.topic !== topic) continue;
       if (nowMs >= deadlineOf(push)) this.#settle(push, push.timeoutReply);
-      else if (push.topic.canRepeat && nowMs - push.calledAtMs > replyMs) push.isStale = true;
+      else if (push.topic.canRetry && nowMs - push.calledAtMs > replyMs) push.isStale = true;
     }
     this.flush();
   }
@@ -288,7 +288,7 @@ export class Pushes {
   /** Returns the frame of a push. If the push must not be sent, rejects it and returns undefined. */
   #prepare(push: Push, nowMs: number): Frame | undefined {
     // The server may have forgotten the id, and would take the push for a new one.
-    if (push.isStale && push.transmissions > 0 && nowMs - push.sinceMs > repeatMs) {
+    if (push.isStale && push.transmissions > 0 && nowMs - push.sinceMs > retryWindowMs) {
       this.#settle(push, push.timeoutReply);
       return undefined;
     }
@@ -363,10 +363,10 @@ export class Pushes {
   }
 }
 
-function mayRepeat({ topic, payload, transmissions }: Push): boolean {
-  return topic.canRepeat && payload.length * transmissions < repeatedBytesMax;
+function mayRetry({ topic, payload, transmissions }: Push): boolean {
+  return topic.canRetry && payload.length * transmissions < retriedBytesMax;
 }
 
 function deadlineOf({ deadlineMs, sinceMs, topic }: Push): number {
-  return deadlineMs ?? sinceMs + (topic.canRepeat ? repeatMs : replyMs);
+  return deadlineMs ?? sinceMs + (topic.canRetry ? retryWindowMs : replyMs);
 }

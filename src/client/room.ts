@@ -20,13 +20,13 @@ interface RoomTopic {
   requestDiffs(): void;
 }
 
-type Snapshot = Omit<RoomStatePayload, "recovered">;
+type ServerState = Omit<RoomStatePayload, "recovered">;
 
 /** The state of a topic's room, as far as this client may see it. */
 export class TopicRoom {
   readonly #topic: RoomTopic;
   /** Undefined before the first state, and in topics without a room. It stays while the connection is lost. */
-  #snapshot: Snapshot | undefined;
+  #latest: ServerState | undefined;
   /** The ref of the join that the snapshot belongs to. */
   #joinRef: string | null | undefined;
   #changes = new OptimisticChanges();
@@ -45,13 +45,13 @@ export class TopicRoom {
   }
 
   get epoch(): string | undefined {
-    return this.#snapshot?.epoch;
+    return this.#latest?.epoch;
   }
 
   /** Returns false if the event belongs to the application. In a channel without state, it can have the same name. */
   receive(event: string, payload: unknown): boolean {
-    if (event === roomEvents.counted) {
-      this.#changes.advance(Object(payload).id, "counted");
+    if (event === roomEvents.committed) {
+      this.#changes.advance(Object(payload).id, "committed");
       return true;
     }
 
@@ -61,9 +61,9 @@ export class TopicRoom {
       return true;
     }
 
-    if (event === roomEvents.diff && this.#snapshot !== undefined) {
+    if (event === roomEvents.diff && this.#latest !== undefined) {
       const { changes, version } = payload as RoomDiffPayload; // As servers send it in a room.
-      const { state, epoch } = this.#snapshot;
+      const { state, epoch } = this.#latest;
       this.#take({ state: applyChanges(state, changes), version, epoch }, true);
       this.announce();
       return true;
@@ -79,7 +79,7 @@ export class TopicRoom {
     this.#joinRef = topic.joinRef;
     if (isFirstOfJoin && topic.isAccepted) topic.requestDiffs();
 
-    const before = this.#snapshot;
+    const before = this.#latest;
     const continues = before === undefined || (epoch === before.epoch && version >= before.version);
     this.#owesGap ||= !recovered || !continues;
     this.#take({ state, version, epoch }, recovered && !isFirstOfJoin);
@@ -92,7 +92,7 @@ export class TopicRoom {
     }
 
     // The event follows the state with the gap, which is not shown during a doubt.
-    if (this.#owesGap && !this.#changes.isInDoubt) {
+    if (this.#owesGap && !this.#changes.isUncertain) {
       this.#owesGap = false;
       for (const subscriber of [...subscribers]) subscriber.deliver(gapEvent, {});
     }
@@ -120,7 +120,7 @@ export class TopicRoom {
 
     // A state precedes its replies, but the topic ignores the states of an earlier join.
     const isUpToDate = this.#joinRef === this.#topic.joinRef;
-    if (isOk) this.#changes.advance(id, isUpToDate ? "included" : "counted");
+    if (isOk) this.#changes.advance(id, isUpToDate ? "included" : "committed");
     else this.#changes.delete(id);
 
     // This runs before the code that awaits the push.
@@ -131,22 +131,22 @@ export class TopicRoom {
   }
 
   /** `isSeamless`: the client has missed nothing since the state before. */
-  #take(snapshot: Snapshot, isSeamless: boolean): void {
+  #take(latest: ServerState, isSeamless: boolean): void {
     // The next diff applies to this state. If a page sorted one of its lists in place, that diff would change the wrong items.
-    this.#snapshot = deepFreeze(snapshot);
+    this.#latest = deepFreeze(latest);
     // A state that only confirms an optimistic change is no news.
     this.#owesState ||= this.#changes.isEmpty;
 
-    this.#changes.stateArrived(isSeamless && this.#topic.features.namesCountedPushes);
+    this.#changes.stateArrived(isSeamless && this.#topic.features.namesCommits);
     this.#rebase();
   }
 
   #rebase(): void {
-    if (this.#snapshot === undefined) return;
+    if (this.#latest === undefined) return;
 
-    const state = this.#show(this.#changes.rebase(this.#snapshot.state));
+    const state = this.#show(this.#changes.rebase(this.#latest.state));
     // Both are equal. With the same objects, the next comparison skips the unchanged parts.
-    if (this.#changes.isEmpty) this.#snapshot = { ...this.#snapshot, state };
+    if (this.#changes.isEmpty) this.#latest = { ...this.#latest, state };
   }
 
   #show(next: Json): Json {

@@ -24,7 +24,7 @@ export interface ServerFeatures {
   /** Whether a join can name the room that the client was in. Other servers would pass that param to the application. */
   readonly knowsRejoins: boolean;
   /** Whether the server names an optimistic push before the first state that has it. */
-  readonly namesCountedPushes: boolean;
+  readonly namesCommits: boolean;
   /** Whether the server lets no push overtake one that has failed in an outage. */
   readonly keepsOrder: boolean;
 }
@@ -39,7 +39,7 @@ export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures
     knowsStalePushes: revision >= 1,
     hasRooms: revision >= 1,
     knowsRejoins: revision >= 2,
-    namesCountedPushes: revision >= 2,
+    namesCommits: revision >= 2,
     keepsOrder: revision >= 3,
   };
 }

@@ -1,6 +1,6 @@
 import { phx } from "../channels/protocol/message.js";
 import { Connection, type ConnectionOwner } from "./connection.js";
-import { Inbox } from "./inbox.js";
+import { IncomingQueue } from "./incoming-queue.js";
 import { register } from "./instances.js";
 import { Listeners } from "./listeners.js";
 import type { ConnectOptions } from "./options.js";
@@ -37,7 +37,7 @@ export class Socket implements ConnectionOwner {
   readonly name = createName();
   readonly statusListeners = new Listeners();
   readonly connection: Connection;
-  readonly inbox = new Inbox((data) => this.#dispatch(data));
+  readonly incoming = new IncomingQueue((data) => this.#dispatch(data));
   readonly pendingJoins = new PendingJoins();
   readonly pushes = new Pushes(this);
   readonly renewal = new TokenRenewal(this);
@@ -151,11 +151,11 @@ export class Socket implements ConnectionOwner {
   }
 
   received(data: string | ArrayBuffer): void {
-    this.inbox.receive(data);
+    this.incoming.receive(data);
   }
 
   lost(): void {
-    this.inbox.flush();
+    this.incoming.flush();
     this.renewal.connectionLost();
     // `disconnect` ends the topics and pushes itself.
     if (this.status === "closed") return;

@@ -7,7 +7,7 @@ import { after, type Cancel } from "./timer.js";
 import { TokenRequest, tokenRetryMs } from "./token.js";
 
 /** The topic of the messages about the connection itself. */
-const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: true, canRepeat: false };
+const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: true, canRetry: false };
 
 const otherUser = { reason: "another user has signed in" };
 

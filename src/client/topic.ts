@@ -116,7 +116,7 @@ export class Topic implements PushTopic {
     return this.isJoined && !this.#socket.renewal.holdsPushes;
   }
 
-  get canRepeat(): boolean {
+  get canRetry(): boolean {
     return this.#hasHistory || this.room.state !== undefined || this.#roomJoinRef !== undefined;
   }
 
@@ -357,7 +357,7 @@ export class Topic implements PushTopic {
 
     // Code after `await join()` adds its listeners first. They get the events before the state, as the server has sent them.
     if (early.length > 0) {
-      this.#socket.inbox.postpone(() => {
+      this.#socket.incoming.postpone(() => {
         for (const earlier of early) this.receive(earlier);
         this.room.announce();
       });
@@ -379,7 +379,7 @@ export class Topic implements PushTopic {
 
     for (const { resolve } of this.#calls.values()) resolve(reply);
     this.#calls.clear();
-    this.#socket.inbox.yieldToApplication();
+    this.#socket.incoming.yieldToApplication();
 
     this.#socket.pushes.resume(this);
     this.#history.joined();
@@ -401,9 +401,9 @@ export class Topic implements PushTopic {
 
   #channelClosed(response: unknown): void {
     const { pushes } = this.#socket;
-    const mayHaveCounted = pushes.all(this).some((push) => push.isStale && push.transmissions > 0);
+    const mayHaveCommitted = pushes.all(this).some((push) => push.isStale && push.transmissions > 0);
 
-    if (isRoomEnd(response) && mayHaveCounted) {
+    if (isRoomEnd(response) && mayHaveCommitted) {
       // A repetition has crossed the close. The refusal of one more join brings its first reply.
       this.sendJoin();
       pushes.repliesLost(this);

@@ -37,7 +37,7 @@ interface Surplus {
   firstSize: number;
   closed: number;
   /** Whether closing has not helped, because the clients come back to this node. */
-  isGivenUp: boolean;
+  isAbandoned: boolean;
 }
 
 /**
@@ -121,16 +121,16 @@ export class Rebalancer {
       return;
     }
 
-    this.#surplus ??= { sinceMs: nowMs, firstSize: size, closed: 0, isGivenUp: false };
+    this.#surplus ??= { sinceMs: nowMs, firstSize: size, closed: 0, isAbandoned: false };
     const surplus = this.#surplus;
-    if (surplus.isGivenUp || nowMs - surplus.sinceMs < SURPLUS_MS) return;
+    if (surplus.isAbandoned || nowMs - surplus.sinceMs < SURPLUS_MS) return;
 
     if (!hasBegun) {
       surplus.firstSize = size;
       logger.info("rebalancing started", { connections: open.length, surplus: size });
     }
     if (surplus.closed >= surplus.firstSize * 2) {
-      surplus.isGivenUp = true;
+      surplus.isAbandoned = true;
       logger.warn("rebalancing stopped: closed clients reconnected to this node", {
         surplus: size,
         fix: "nodes behind another load balancer must not share the cluster; give each cluster its own prefix",

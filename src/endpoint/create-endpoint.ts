@@ -22,7 +22,7 @@ import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { andThen } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
-import { clusterMark } from "../system/cluster-mark.js";
+import { clusterId } from "../system/cluster-id.js";
 import { guardLogger, lineLogger, silentLogger } from "../system/logger.js";
 import { isMadeUpKeyInUse } from "../system/made-up-key.js";
 import { MIB, usableMemoryBytes } from "../system/memory.js";
@@ -30,7 +30,7 @@ import { openFilesForClients } from "../system/open-files.js";
 import { phoenixToken } from "../system/phoenix-token.js";
 import { systemLoad, watchEventLoopDelay } from "../system/process-load.js";
 import { systemRandom } from "../system/random.js";
-import { stopOnSignals, warnOldNode } from "../system/standalone.js";
+import { stopOnSignals, warnOutdatedNodeJs } from "../system/standalone.js";
 import { warnSeparateWorkers } from "../system/workers.js";
 import { bunApi } from "../transports/bun/api.js";
 import type { HttpServer } from "../transports/http-server.js";
@@ -79,7 +79,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
   const lone =
     adapter.engine === "local" ? Buffer.from(systemRandom.bytes(32)).toString("base64url") : undefined;
   checkGroups(given, logger);
-  warnOldNode(logger);
+  warnOutdatedNodeJs(logger);
   if (isWsBroken()) logger.error(BROKEN_WS.message, { fix: BROKEN_WS.fix });
   if (lone !== undefined) warnSeparateWorkers(logger);
   const secret = options.secretKeyBase ?? lone;
@@ -94,7 +94,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
     // The key of a command is derived from the secret, or made up.
-    clusterMark: (store: string) => clusterMark(adapter, host ? undefined : options.secretKeyBase, store),
+    clusterId: (store: string) => clusterId(adapter, host ? undefined : options.secretKeyBase, store),
     storeWait: host?.storeWait,
     usesMadeUpKey: host && isMadeUpKeyInUse,
     memoryBytes: usableMemoryBytes(),

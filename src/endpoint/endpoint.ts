@@ -111,7 +111,7 @@ export interface EndpointCoreOptions extends PassedOptions {
   /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
   readonly usesMadeUpKey?: (() => boolean) | undefined;
   /** See `RoomContext`. */
-  readonly clusterMark?: ((store: string) => string) | undefined;
+  readonly clusterId?: ((store: string) => string) | undefined;
   /** The results of `presence(…)`. */
   readonly presence?: readonly object[] | undefined;
   /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
@@ -188,11 +188,11 @@ export class EndpointCore {
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
     const hasOtherRooms = (node: string) => this.rooms?.hasOtherStore(node) === true;
-    const oldNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
+    const storelessNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,
-      { ...context, store: options.store, oldNodes },
+      { ...context, store: options.store, storelessNodes },
       historyLimits,
     );
 
@@ -211,7 +211,7 @@ export class EndpointCore {
       options: roomOptions,
       hasOwnStateLimit,
       restMs: clock.restMs,
-      clusterId: options.store?.name === "memory" ? undefined : options.clusterMark,
+      clusterId: options.store?.name === "memory" ? undefined : options.clusterId,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;

@@ -1,6 +1,6 @@
 import { reconnectPauseMs } from "../shared/backoff.js";
 import type { Clock } from "../shared/clock.js";
-import { isStoreAway, plainMessageOf } from "../shared/errors.js";
+import { isStoreUnreachable, plainMessageOf } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
@@ -40,7 +40,7 @@ export async function openStores(users: readonly StoreUser[], context: StoreCont
       return;
     } catch (cause) {
       await Promise.all(users.map((user) => user.closeStore()));
-      if (wait === undefined || !isStoreAway(cause) || clock.monotonic() >= untilMs) throw cause;
+      if (wait === undefined || !isStoreUnreachable(cause) || clock.monotonic() >= untilMs) throw cause;
 
       if (attempt === 0) wait.onWaiting?.();
       const reason = plainMessageOf(cause);

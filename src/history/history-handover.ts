@@ -1,9 +1,9 @@
 import type { Cancel } from "../shared/clock.js";
 import { eraseTopic } from "./erase-topic.js";
-import { OldNodeSearch, type SearchContext } from "./old-node-search.js";
 import type { KeptMessage } from "./replicated/host.js";
 import { parseSince, type Resumed } from "./replicated/replay.js";
 import type { HistoryListener, HistoryStore } from "./store.js";
+import { type SearchContext, StorelessNodeSearch } from "./storeless-node-search.js";
 
 /** How long the handover goes on after the last status of an old node: as long as its clients usually stay away. */
 const LINGER_MS = 120_000;
@@ -31,14 +31,14 @@ export class HistoryHandover implements HistoryStore {
   readonly #topics = new Map<string, Promise<void> | undefined>();
   /** Undefined while there is no handover. */
   #cancelEnd: Cancel | undefined = undefined;
-  readonly #search: OldNodeSearch;
+  readonly #search: StorelessNodeSearch;
 
   constructor(store: HistoryStore, context: HandoverContext) {
     this.#store = store;
     this.#context = context;
-    this.#search = new OldNodeSearch(store.handoverMark, context, {
-      onOldNode: () => this.#onOldNode(),
-      hasOldNodes: () => this.#cancelEnd !== undefined,
+    this.#search = new StorelessNodeSearch(store.handoverMark, context, {
+      onStorelessNode: () => this.#onStorelessNode(),
+      hasStorelessNodes: () => this.#cancelEnd !== undefined,
     });
   }
 
@@ -99,11 +99,11 @@ export class HistoryHandover implements HistoryStore {
     const oldIds = old.replay(topic, EVERYTHING).messages.map(({ id }) => id);
     if (stored.recovered) return { ...stored, recovered: !this.#mayLackOldMessages(topic, stored, oldIds) };
 
-    const missedOnOldNode = old.replay(topic, since);
-    if (!missedOnOldNode.recovered) return stored;
+    const missedOnStorelessNode = old.replay(topic, since);
+    if (!missedOnStorelessNode.recovered) return stored;
 
     // The client comes from an old node. It is told, and must not get again what it has received there.
-    const received = new Set(oldIds.slice(0, oldIds.length - missedOnOldNode.messages.length));
+    const received = new Set(oldIds.slice(0, oldIds.length - missedOnStorelessNode.messages.length));
     const messages = stored.messages.filter(({ id }) => !received.has(id));
     const { position: end } = this.#store.replay(topic);
     const last = messages.pop();
@@ -143,13 +143,13 @@ export class HistoryHandover implements HistoryStore {
     return oldIds.slice(lastReceived + 1).some((id) => !missed.has(id));
   }
 
-  #onOldNode(): void {
+  #onStorelessNode(): void {
     const { clock, logger } = this.#context;
 
     if (this.#cancelEnd === undefined) {
       logger.info("history handover began, because some nodes have no store");
       for (const topic of this.#topics.keys()) this.#engine?.open(topic);
-      this.#search.updateMark();
+      this.#search.updateFlag();
     }
 
     this.#cancelEnd?.();
@@ -157,7 +157,7 @@ export class HistoryHandover implements HistoryStore {
       logger.info("history handover ended");
       for (const topic of this.#topics.keys()) this.#engine?.close(topic);
       this.#cancelEnd = undefined;
-      this.#search.updateMark();
+      this.#search.updateFlag();
     });
   }
 

@@ -5,8 +5,8 @@ import type { Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
 import { HistoryHandover } from "./history-handover.js";
-import type { OldNodes } from "./old-node-search.js";
 import type { HistoryListener, HistoryStore } from "./store.js";
+import type { StorelessNodes } from "./storeless-node-search.js";
 
 /** Begins the topics on which the histories of the nodes tell each other of new messages. */
 const NOTICE_PREFIX = "phx_history:";
@@ -19,7 +19,7 @@ export interface StoreHistoryContext {
   readonly limits: HistoryLimits;
   readonly store: Store | undefined;
   /** Undefined for a single node. */
-  readonly oldNodes: () => OldNodes | undefined;
+  readonly storelessNodes: () => StorelessNodes | undefined;
 }
 
 /** The history in the store of an endpoint. */
@@ -40,13 +40,14 @@ export async function openStoreHistory(
   const stored = await store?.history?.({ clock, random, logger, limits, listener, publish, subscribe });
   if (stored === undefined) return undefined;
 
-  const oldNodes = context.oldNodes();
-  if (oldNodes === undefined || !pubsub.keepsHistory) return { store: stored, start: () => notices.start() };
+  const storelessNodes = context.storelessNodes();
+  if (storelessNodes === undefined || !pubsub.keepsHistory)
+    return { store: stored, start: () => notices.start() };
 
   const handover = new HistoryHandover(stored, {
     clock,
     logger,
-    oldNodes,
+    storelessNodes,
     createEngineHistory: (own) => pubsub.createHistory({ ...listener, ...own }, limits),
   });
 

@@ -5,13 +5,13 @@ import type { HttpAnswer } from "../shared/http-answer.js";
 import { ACCEPTED, type Call, idempotencyKeyOf, objectBody } from "./call.js";
 import type { Caller } from "./caller.js";
 import { ApiFailure, forbidden } from "./failure.js";
+import { identifyRequest, type KeyedRequest } from "./idempotency-keys.js";
 import { type ApiMessage, readMessages } from "./messages.js";
-import { identifyRequest, type KeyedRequest } from "./repeats.js";
 import { messageOfPath, supabaseForm } from "./supabase.js";
 
 /** `POST /broadcast`. All messages are checked before the first one is sent. */
 export async function broadcast(call: Call): Promise<HttpAnswer> {
-  const { core, caller, repeats } = call;
+  const { core, caller, idempotencyKeys } = call;
   const given = call.segments.length === 0 ? readMessages(objectBody(call)) : [messageOfPath(call)];
   const messages = given.flatMap((message) => permittedForms(call, message));
   for (const { topic, event } of messages) core.pubsub.names.checkMessage(topic, event);
@@ -22,7 +22,7 @@ export async function broadcast(call: Call): Promise<HttpAnswer> {
   }
 
   const request = keyedRequest(call);
-  const progress = request && repeats.progressOf(request);
+  const progress = request && idempotencyKeys.progressOf(request);
   if (progress === "done") return ACCEPTED;
 
   // After an earlier attempt only the history may lack messages. It drops those that it has, by their ids.
@@ -34,13 +34,13 @@ export async function broadcast(call: Call): Promise<HttpAnswer> {
   }
 
   if (appends.length > 0) {
-    if (request !== undefined) repeats.record(request, "started");
+    if (request !== undefined) idempotencyKeys.record(request, "started");
     // The next request may reach another node, whose message must not overtake these.
     const areStored = (await Promise.all(appends)).every(Boolean);
     if (!areStored) throw notKept();
   }
 
-  if (request !== undefined) repeats.record(request, "done");
+  if (request !== undefined) idempotencyKeys.record(request, "done");
   return ACCEPTED;
 }
 

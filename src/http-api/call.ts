@@ -7,12 +7,12 @@ import type { MaybePromise } from "../shared/result.js";
 import { type Handshake, header } from "../sockets/connect-request.js";
 import type { ApiAction, Caller } from "./caller.js";
 import { ApiFailure, badBody, notFound } from "./failure.js";
-import type { Repeats } from "./repeats.js";
+import type { IdempotencyKeys } from "./idempotency-keys.js";
 
 /** A request of a known caller, as the handler of its action receives it. */
 export interface Call extends Pick<Handshake, "headers"> {
   readonly core: EndpointCore;
-  readonly repeats: Repeats;
+  readonly idempotencyKeys: IdempotencyKeys;
   readonly caller: Caller;
   readonly body: Uint8Array;
   /** The path below that of the API. */

@@ -8,9 +8,9 @@ import { broadcast } from "./broadcast.js";
 import type { Route } from "./call.js";
 import { type ApiAction, allActions, type Caller } from "./caller.js";
 import { ApiFailure, forbidden, notFound, tooLarge, unauthorized } from "./failure.js";
+import { IdempotencyKeys } from "./idempotency-keys.js";
 import { type ApiKey, keyFinder } from "./keys.js";
 import { listNodes, readHistory, readPresence } from "./reads.js";
-import { Repeats } from "./repeats.js";
 import { callAction, readState } from "./rooms.js";
 import { disconnect, revoke } from "./sign-out.js";
 import { operatorRoutes } from "./stored-rooms.js";
@@ -45,7 +45,7 @@ export function httpApi(
   findUser?: UserFinder,
 ): (request: ApiRequest) => Promise<HttpAnswer> {
   const findServer = keyFinder(keys);
-  const repeats = new Repeats(core.pubsub);
+  const idempotencyKeys = new IdempotencyKeys(core.pubsub);
 
   async function findCaller(request: ApiRequest): Promise<Caller | undefined> {
     const bearer = header(request, "authorization")?.replace(/^Bearer +/i, "");
@@ -81,7 +81,7 @@ export function httpApi(
     try {
       return await handle({
         core,
-        repeats,
+        idempotencyKeys,
         caller,
         body,
         path,

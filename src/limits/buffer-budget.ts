@@ -38,11 +38,11 @@ export interface BudgetNode {
 }
 
 /** Each tally marks the frames that it has counted with its own number. */
-let lastMark = 0;
+let lastTallyId = 0;
 
 /** Adds up buffers. Shared buffers count once. */
 class Tally implements BufferTally {
-  readonly mark = ++lastMark;
+  readonly id = ++lastTallyId;
   bytes = 0;
   readonly #chunks = new Set<Uint8Array>();
 
@@ -51,8 +51,8 @@ class Tally implements BufferTally {
   }
 
   addFrame(frame: Frame | FrameBatch): void {
-    if (frame.countedBy === this.mark) return;
-    frame.countedBy = this.mark;
+    if (frame.countedBy === this.id) return;
+    frame.countedBy = this.id;
     this.bytes += frame.byteLength + FRAME_OVERHEAD_BYTES;
   }
 

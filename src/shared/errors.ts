@@ -71,7 +71,7 @@ export function plainMessageOf(error: unknown): string {
 }
 
 /** A store cannot be opened now, because its server is away. Unlike after a refusal, a later attempt may succeed. */
-export class StoreAwayError extends SimurghError {
+export class StoreUnreachableError extends SimurghError {
   readonly isStoreAway = true;
 
   constructor(message: string, cause: unknown) {
@@ -81,7 +81,7 @@ export class StoreAwayError extends SimurghError {
 
 // Neither of these uses `instanceof`: the store of a command may come from another copy of this package.
 
-export function isStoreAway(error: unknown): error is StoreAwayError {
+export function isStoreUnreachable(error: unknown): error is StoreUnreachableError {
   return Object(error).isStoreAway === true;
 }
 

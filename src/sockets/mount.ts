@@ -1,7 +1,7 @@
 import type { EndpointAuth } from "../auth/endpoint-auth.js";
 import { mountAuth } from "../auth/mount-auth.js";
 import type { AttachedSession, ChannelAttachment } from "../channels/attachment.js";
-import { ownMark, type RouteTarget } from "../channels/channel-definition.js";
+import { packageBrand, type RouteTarget } from "../channels/channel-definition.js";
 import type { Connection } from "../channels/connection.js";
 import type { Flusher } from "../channels/delivery/flusher.js";
 import { LatestKeys } from "../channels/delivery/latest-keys.js";
@@ -104,7 +104,7 @@ export function mountSocket(
 }
 
 function routeOf(node: NodeParts, pattern: string, target: RouteTarget): Route {
-  if (target.callbacks.mark !== ownMark) {
+  if (target.callbacks.brand !== packageBrand) {
     throw invalid(
       `the channel of topic "${pattern}" comes from another copy of simurgh: find it with "npm ls simurgh", and use one version`,
     );

@@ -26,7 +26,7 @@ async function onStopSignal(signal: NodeJS.Signals): Promise<void> {
 const oldestNode = "20.19.0";
 
 /** Logs a warning with the fix on older releases of Node, which lack functions that this package uses. */
-export function warnOldNode(logger: Logger, version = process.versions.node): void {
+export function warnOutdatedNodeJs(logger: Logger, version = process.versions.node): void {
   if (version.localeCompare(oldestNode, "en", { numeric: true }) < 0)
     logger.warn("this release of Node is too old", { version, fix: `update Node to ${oldestNode} or newer` });
 }

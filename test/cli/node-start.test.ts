@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { openStores } from "../../src/endpoint/open-stores.js";
 import { createEndpoint } from "../../src/index.js";
-import { StoreAwayError } from "../../src/shared/errors.js";
+import { StoreUnreachableError } from "../../src/shared/errors.js";
 import { NodeServer } from "../../src/transports/node/node-server.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { ask, freePort } from "../support/http.js";
@@ -62,7 +62,7 @@ describe("a node that starts", () => {
 });
 
 describe("a node that waits for its store", () => {
-  const away = (reason: string) => new StoreAwayError(reason, undefined);
+  const unreachable = (reason: string) => new StoreUnreachableError(reason, undefined);
 
   /** The store fails with each of the errors in turn, and then opens. */
   async function openAfter(errors: Error[], limitMs = 60_000) {
@@ -84,7 +84,9 @@ describe("a node that waits for its store", () => {
   }
 
   test("reports the wait once, and logs it again only for another reason", async () => {
-    const { warn, onWaiting } = await openAfter(["refused", "refused", "loading", "loading"].map(away));
+    const { warn, onWaiting } = await openAfter(
+      ["refused", "refused", "loading", "loading"].map(unreachable),
+    );
 
     expect(onWaiting).toHaveBeenCalledOnce();
     expect(warn.mock.calls).toEqual([
@@ -94,14 +96,14 @@ describe("a node that waits for its store", () => {
   });
 
   test("closes the store after each failed attempt", async () => {
-    const { failure, closeStore } = await openAfter([away("refused"), away("refused")]);
+    const { failure, closeStore } = await openAfter([unreachable("refused"), unreachable("refused")]);
 
     expect(failure).toBeUndefined();
     expect(closeStore).toHaveBeenCalledTimes(2);
   });
 
   test("gives up at its time limit", async () => {
-    const refused = away("refused");
+    const refused = unreachable("refused");
     const { failure } = await openAfter([refused, refused, refused], 1);
 
     expect(failure).toBe(refused);

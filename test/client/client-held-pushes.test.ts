@@ -20,7 +20,7 @@ function sendThree(keepsOrder = false) {
   });
   onTestFinished(() => pushes.reject(pushes.all()));
 
-  const topic = { name: "list:1", joinRef: "1", canPush: true, canRepeat: true };
+  const topic = { name: "list:1", joinRef: "1", canPush: true, canRetry: true };
   const last = new AbortController();
   for (const id of [1, 2, 3]) {
     const reply = pushes.add(topic, "add", {}, id === 3 ? { signal: last.signal } : {});

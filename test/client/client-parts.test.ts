@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
-import { Inbox } from "../../src/client/inbox.js";
+import { IncomingQueue } from "../../src/client/incoming-queue.js";
 import { LongPoll } from "../../src/client/long-poll.js";
 import { type Client, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket } from "../../src/index.js";
@@ -222,15 +222,15 @@ it("long poll reports the status of a proxy's error page", async ({ onTestFinish
 describe("messages that a client holds back after a join", () => {
   it("follow the postponed events of that join, also if the connection closes", () => {
     const handled: unknown[] = [];
-    const inbox = new Inbox((message) => {
+    const incoming = new IncomingQueue((message) => {
       handled.push(message);
-      if (message === "state") inbox.postpone(() => handled.push("early event"));
+      if (message === "state") incoming.postpone(() => handled.push("early event"));
     });
 
-    inbox.yieldToApplication();
-    inbox.receive("state");
-    inbox.receive("later event");
-    inbox.flush();
+    incoming.yieldToApplication();
+    incoming.receive("state");
+    incoming.receive("later event");
+    incoming.flush();
 
     expect(handled).toEqual(["state", "early event", "later event"]);
   });

@@ -141,7 +141,7 @@ describe("a push", () => {
       connection: { isOpen: true, send: () => {}, check: () => {} },
       createPushId: () => String(++refs),
     });
-    const topic = { name: "room:1", joinRef: "1", canPush: true, canRepeat: false };
+    const topic = { name: "room:1", joinRef: "1", canPush: true, canRetry: false };
     const before = process.cpuUsage();
     for (let n = 0; n < 60_000; n++) void pushes.add(topic, "note", { n });
     // It takes less than 1 s, or 9 s if each push looks at all others.

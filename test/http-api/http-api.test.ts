@@ -7,7 +7,7 @@ import { mesh } from "../../src/adapters/mesh/mesh.js";
 import type { PubSub } from "../../src/channels/delivery/pubsub.js";
 import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
 import { actions, allActions } from "../../src/http-api/caller.js";
-import { identifyRequest, Repeats } from "../../src/http-api/repeats.js";
+import { IdempotencyKeys, identifyRequest } from "../../src/http-api/idempotency-keys.js";
 import { actionOf, apiDocument, expectDocumented } from "../support/api-document.js";
 import { connectChannels } from "../support/channel-client.js";
 import { type AskOptions, ask } from "../support/http.js";
@@ -162,12 +162,12 @@ describe("POST /api/broadcast", () => {
   });
 
   it("forgets the oldest of more than 10,000 requests with an Idempotency-Key", () => {
-    const repeats = new Repeats({ subscribe() {}, broadcast() {} } as unknown as PubSub);
+    const idempotencyKeys = new IdempotencyKeys({ subscribe() {}, broadcast() {} } as unknown as PubSub);
     const requests = Array.from({ length: 10_001 }, (_, n) =>
       identifyRequest({ kind: "server", secret: key }, `order-${n}`, "/", new Uint8Array()),
     );
-    for (const request of requests) repeats.record(request, "done");
-    const found = requests.map((request) => repeats.progressOf(request));
+    for (const request of requests) idempotencyKeys.record(request, "done");
+    const found = requests.map((request) => idempotencyKeys.progressOf(request));
     expect([found[0], found[1], found[10_000]]).toEqual([undefined, "done", "done"]);
   });
 

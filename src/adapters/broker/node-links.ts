@@ -97,7 +97,7 @@ export class NodeLinks implements HistoryLinks {
   /** Begins the names of all messages between nodes. */
   readonly #prefix: string;
   /** The incarnation, shortened because each message has it. */
-  readonly #run: string;
+  readonly #incarnation: string;
   readonly #peers = new Map<string, Peer>();
   #links = 0;
   /** How long this node has been able to receive the announcements of others. */
@@ -110,7 +110,7 @@ export class NodeLinks implements HistoryLinks {
     this.copy = host.copy;
     this.#prefix = `${clusterPrefix(host.settings, host.separator)}${host.separator}l${host.separator}`;
     this.names = [this.#prefix + escapeName(host.nodeName), this.#prefix + allNodes];
-    this.#run = host.incarnation.slice(0, 12);
+    this.#incarnation = host.incarnation.slice(0, 12);
     this.frameBytesMax = host.settings.limits.messageBytesMax;
     this.store = new MemoryHistory(host, listener, limits, this);
   }
@@ -209,7 +209,7 @@ export class NodeLinks implements HistoryLinks {
   #encodeShared(frame: Uint8Array, open: readonly { readonly peer: Peer }[]): Buffer {
     // All names of this node begin with its run, which the head has only once.
     const entries = open.map(({ peer }) => `${peer.their}:${parseName(peer.own).number}:${peer.sent + 1}`);
-    const head = `${wireVersion} ${kinds.shared} ${this.#run} ${entries.join(",")} ${open.length} ${this.#host.nodeName}\n`;
+    const head = `${wireVersion} ${kinds.shared} ${this.#incarnation} ${entries.join(",")} ${open.length} ${this.#host.nodeName}\n`;
     return Buffer.concat([Buffer.from(head), frame]);
   }
 
@@ -252,7 +252,7 @@ export class NodeLinks implements HistoryLinks {
   }
 
   /** Accepts a frame for several nodes, if this node is one of them. */
-  #acceptShared(node: string, { from: run, to: entries, part }: Received): void {
+  #acceptShared(node: string, { from: incarnation, to: entries, part }: Received): void {
     const own = this.#peers.get(node)?.own ?? "";
     const entry = entries.split(",").find((one) => one.startsWith(`${own}:`));
     if (entry === undefined) return;
@@ -260,7 +260,7 @@ export class NodeLinks implements HistoryLinks {
     const [, linkNumber, sent] = entry.split(":");
     this.#accept(node, {
       kind: kinds.lastPart,
-      from: `${run}-${linkNumber}`,
+      from: `${incarnation}-${linkNumber}`,
       to: own,
       number: Number(sent),
       part,
@@ -330,14 +330,14 @@ export class NodeLinks implements HistoryLinks {
   /** Names of one run of a node are ordered, so that a late message is not taken for a new link. */
   #createName(): string {
     this.#links += 1;
-    return `${this.#run}-${this.#links}`;
+    return `${this.#incarnation}-${this.#links}`;
   }
 }
 
 /** The name of a side of a link: the run of its node, and a number. */
-function parseName(name: string): { readonly run: string | undefined; readonly number: number } {
-  const [run, number] = name.split("-");
-  return { run, number: Number(number) };
+function parseName(name: string): { readonly incarnation: string | undefined; readonly number: number } {
+  const [incarnation, number] = name.split("-");
+  return { incarnation, number: Number(number) };
 }
 
 function isPowerOfTwo(number: number): boolean {
@@ -346,5 +346,5 @@ function isPowerOfTwo(number: number): boolean {
 
 function isEarlier(name: string, than: string): boolean {
   const [first, second] = [parseName(name), parseName(than)];
-  return first.run === second.run && first.number < second.number;
+  return first.incarnation === second.incarnation && first.number < second.number;
 }

@@ -5,7 +5,7 @@ import { SimurghError } from "../../shared/errors.js";
 import { resultWithin } from "../../shared/settles-within.js";
 import { systemRandom } from "../../system/random.js";
 import type { BrokerConnect } from "./driver.js";
-import type { Meaning } from "./meaning.js";
+import type { ErrorClass } from "./error-class.js";
 
 /** How long an attempt to connect to Redis or NATS, or a request to them, may take. */
 export const SERVER_TIMEOUT_MS = 5_000;
@@ -17,7 +17,7 @@ const AGAIN = { attemptsMax: 100, forMs: 8_000 };
 export interface Connector<Link> {
   /** Makes one attempt, and releases everything if it fails. `dropped`: nobody needs this link any more. */
   connect(request: BrokerConnect, dropped: AbortSignal): Promise<Link>;
-  meaningOf(cause: unknown): Meaning;
+  errorClassOf(cause: unknown): ErrorClass;
   /** The text for a refusal. Default: that of the server. */
   explain?(cause: unknown): string;
   /** How long the requests of one call of `use` may take together. Undefined: the link limits each of its requests. */
@@ -66,15 +66,15 @@ export class ServerConnection<Link extends { destroy(): void }> {
         this.#failures = 0;
         return result;
       } catch (cause) {
-        const meaning = this.#connector.meaningOf(cause);
-        if (meaning === "away") {
+        const errorClass = this.#connector.errorClassOf(cause);
+        if (errorClass === "unreachable") {
           this.#fail(attempt, cause);
           throw cause;
         }
 
         this.#failures = 0;
-        const mayRepeat = attempts < AGAIN.attemptsMax && this.#clock.monotonic() < untilMs;
-        if (meaning === "refused" || !mayRepeat)
+        const mayRetry = attempts < AGAIN.attemptsMax && this.#clock.monotonic() < untilMs;
+        if (errorClass === "refused" || !mayRetry)
           throw new SimurghError("store_refused", this.#connector.explain?.(cause) ?? reasonOf(cause), {
             cause,
           });
@@ -121,7 +121,7 @@ export class ServerConnection<Link extends { destroy(): void }> {
       return await this.#connector.connect(request, dropped);
     } catch (cause) {
       if (cause instanceof SimurghError) throw cause;
-      throw connectError(cause, this.#connector.meaningOf(cause) === "refused");
+      throw connectError(cause, this.#connector.errorClassOf(cause) === "refused");
     }
   }
 

@@ -1,6 +1,6 @@
 import { invalid } from "../../options/option-checks.js";
 import { plainReasonOf } from "../../shared/connect-error.js";
-import { SimurghError, StoreAwayError } from "../../shared/errors.js";
+import { SimurghError, StoreUnreachableError } from "../../shared/errors.js";
 import { isBrokerPrefix } from "./broker-options.js";
 
 /** The version of what the stores on servers hold. */
@@ -38,6 +38,6 @@ export function cannotOpen(store: string, cause: unknown, explain = plainReasonO
     return cause;
 
   const reason = explain(cause);
-  if (code === "engine_unreachable") return new StoreAwayError(`${store}: ${reason}`, cause);
+  if (code === "engine_unreachable") return new StoreUnreachableError(`${store}: ${reason}`, cause);
   return unusable(store, reason, cause);
 }

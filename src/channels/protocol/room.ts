@@ -14,7 +14,7 @@ export const roomEvents = {
   /** Tells `simurgh/client` that the topic has a room, so a state follows the reply `ok`. It is an event: a binary reply has no fields. */
   joining: "phx_room_joining",
   /** Every later state has the change of the push with this `id`. */
-  counted: "phx_room_counted",
+  committed: "phx_room_counted",
 } as const;
 
 /** `simurgh/client` ends the id of a push with this to ask for `phx_room_counted`. */

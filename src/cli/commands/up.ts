@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
-import { FLEET_FOLDER_VARIABLE } from "../../system/cluster-mark.js";
+import { FLEET_FOLDER_VARIABLE } from "../../system/cluster-id.js";
 import { lineLogger } from "../../system/logger.js";
 import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../system/memory.js";
 import { type BalancerChoice, chooseBalancer } from "../balancer/choose-balancer.js";

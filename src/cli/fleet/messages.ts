@@ -3,7 +3,7 @@ import type { ApiKey } from "../../http-api/keys.js";
 import { invalid } from "../../options/option-checks.js";
 import { isRecord } from "../../shared/json.js";
 import type { Logger } from "../../shared/logger.js";
-import { SECRET_VARIABLE } from "../../system/cluster-mark.js";
+import { SECRET_VARIABLE } from "../../system/cluster-id.js";
 
 /** Environment variables of the nodes. `simurgh up` sets them for its nodes, except for the keys. */
 export const variables = {

@@ -19,7 +19,7 @@ import { variables } from "../fleet/messages.js";
 import { createStore, storeFolder } from "../store.js";
 
 /** How long a command waits until a node has erased the history. */
-const NOTE_WAIT = { looks: 30, pauseMs: 100 };
+const REQUEST_WAIT = { looks: 30, pauseMs: 100 };
 
 type Work = (host: AdminHost) => Promise<void>;
 
@@ -86,11 +86,11 @@ function requireOwnFolder(): void {
   throw new SimurghError("store_unusable", `${storeFolder()} belongs to the user ${owner}: ${fix}`);
 }
 
-async function waitForNode({ store, clock }: AdminHost, note: string): Promise<void> {
-  for (let look = 0; look < NOTE_WAIT.looks; look++) {
-    await pause(clock, NOTE_WAIT.pauseMs);
+async function waitForNode({ store, clock }: AdminHost, requestKey: string): Promise<void> {
+  for (let look = 0; look < REQUEST_WAIT.looks; look++) {
+    await pause(clock, REQUEST_WAIT.pauseMs);
 
-    const [tag] = await store.tags([note]);
+    const [tag] = await store.tags([requestKey]);
     if (tag === undefined) return;
   }
   writeErr("no node has answered: if the engine keeps the history, the next running node erases it\n");

@@ -7,7 +7,7 @@ import type { Random } from "../../shared/random.js";
 import { createEpoch } from "../create-epoch.js";
 import type { HistoryListener, HistoryStore } from "../store.js";
 import { tickMs } from "./cluster.js";
-import { createErasure } from "./gaps.js";
+import { createTombstone } from "./gaps.js";
 import { decodeNodeFrame, encodeNodeFrame } from "./history-codec.js";
 import type { HistoryHost, KeptMessage } from "./host.js";
 import { TopicCopies } from "./topic-copies.js";
@@ -103,13 +103,13 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
   }
 
   erase(topic: string): Promise<void> {
-    return this.append(topic, createErasure(this.#random));
+    return this.append(topic, createTombstone(this.#random));
   }
 
   async stop(): Promise<void> {
     this.leave();
 
-    await pauseWhile(this.#clock, stopMs, () => this.hasRemainingPeers && !this.isHandedOver);
+    await pauseWhile(this.#clock, stopMs, () => this.hasRemainingPeers && !this.canStop);
     this.#cancelTick();
   }
 

@@ -1,7 +1,7 @@
 import { type HistoryLimits, idsPerMessage } from "../../options/history-limits.js";
 import { Fifo } from "../../shared/fifo.js";
 import type { Position } from "../position.js";
-import { isErasure } from "./gaps.js";
+import { isTombstone } from "./gaps.js";
 import { type Entry, MessageLog, type Usage } from "./message-log.js";
 
 /** Where an entry is, and when it was appended. */
@@ -70,7 +70,7 @@ export class Retention {
 
   append(log: MessageLog, entry: Entry, nowMs: number): void {
     // The ids stay, so that a repeated push does not bring its message back.
-    if (isErasure(entry)) log.dropPayloads(log.last.offset);
+    if (isTombstone(entry)) log.dropPayloads(log.last.offset);
 
     log.append(entry);
     const appended = { log, offset: log.last.offset, atMs: nowMs };

@@ -80,7 +80,7 @@ export class TopicCopies {
     return !cluster.links.some((peer) => cluster.viewOf(peer)?.isCopying);
   }
 
-  /** This node is about to stop: others lead its topics. It SHOULD stop when `isHandedOver`. */
+  /** This node is about to stop: others lead its topics. It SHOULD stop when `canStop`. */
   leave(): void {
     this.#setState("leaving");
   }
@@ -91,7 +91,7 @@ export class TopicCopies {
   }
 
   /** Whether other nodes have everything that this one has. */
-  get isHandedOver(): boolean {
+  get canStop(): boolean {
     // This node may be the only one that can tell a new node of the others.
     if (!this.#cluster.arePeersLinked) return false;
 
@@ -123,7 +123,7 @@ export class TopicCopies {
     this.#cluster.state = state;
     this.#announcer.onChanged();
     this.#announcer.flush();
-    this.#changeAll((topic) => (state === "leaving" ? topic.handOver() : topic.onClusterChanged()));
+    this.#changeAll((topic) => (state === "leaving" ? topic.beginLeaving() : topic.onClusterChanged()));
   }
 
   // ---- topics

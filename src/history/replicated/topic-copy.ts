@@ -142,7 +142,7 @@ export class TopicCopy implements RoleTopic {
   }
 
   /** This node is about to stop. Its leader admits it once more, when another node has everything. */
-  handOver(): void {
+  beginLeaving(): void {
     const before = this.#role;
     this.onClusterChanged();
     if (before === this.#role && before instanceof Following) before.report();

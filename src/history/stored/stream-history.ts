@@ -3,7 +3,7 @@ import type { HistoryLimits } from "../../options/history-limits.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Random } from "../../shared/random.js";
-import { createErasure, readAcrossGaps } from "../replicated/gaps.js";
+import { createTombstone, readAcrossGaps } from "../replicated/gaps.js";
 import type { KeptMessage } from "../replicated/host.js";
 import type { Resumed } from "../replicated/replay.js";
 import { Retention } from "../replicated/retention.js";
@@ -118,7 +118,7 @@ export abstract class StreamHistory implements HistoryStore {
   }
 
   erase(topic: string): Promise<void> {
-    return this.append(topic, createErasure(this.#settings.random));
+    return this.append(topic, createTombstone(this.#settings.random));
   }
 
   async stop(): Promise<void> {

@@ -168,7 +168,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     const isOptimistic = channel.session.clientName !== undefined && pushId?.endsWith(OPTIMISTIC_SUFFIX);
     if (!isOptimistic || id === undefined || room === undefined) return;
 
-    const unwatch = room.clients.watch(id, () => this.#client?.send(roomEvents.counted, { id: pushId }));
+    const unwatch = room.clients.watch(id, () => this.#client?.send(roomEvents.committed, { id: pushId }));
     void reply.then(unwatch, unwatch);
   }
 

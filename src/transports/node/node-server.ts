@@ -7,7 +7,7 @@ import { type HttpServer, KEEP_ALIVE_TIMEOUT_MS, STOP_TIMEOUT_MS } from "../http
 import { NodeHttp } from "./node-http.js";
 
 /** Maximum number of connections that wait to be accepted. The system may have a lower limit. */
-const BACKLOG = 65_535;
+const LISTEN_BACKLOG = 65_535;
 
 export class NodeServer implements HttpServer {
   readonly #server: Server;
@@ -43,7 +43,7 @@ export class NodeServer implements HttpServer {
 
   async listen(port: number, host: string | undefined): Promise<number> {
     const server = this.#server;
-    server.listen({ port, host, backlog: BACKLOG });
+    server.listen({ port, host, backlog: LISTEN_BACKLOG });
     await once(server, "listening").catch((cause: unknown) => {
       throw bindFailed(port, host, cause);
     });

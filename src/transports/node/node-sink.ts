@@ -91,7 +91,7 @@ export class NodeSink implements Sink, SocketReader {
       if (frame === undefined) break;
       if (frame === "other") {
         this.#unhandled = bytes;
-        this.#handOverToWs();
+        this.#passToWs();
         return;
       }
 
@@ -161,7 +161,7 @@ export class NodeSink implements Sink, SocketReader {
   }
 
   /** Gives the connection to `ws`, unless the socket is closed. */
-  #handOverToWs(): void {
+  #passToWs(): void {
     const { socket } = this;
     if (this.ws !== undefined || !socket.readable || !socket.writable) return;
 
@@ -289,7 +289,7 @@ export class NodeSink implements Sink, SocketReader {
   }
 
   close(code: number, reason: string): void {
-    this.#handOverToWs();
+    this.#passToWs();
     this.ws?.close(code, reason);
 
     // If the client has ended its side, `ws` waits for no close frame and sets no time limit.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { tickMs } from "../../../src/history/replicated/cluster.js";
-import { erasureIdPrefix } from "../../../src/history/replicated/gaps.js";
+import { tombstoneIdPrefix } from "../../../src/history/replicated/gaps.js";
 import type { HistoryHost } from "../../../src/history/replicated/host.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
 import { defaultLimits } from "../../../src/options/history-limits.js";
@@ -79,7 +79,7 @@ describe.each([false, true])("an erasure during a split, with new messages on bo
     publish("a", "private");
 
     changeLinks(cutOff, "onLost");
-    publish(eraser, `${erasureIdPrefix}1`, 0);
+    publish(eraser, `${tombstoneIdPrefix}1`, 0);
     if (hasNews) for (const name of names) for (const n of [1, 2, 3]) publish(name, `${name}${n}`);
     changeLinks(cutOff, "onLinked");
 

@@ -82,7 +82,7 @@ describe("when the nodes go that confirmed the last message of a quiet topic", (
 
     b.leave();
     nodes.pass(1_000);
-    expect(b.isHandedOver).toBe(true);
+    expect(b.canStop).toBe(true);
   });
 
   it("a new node becomes ready without waiting for another message", () => {

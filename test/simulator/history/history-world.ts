@@ -207,7 +207,7 @@ export class HistoryWorld {
 
   #mayStop({ leftAtMs, history }: SimNode): boolean {
     if (leftAtMs === undefined) return false;
-    return history.isHandedOver || !this.spoil.waitsForHandover || this.nowMs >= leftAtMs + stopMs;
+    return history.canStop || !this.spoil.waitsForHandover || this.nowMs >= leftAtMs + stopMs;
   }
 
   /** Each pair of nodes is linked after a delay of its own, when both run and have noticed the loss of their last link. */

@@ -7,7 +7,7 @@ import type { BrokerOptions } from "../../shared/broker-options.js";
 import { parseAddress } from "../../shared/broker-options.js";
 import type { BrokerConnect, BrokerDriver } from "../../shared/driver.js";
 import { tlsIdentity } from "../../shared/tls-identity.js";
-import { meaningOf } from "./nats-errors.js";
+import { errorClassOf } from "./nats-errors.js";
 import { NatsLink } from "./nats-link.js";
 import { probeServer } from "./probe.js";
 
@@ -124,7 +124,7 @@ export function natsDriver({
         try {
           return await connectTo(parseServer(text), request, probeMs);
         } catch (error) {
-          if (meaningOf(error) !== "refused") throw error;
+          if (errorClassOf(error) !== "refused") throw error;
           const hint = error instanceof AuthorizationError ? `; ${loginHint}` : "";
           throw connectError(error, true, `${text}: ${reasonOf(error)}${hint}`);
         }

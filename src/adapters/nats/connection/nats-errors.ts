@@ -1,4 +1,4 @@
-import type { Meaning } from "../../shared/meaning.js";
+import type { ErrorClass } from "../../shared/error-class.js";
 
 /** Codes of JetStream's errors. */
 export const jetStreamCodes = {
@@ -54,17 +54,17 @@ const refusals = [
 ];
 
 /** What an error of a login or a request means. */
-export function meaningOf(error: unknown): Meaning {
+export function errorClassOf(error: unknown): ErrorClass {
   if (hasCode(jetStreamCodes.idUnderWay, error)) return "again";
   // The next link creates a missing stream.
-  if (hasCode([...jetStreamCodes.unavailable, ...jetStreamCodes.noStream], error)) return "away";
+  if (hasCode([...jetStreamCodes.unavailable, ...jetStreamCodes.noStream], error)) return "unreachable";
   if (error instanceof JetStreamError) {
     // This code stands for a full stream, but also for a leader that has stepped down during the write.
     const mayBeWritten = hasCode(jetStreamCodes.notStored, error) && !/maximum|exceed/.test(error.message);
-    return mayBeWritten ? "away" : "refused";
+    return mayBeWritten ? "unreachable" : "refused";
   }
 
   // The library wraps the error of a request.
   const { name, cause } = Object(error);
-  return refusals.includes(name) || refusals.includes(Object(cause).name) ? "refused" : "away";
+  return refusals.includes(name) || refusals.includes(Object(cause).name) ? "refused" : "unreachable";
 }

@@ -3,7 +3,7 @@ import { reasonOf } from "../../../shared/connect-error.js";
 import type { BrokerLink, BrokerLinkHandler, BrokerMessage } from "../../shared/driver.js";
 
 /** The field for replies marks copies. */
-const copyMark = "simurgh-copy";
+const copyReplySubject = "simurgh-copy";
 
 /** A ping is sent after this many bytes, to measure how much the server has not received yet. */
 const pingEveryBytes = 262_144;
@@ -74,7 +74,7 @@ export class NatsLink implements BrokerLink {
 
     this.#unconfirmed.push(message);
     this.pendingBytes += sizeOf(message);
-    this.#connection.publish(name, data, isCopy ? { reply: copyMark } : undefined);
+    this.#connection.publish(name, data, isCopy ? { reply: copyReplySubject } : undefined);
 
     this.#bytesSincePing += sizeOf(message);
     if (this.#bytesSincePing < pingEveryBytes) return;
@@ -148,7 +148,7 @@ export class NatsLink implements BrokerLink {
       const subject = isWildcard ? message.subject : name;
       const arrivesTwice = isWildcard && this.#subscriptions.has(subject);
       if (arrivesTwice) return;
-      this.#handler.onMessage(subject, message.data, () => message.reply === copyMark);
+      this.#handler.onMessage(subject, message.data, () => message.reply === copyReplySubject);
     };
     this.#subscriptions.set(name, this.#connection.subscribe(name, { callback }));
   }

@@ -1,5 +1,5 @@
 import type { Position } from "../../../history/position.js";
-import { isErasure } from "../../../history/replicated/gaps.js";
+import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { StreamEntry } from "../../../history/stored/stream-link.js";
 import type { HeadAndBody } from "./head-and-body.js";
 import type { StreamMessage } from "./stream.js";
@@ -72,8 +72,8 @@ export function fitting(messages: readonly NewMessage[], bytesMax: number): read
 /** The first messages that can share a batch. An erasure has its own, because JetStream removes only whole batches. */
 export function nextBatchOf(messages: readonly NewMessage[], bytesMax: number): readonly NewMessage[] {
   const first = fitting(messages, bytesMax);
-  const erasureAt = first.findIndex(isErasure);
-  return erasureAt < 0 ? first : first.slice(0, Math.max(erasureAt, 1));
+  const tombstoneAt = first.findIndex(isTombstone);
+  return tombstoneAt < 0 ? first : first.slice(0, Math.max(tombstoneAt, 1));
 }
 
 /** The offset before the first message of a batch. */

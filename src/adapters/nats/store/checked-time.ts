@@ -1,7 +1,7 @@
 import type { Clock } from "../../../shared/clock.js";
 import { type ClockReading, jumpMsBetween, readClocks } from "../../../shared/clock-jump.js";
 import { Batcher } from "../../shared/batcher.js";
-import { meaningOf } from "../connection/nats-errors.js";
+import { errorClassOf } from "../connection/nats-errors.js";
 
 /** A clock that is this close to that of the server counts as right. */
 const TOLERANCE_MS = 5_000;
@@ -54,7 +54,7 @@ export class CheckedTime {
     const askedAtMs = this.#clock.monotonic();
     const serverMs = await this.#server.now().catch((cause: unknown) => {
       // A full stream of version 2.9 cannot tell its time, but must stay readable. The next call asks again.
-      if (meaningOf(cause) !== "refused") throw cause;
+      if (errorClassOf(cause) !== "refused") throw cause;
       return undefined;
     });
 

@@ -1,6 +1,6 @@
 import type { Msg } from "@nats-io/transport-node";
 import { SERVER_TIMEOUT_MS } from "../../shared/server-connection.js";
-import { meaningOf } from "../connection/nats-errors.js";
+import { errorClassOf } from "../connection/nats-errors.js";
 import { type Client, callApi, NANOSECONDS_PER_MS } from "./jetstream-api.js";
 
 /** The limits of one request. */
@@ -66,7 +66,7 @@ export class Consumer {
       });
       return new Consumer(client, stream, info, performance.now() - beganAtMs);
     } catch (cause) {
-      if (meaningOf(cause) === "away") throw cause;
+      if (errorClassOf(cause) === "unreachable") throw cause;
       return undefined;
     }
   }

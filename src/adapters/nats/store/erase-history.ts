@@ -1,4 +1,4 @@
-import { createErasure } from "../../../history/replicated/gaps.js";
+import { createTombstone } from "../../../history/replicated/gaps.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import { systemRandom } from "../../../system/random.js";
 import { hostWithoutNode } from "../../shared/host-without-node.js";
@@ -45,7 +45,7 @@ export async function eraseHistory(settings: NatsSettings, subject: string): Pro
 }
 
 async function tryToErase(subjects: TopicSubjects, subject: string): Promise<boolean> {
-  const { id, data } = createErasure(systemRandom);
+  const { id, data } = createTombstone(systemRandom);
   const request = { messages: [{ id, data: Buffer.from(data) }] };
 
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {

@@ -39,7 +39,7 @@ interface Route {
 
 const NOTHING_WRITTEN: Written = { placements: [], sequence: 0 };
 
-const inboxOf = (node: string) => `writer.${node}`;
+const writerSubjectOf = (node: string) => `writer.${node}`;
 
 /**
  * Of the nodes that write one topic at the same moment, JetStream accepts one. The others must read and try again, and the winner is
@@ -69,7 +69,7 @@ export class Forwarding {
     this.#routes = new ExpiringMap(host.clock, BUSY_MS);
     this.#silentNodes = new ExpiringMap(host.clock, SILENT_MS);
 
-    const subscription = host.subscribe(inboxOf(this.node), (data) => this.#receive(data));
+    const subscription = host.subscribe(writerSubjectOf(this.node), (data) => this.#receive(data));
     this.#endSubscription = () => subscription.end();
   }
 
@@ -125,7 +125,10 @@ export class Forwarding {
       });
 
       this.#unanswered.set(number, settle);
-      this.#host.publish(inboxOf(writer), joinHeadAndBody(request, ...messages.map(({ data }) => data)));
+      this.#host.publish(
+        writerSubjectOf(writer),
+        joinHeadAndBody(request, ...messages.map(({ data }) => data)),
+      );
     });
   }
 
@@ -144,6 +147,6 @@ export class Forwarding {
     const written = await this.#write(subject, request).catch(() => NOTHING_WRITTEN);
 
     const reply: Reply = { kind: "reply", from: this.node, number, ...written };
-    this.#host.publish(inboxOf(from), joinHeadAndBody(reply));
+    this.#host.publish(writerSubjectOf(from), joinHeadAndBody(reply));
   }
 }

@@ -1,5 +1,5 @@
 import type { Position } from "../../../history/position.js";
-import { isErasure } from "../../../history/replicated/gaps.js";
+import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { HandoverMark } from "../../../history/store.js";
 import type { Appended, HistoryLog } from "../../../history/stored/history-log.js";
 import { positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
@@ -21,7 +21,7 @@ export const OVERHEAD_BYTES = 1_024;
 const FORWARDS_MAX = 3;
 
 /** No topic has this subject. */
-const MARK_SUBJECT = "handed-over";
+const MIGRATION_FLAG_SUBJECT = "handed-over";
 
 type Link = { readonly stream: Stream<BatchHead>; readonly subjects: TopicSubjects; destroy(): void };
 
@@ -34,9 +34,9 @@ export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<Op
 export class JetStreamLog implements HistoryLog {
   readonly positionsMax = 100;
   readonly handoverMark: HandoverMark = {
-    isSet: () => this.#connection.use(({ stream }) => stream.has(MARK_SUBJECT)),
-    set: () => this.#connection.use(({ stream }) => stream.touch(MARK_SUBJECT)),
-    clear: () => this.#connection.use(({ stream }) => stream.removeAll(MARK_SUBJECT)),
+    isSet: () => this.#connection.use(({ stream }) => stream.has(MIGRATION_FLAG_SUBJECT)),
+    set: () => this.#connection.use(({ stream }) => stream.touch(MIGRATION_FLAG_SUBJECT)),
+    clear: () => this.#connection.use(({ stream }) => stream.removeAll(MIGRATION_FLAG_SUBJECT)),
   };
 
   readonly #connection: ServerConnection<Link>;
@@ -87,7 +87,7 @@ export class JetStreamLog implements HistoryLog {
       );
 
     const { position, isNew } = await this.#appends.add(stream, { id, data });
-    if (isErasure({ id, data }))
+    if (isTombstone({ id, data }))
       await this.#connection.use(({ subjects }) => subjects.removeBefore(stream, id));
 
     return { position, entry: isNew ? { before: position.epoch, at: position, id, data } : undefined };

@@ -7,7 +7,7 @@ import type { BrokerDriver } from "../../shared/driver.js";
 import { SERVER_TIMEOUT_MS, ServerConnection } from "../../shared/server-connection.js";
 import { requireKnownFormat, STORE_FORMAT, unusable } from "../../shared/store-errors.js";
 import { loadNats } from "../connection/nats-driver.js";
-import { meaningOf } from "../connection/nats-errors.js";
+import { errorClassOf } from "../connection/nats-errors.js";
 import type { NatsLink } from "../connection/nats-link.js";
 import { type Client, callApi, NANOSECONDS_PER_MS, type StreamConfig } from "./jetstream-api.js";
 import { Stream } from "./stream.js";
@@ -84,7 +84,7 @@ export function connectJetStream<Parts extends object>(
           );
         }
       },
-      meaningOf,
+      errorClassOf,
       workMs: SERVER_TIMEOUT_MS,
     },
     clock,

@@ -1,6 +1,6 @@
 import { createEpoch } from "../../../history/create-epoch.js";
 import type { Position } from "../../../history/position.js";
-import { gapIdPrefix, isErasure } from "../../../history/replicated/gaps.js";
+import { gapIdPrefix, isTombstone } from "../../../history/replicated/gaps.js";
 import { positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { systemRandom } from "../../../system/random.js";
@@ -186,7 +186,7 @@ export class TopicSubjects {
       if (next.length === 0) throw new RangeError("a message is too large for NATS; raise max_payload");
 
       let head = tail.headOf(next, this.#writer, nowMs);
-      if (next.some(isErasure)) head = { ...head, erasedIds: tail.latestIds(this.#batchBytesMax / 2) };
+      if (next.some(isTombstone)) head = { ...head, erasedIds: tail.latestIds(this.#batchBytesMax / 2) };
 
       const body = Buffer.concat(next.map(({ data }) => data));
       const sequence = await this.#stream.addAfter(head.previous, subject, head, body);

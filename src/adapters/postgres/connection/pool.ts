@@ -3,7 +3,7 @@ import type { Clock } from "../../../shared/clock.js";
 import type { PostgresAccess } from "./access.js";
 import { clientClass, loadPg, POSTGRES_TIMEOUT_MS } from "./client.js";
 import { type Finding, watchFindings } from "./findings.js";
-import { hasCode, meaningOf, sqlStates } from "./postgres-errors.js";
+import { errorClassOf, hasCode, sqlStates } from "./postgres-errors.js";
 import { PreparedStatements } from "./prepared-statements.js";
 import { ServerCheck } from "./server-check.js";
 import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
@@ -130,7 +130,7 @@ export class Pool implements Session {
     } catch (cause) {
       this.#prepared.noteError(cause);
       // Missing tables may be installed next, and the database may allow no other connection for that.
-      this.#release(client, meaningOf(cause) === "away" && !hasCode(sqlStates.missing, cause));
+      this.#release(client, errorClassOf(cause) === "unreachable" && !hasCode(sqlStates.missing, cause));
       if (hasCode([sqlStates.readOnly], cause)) await this.#check.onWriteRefused();
       throw cause;
     }

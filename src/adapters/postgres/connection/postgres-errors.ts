@@ -1,6 +1,6 @@
 import { plainReasonOf } from "../../../shared/connect-error.js";
 import { SimurghError } from "../../../shared/errors.js";
-import type { Meaning } from "../../shared/meaning.js";
+import type { ErrorClass } from "../../shared/error-class.js";
 
 /** Codes of PostgreSQL's errors. */
 export const sqlStates = {
@@ -39,7 +39,7 @@ export function isWrongSetUp(error: unknown): boolean {
 }
 
 /** What an error of a login or a statement means. */
-export function meaningOf(error: unknown): Meaning {
+export function errorClassOf(error: unknown): ErrorClass {
   const { code, severity, message = "" } = Object(error);
 
   if (hasCode([...sqlStates.collision, ...sqlStates.otherSession], error) || isPoolBusy.test(message))
@@ -47,11 +47,11 @@ export function meaningOf(error: unknown): Meaning {
   if (isWrongSetUp(error) || error instanceof RowsHiddenError) return "refused";
 
   // Tables are missing while they are restored. The next link waits until they are complete.
-  if (hasCode([...sqlStates.missing, sqlStates.standby], error)) return "away";
+  if (hasCode([...sqlStates.missing, sqlStates.standby], error)) return "unreachable";
 
   // Only the server gives a severity, which may be translated. The classes 08 and 57P are about the connection, and about a shutdown.
   const endsSession = severity === "FATAL" || severity === "PANIC" || /^(08|57P|53300)/.test(code);
-  return severity === undefined || endsSession ? "away" : "refused";
+  return severity === undefined || endsSession ? "unreachable" : "refused";
 }
 
 /** Row level security keeps a node from reading or deleting messages. */

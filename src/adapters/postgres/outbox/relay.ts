@@ -5,11 +5,11 @@ import { readOptions } from "../../../options/read-options.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { pause } from "../../../shared/pause.js";
 import { settlesWithin } from "../../../shared/settles-within.js";
-import type { Meaning } from "../../shared/meaning.js";
+import type { ErrorClass } from "../../shared/error-class.js";
 import { ServerConnection } from "../../shared/server-connection.js";
 import type { PostgresClientOptions } from "../connection/access.js";
 import { clientClass, loadPg } from "../connection/client.js";
-import { faultOf, meaningOf } from "../connection/postgres-errors.js";
+import { errorClassOf, faultOf } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
@@ -44,8 +44,8 @@ interface Link {
 }
 
 /** An error of the history is no reason to connect again. */
-function meaningInRelay(cause: unknown): Meaning {
-  return cause instanceof SimurghError ? "refused" : meaningOf(cause);
+function errorClassInRelay(cause: unknown): ErrorClass {
+  return cause instanceof SimurghError ? "refused" : errorClassOf(cause);
 }
 
 /** Keeps a connection to PostgreSQL, and decides when to look for messages. A batch is a transaction, so a pool would not serve. */
@@ -72,7 +72,7 @@ class PostgresRelay implements OutboxRelay {
     await loadPg();
 
     const connection = new ServerConnection<Link>(
-      { connect: (_request, dropped) => this.#connect(host, dropped), meaningOf: meaningInRelay },
+      { connect: (_request, dropped) => this.#connect(host, dropped), errorClassOf: errorClassInRelay },
       host.clock,
     );
     const ended = this.#run(host, connection);
@@ -125,7 +125,7 @@ class PostgresRelay implements OutboxRelay {
       return await this.#poll(host, reader);
     } catch (cause) {
       // PostgreSQL itself ends the transaction of a connection that is dropped.
-      if (meaningInRelay(cause) !== "away") await client.query("rollback");
+      if (errorClassInRelay(cause) !== "unreachable") await client.query("rollback");
       throw cause;
     }
   }

@@ -5,10 +5,10 @@ import { cannotOpen } from "../../shared/store-errors.js";
 import type { PostgresAccess } from "../connection/access.js";
 import { limitLockWait } from "../connection/client.js";
 import { Pool } from "../connection/pool.js";
-import { explain, faultOf, meaningOf } from "../connection/postgres-errors.js";
+import { errorClassOf, explain, faultOf } from "../connection/postgres-errors.js";
 import { readOnlyColumn } from "../connection/server-check.js";
 import { type Facts, inspect, inspectFirst } from "./inspection.js";
-import { ServerRuns } from "./server-runs.js";
+import { ServerStarts } from "./server-starts.js";
 import { newEpochSql, requireKeysSql } from "./store-sql.js";
 
 /** How often a node removes what has expired, and how many rows one statement removes. */
@@ -50,7 +50,7 @@ export class Database {
   readonly #settings: DatabaseSettings;
   readonly #host: Host;
   readonly #connection: ServerConnection<Link>;
-  readonly #runs: ServerRuns;
+  readonly #serverStarts: ServerStarts;
   readonly #requireKeys: string;
   #state: "opening" | "open" | "closed" = "opening";
   #cancelCleanUp: Cancel = () => {};
@@ -75,10 +75,10 @@ export class Database {
   private constructor(settings: DatabaseSettings, host: Host) {
     this.#settings = settings;
     this.#host = host;
-    this.#runs = new ServerRuns(settings.schema, host.logger);
+    this.#serverStarts = new ServerStarts(settings.schema, host.logger);
     this.#requireKeys = requireKeysSql(settings.schema);
     this.#connection = new ServerConnection(
-      { connect: ({ handler }, dropped) => this.#connect(dropped, handler.onLost), meaningOf },
+      { connect: ({ handler }, dropped) => this.#connect(dropped, handler.onLost), errorClassOf },
       host.clock,
     );
   }
@@ -134,7 +134,7 @@ export class Database {
 
     const isFirst = this.#state === "opening";
     const facts = await (isFirst ? inspectFirst(pool, settings, logger) : inspect(pool, settings.schema));
-    if (facts.isUpToDate) await this.#runs.check(pool);
+    if (facts.isUpToDate) await this.#serverStarts.check(pool);
     return { pool, facts, destroy() {} };
   }
 
@@ -144,7 +144,9 @@ export class Database {
 
     try {
       // Behind PgBouncer, a connection can outlive a restart of the server.
-      await this.#connection.use(async ({ pool, facts }) => facts.isUpToDate && this.#runs.check(pool));
+      await this.#connection.use(
+        async ({ pool, facts }) => facts.isUpToDate && this.#serverStarts.check(pool),
+      );
 
       for (const table of tables.map((name) => `${this.#settings.schema}.${name}`)) {
         // Nodes that clean up together skip each other's rows.

@@ -1,4 +1,4 @@
-import { createErasure } from "../../../history/replicated/gaps.js";
+import { createTombstone } from "../../../history/replicated/gaps.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import { systemRandom } from "../../../system/random.js";
 import { hostWithoutNode } from "../../shared/host-without-node.js";
@@ -13,7 +13,7 @@ export async function eraseHistory(settings: DatabaseSettings, stream: string): 
   if (database === undefined) return;
 
   const log = new PostgresLog(database, settings, { limits: defaultLimits });
-  const { id, data } = createErasure(systemRandom);
+  const { id, data } = createTombstone(systemRandom);
 
   try {
     if (await log.has(stream)) await log.append(stream, id, Buffer.from(data));

@@ -6,11 +6,11 @@ import { requireKnownFormat, unusable } from "../../shared/store-errors.js";
 import { limitLockWait } from "../connection/client.js";
 import type { Pool } from "../connection/pool.js";
 import {
+  errorClassOf,
   explain,
   faultOf,
   hasCode,
   installCommand,
-  meaningOf,
   sqlStates,
 } from "../connection/postgres-errors.js";
 import { installStoreSql } from "../install-sql.js";
@@ -105,7 +105,7 @@ export async function inspectFirst(
   if (!createTables) return keepOld("an earlier release has installed them");
 
   return install().catch((cause: unknown) => {
-    if (meaningOf(cause) === "away") throw cause;
+    if (errorClassOf(cause) === "unreachable") throw cause;
     return keepOld(faultOf(cause).reason);
   });
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Position } from "../../../history/position.js";
-import { isErasure } from "../../../history/replicated/gaps.js";
+import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { HandoverMark } from "../../../history/store.js";
 import type { Appended, HistoryLog } from "../../../history/stored/history-log.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../../history/stored/stream-link.js";
@@ -8,7 +8,7 @@ import { type HistoryLimits, idsPerMessage } from "../../../options/history-limi
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { Batcher } from "../../shared/batcher.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
-import { postgresMark } from "./postgres-mark.js";
+import { postgresMigrationFlag } from "./migration-flag.js";
 
 /** Puts a row beyond any `topicBytes`, so that no release reads it. */
 const ERASED_BYTES_UNTIL = -(2n ** 62n);
@@ -68,7 +68,7 @@ export class PostgresLog implements HistoryLog {
   );
 
   constructor(database: Database, settings: DatabaseSettings, host: Pick<StoreHistoryHost, "limits">) {
-    this.handoverMark = postgresMark(database, settings);
+    this.handoverMark = postgresMigrationFlag(database, settings);
     this.#database = database;
     this.#schema = settings.schema;
     this.#limits = host.limits;
@@ -80,7 +80,7 @@ export class PostgresLog implements HistoryLog {
     const message = { id, data };
     const appended = await this.#appends.add({ stream, message });
 
-    if (isErasure(message)) await this.#emptyRowsBefore(stream, id);
+    if (isTombstone(message)) await this.#emptyRowsBefore(stream, id);
     return appended;
   }
 

@@ -8,12 +8,12 @@ const vacuumOften = "autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_thres
 const randomId = "left(encode(sha256((random() || ' ' || clock_timestamp())::bytea), 'hex'), 16)";
 
 /** The start of the server, in milliseconds since 1970. */
-const serverRun = "floor(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint";
+const serverStart = "floor(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint";
 
 /** Ends the epochs of the messages that this run of the server appends. */
-const runMark = `right(to_hex(${serverRun}), 6)`;
+const serverStartSuffix = `right(to_hex(${serverStart}), 6)`;
 
-const newTopicEpoch = `'e' || left(${randomId}, 10) || ${runMark}`;
+const newTopicEpoch = `'e' || left(${randomId}, 10) || ${serverStartSuffix}`;
 
 /**
  * PostgreSQL keeps the plans of a function. One that it made for an empty table would later read all of a large one. The setting against
@@ -64,7 +64,7 @@ export function storeStatements(schema: string): string {
     historyTables,
     keysAndIndexes,
     epochFunction,
-    runFunction,
+    serverStartFunction,
     roomFunction,
     topicFunction,
     appendFunction,
@@ -178,7 +178,7 @@ begin
 end $$;`;
 }
 
-function runFunction(schema: string): string {
+function serverStartFunction(schema: string): string {
   return `-- Records this run of the server. Begins a new epoch if the data is older than a run that the caller has seen in the same epoch.
 create or replace function ${schema}.check_run(known_run bigint, known_epoch text, out run bigint, out epoch text)
   language plpgsql set ${lockTimeout} as $$
@@ -187,7 +187,7 @@ begin
     ${newEpochSql(schema)} where id || 'x' || xmin = known_epoch;
   end if;
 
-  run := ${serverRun};
+  run := ${serverStart};
   if not exists (select from ${schema}.store_runs where started_at_ms = run) then
     insert into ${schema}.store_runs values (run);
   end if;
@@ -265,7 +265,7 @@ create or replace function ${schema}.append_messages(
 declare
   current_epoch text := ${schema}.current_epoch();
   expiry timestamptz := now() + ttl_ms * interval '1 ms';
-  run_mark text := ${runMark};
+  run_mark text := ${serverStartSuffix};
   t ${schema}.topics;
   number_before bigint;
   next_epoch text;

@@ -4,7 +4,7 @@ import type { Clock } from "../../../shared/clock.js";
 import { connectError, reasonOf } from "../../../shared/connect-error.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { settlesWithin } from "../../../shared/settles-within.js";
-import { meaningOf } from "./redis-errors.js";
+import { errorClassOf } from "./redis-errors.js";
 import { loadRedis, redisPackage } from "./redis-package.js";
 
 export type RedisClient = ReturnType<typeof createClient>;
@@ -143,7 +143,7 @@ async function connectOnce(access: RedisAccess, onLost: (reason: string) => void
     const reason = reasonOf(error);
     // Redis repeats the arguments of an unknown command, and those of HELLO have the password.
     const cause = error instanceof redisPackage.ErrorReply ? new Error(reason) : error;
-    throw connectError(cause, meaningOf(error, "login") === "refused", `${where}: ${explain(reason)}`);
+    throw connectError(cause, errorClassOf(error, "login") === "refused", `${where}: ${explain(reason)}`);
   }
 
   connected = true;

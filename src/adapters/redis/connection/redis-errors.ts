@@ -1,5 +1,5 @@
 import { plainReasonOf, reasonOf } from "../../../shared/connect-error.js";
-import type { Meaning } from "../../shared/meaning.js";
+import type { ErrorClass } from "../../shared/error-class.js";
 import { redisPackage } from "./redis-package.js";
 
 /**
@@ -12,10 +12,10 @@ const isOutdated = /(^|: -)(READONLY|MASTERDOWN|LOADING|NOSCRIPT|NOAUTH)|^MOVED/
 const isWrongLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/;
 
 /** What an error of a command or a login means. */
-export function meaningOf(error: unknown, request: "command" | "login" = "command"): Meaning {
-  if (request === "login") return isWrongLogin.test(reasonOf(error)) ? "refused" : "away";
+export function errorClassOf(error: unknown, request: "command" | "login" = "command"): ErrorClass {
+  if (request === "login") return isWrongLogin.test(reasonOf(error)) ? "refused" : "unreachable";
 
-  if (!(error instanceof redisPackage.ErrorReply) || isOutdated.test(error.message)) return "away";
+  if (!(error instanceof redisPackage.ErrorReply) || isOutdated.test(error.message)) return "unreachable";
   return error.message.startsWith("TRYAGAIN") ? "again" : "refused";
 }
 
@@ -29,7 +29,7 @@ export function explain(error: unknown): string {
 
 /** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
 export function isRefusedCommand(error: unknown): boolean {
-  return meaningOf(error) !== "away";
+  return errorClassOf(error) !== "unreachable";
 }
 
 /** Whether the rules of the user lack a command, a key or a channel. */

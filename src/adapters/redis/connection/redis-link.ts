@@ -16,12 +16,12 @@ const overheadBytes = 48;
 export const publisherBytes = 8;
 
 /** Begins the ids of publishers. Earlier releases ignore messages whose third byte is 2 to 15. */
-const mark = "sg\x01";
+const publisherPrefix = "sg\x01";
 /** In place of it in copies for nodes without history. */
-export const copyMark = "sc";
+export const copyPrefix = "sc";
 
 export function createPublisherId(random: Random): Uint8Array {
-  return Buffer.concat([Buffer.from(mark), random.bytes(publisherBytes - mark.length)]);
+  return Buffer.concat([Buffer.from(publisherPrefix), random.bytes(publisherBytes - publisherPrefix.length)]);
 }
 
 /** A denied PING is also an answer. */
@@ -112,7 +112,7 @@ export class RedisLink implements BrokerLink {
     const { id, handler } = this.#clients;
     if (message.subarray(0, publisherBytes).equals(id)) return;
 
-    const isCopy = message[1] === copyMark.charCodeAt(1) && message[0] === copyMark.charCodeAt(0);
+    const isCopy = message[1] === copyPrefix.charCodeAt(1) && message[0] === copyPrefix.charCodeAt(0);
     // Names are ASCII.
     const name = channel.toString("latin1");
     handler.onMessage(name, message.subarray(publisherBytes), isCopy ? () => true : undefined);
@@ -122,7 +122,7 @@ export class RedisLink implements BrokerLink {
     if (this.#isClosed) return;
 
     const { id: own, publisher } = this.#clients;
-    const id = isCopy ? Buffer.concat([Buffer.from(copyMark), own.subarray(copyMark.length)]) : own;
+    const id = isCopy ? Buffer.concat([Buffer.from(copyPrefix), own.subarray(copyPrefix.length)]) : own;
 
     const size = name.length + data.length + overheadBytes;
     this.pendingBytes += size;

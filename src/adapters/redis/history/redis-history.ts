@@ -10,15 +10,15 @@ import type { BrokerSettings } from "../../shared/broker-options.js";
 import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../shared/driver.js";
 import { ReconnectingLink } from "../../shared/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../../shared/topic-names.js";
-import { Era } from "../connection/era.js";
 import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
+import { ServerEpoch } from "../connection/server-epoch.js";
 import { keeperSuffix, StreamScript } from "./stream-script.js";
 
 /** The keys of a cluster's history. */
 export function historyNames(settings: BrokerSettings) {
   const prefix = `${clusterPrefix(settings, ":")}:history`;
-  return { prefix, eraKey: `${prefix}.era`, nameOf: topicNames(prefix, ":") };
+  return { prefix, serverEpochKey: `${prefix}.era`, nameOf: topicNames(prefix, ":") };
 }
 
 /** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
@@ -27,30 +27,35 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
 
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
-  readonly #era: Era;
+  readonly #serverEpoch: ServerEpoch;
   /** The Redis channel of a reserved topic. Subscribing to it tests the permissions. */
   readonly #probeChannel: string;
   readonly #connection: ReconnectingLink<RedisLink>;
   readonly #streamLinks = new WeakMap<RedisLink, StreamLink>();
-  readonly #cancelEraCheck: Cancel;
+  readonly #cancelEpochCheck: Cancel;
 
   constructor(driver: BrokerDriver<RedisLink>, request: HistoryRequest) {
     const { host, settings, listener } = request;
     const { clock, logger, random } = host;
-    const { prefix, eraKey, nameOf } = historyNames(settings);
+    const { prefix, serverEpochKey, nameOf } = historyNames(settings);
     const limits = { ...defaultLimits, ...request.limits };
     super({ server: "Redis", clock, random, listener, limits, sizes: settings.limits, nameOf });
 
-    this.handoverMark = this.#markAt(`${prefix}.handed-over`);
+    this.handoverMark = this.#flagAt(`${prefix}.handed-over`);
     this.#request = request;
     this.#probeChannel = nameOf("phx_probe");
-    this.#era = new Era({
-      key: eraKey,
+    this.#serverEpoch = new ServerEpoch({
+      key: serverEpochKey,
       clock,
       createName: () => createEpoch(random),
       idlePeriodMs: settings.timing.idlePeriodMs,
     });
-    this.#script = new StreamScript({ prefix, eraKey, limits, createEpoch: () => createEpoch(random) });
+    this.#script = new StreamScript({
+      prefix,
+      serverEpochKey,
+      limits,
+      createEpoch: () => createEpoch(random),
+    });
 
     this.#connection = new ReconnectingLink(driver, host, settings.timing, {
       prepare: (link) => answered(clock, settings.timing.connectTimeoutMs, this.#prepare(link)),
@@ -62,7 +67,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
       },
       onDown: (reason) => logger.warn("redis connection of the history lost, pushes wait", { reason }),
     });
-    this.#cancelEraCheck = this.#era.whenCheckIsDue(() => void this.#checkEra());
+    this.#cancelEpochCheck = this.#serverEpoch.whenCheckIsDue(() => void this.#checkEpoch());
   }
 
   /** Connects. Rejects with `engine_refused` or `engine_unreachable`. */
@@ -90,11 +95,11 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
 
   /** Waits until Redis has confirmed what was sent, for at most `stopTimeoutMs`. */
   protected async disconnect(): Promise<void> {
-    this.#cancelEraCheck();
+    this.#cancelEpochCheck();
     await this.#connection.close();
   }
 
-  #markAt(key: string): HandoverMark {
+  #flagAt(key: string): HandoverMark {
     const command = async (...words: string[]): Promise<unknown> => {
       const link = this.#connection.current;
       if (link === undefined)
@@ -120,7 +125,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
       read: (stream, after = 0) => this.#script.read(link, stream, after),
       append: async (stream, id, data) => {
         const position = await this.#script.append(link, stream, id, data);
-        this.#era.onConfirmed();
+        this.#serverEpoch.onConfirmed();
         return position;
       },
       isRefusal: isRefusedCommand,
@@ -132,7 +137,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     this.#streamLinks.set(link, this.#streamLinkOf(link));
     await this.#script.load(link);
     await this.#tryChannel(link);
-    if (await this.#era.checkNewLink(link)) this.#logNewEra();
+    if (await this.#serverEpoch.checkNewLink(link)) this.#logNewEpoch();
   }
 
   /** Rejects with `engine_refused` if the user may not subscribe. Since Redis 7, a new user has no channels. */
@@ -148,13 +153,13 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     }
   }
 
-  async #checkEra(): Promise<void> {
+  async #checkEpoch(): Promise<void> {
     const link = this.#connection.current;
     if (link === undefined) return;
 
     try {
-      if (!(await this.#era.checkAgain(link))) return;
-      this.#logNewEra();
+      if (!(await this.#serverEpoch.checkAgain(link))) return;
+      this.#logNewEpoch();
       this.connectStreams();
     } catch (error) {
       if (isRefusedCommand(error)) this.onRefused("check for a restart", reasonOf(error));
@@ -162,7 +167,7 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     }
   }
 
-  #logNewEra(): void {
+  #logNewEpoch(): void {
     this.#request.host.logger.warn("redis may have lost messages of the history, clients are told");
   }
 

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import type { Position } from "../../../history/position.js";
-import { erasureIdPrefix, gapIdPrefix } from "../../../history/replicated/gaps.js";
+import { gapIdPrefix, tombstoneIdPrefix } from "../../../history/replicated/gaps.js";
 import { decodeEntry, positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import { reasonOf } from "../../../shared/connect-error.js";
 import { SimurghError } from "../../../shared/errors.js";
-import { copyMark, publisherBytes, type RedisLink } from "../connection/redis-link.js";
+import { copyPrefix, publisherBytes, type RedisLink } from "../connection/redis-link.js";
 
 /** Messages of one reply. Redis serves no other client while it collects them. */
 const pageMessages = 2_000;
@@ -90,12 +90,12 @@ elseif (streamEra or '') ~= era then
 end
 
 -- The ids stay, so that a repeated push does not bring its message back.
-local isErasure = data == '' and string.find(id, '${erasureIdPrefix}', 1, true) == 1
+local isErasure = data == '' and string.find(id, '${tombstoneIdPrefix}', 1, true) == 1
 if isErasure and not redis.call('ZSCORE', ids, id) then redis.call('DEL', log) end
 
 if id and rememberId() then
   append(id, data)
-  if not isErasure and hasNodeWithoutHistory() then redis.call('PUBLISH', plain, '${copyMark.padEnd(publisherBytes)}' .. data) end
+  if not isErasure and hasNodeWithoutHistory() then redis.call('PUBLISH', plain, '${copyPrefix.padEnd(publisherBytes)}' .. data) end
 end
 
 removeOldEntries()
@@ -120,7 +120,7 @@ const isDenied = /^NOPERM|ACL failure|unknown command/i;
 interface ScriptSettings {
   /** Begins the names of all streams. */
   readonly prefix: string;
-  readonly eraKey: string;
+  readonly serverEpochKey: string;
   readonly limits: HistoryLimits;
   readonly createEpoch: () => string;
 }
@@ -184,9 +184,9 @@ export class StreamScript {
     after: number,
     message: readonly [] | readonly [id: string, data: Buffer] = [],
   ): Promise<StreamPage> {
-    const { eraKey, createEpoch } = this.#settings;
+    const { serverEpochKey, createEpoch } = this.#settings;
     // No name has a dot, so these keys belong to one topic.
-    const keys = [stream, `${stream}.last`, `${stream}.ids`, eraKey];
+    const keys = [stream, `${stream}.last`, `${stream}.ids`, serverEpochKey];
     const plainChannel = stream.replace(/:history(?=:[th]:)/, "");
     const values = [createEpoch(), String(after), ...this.#limitArguments, plainChannel, ...message];
 

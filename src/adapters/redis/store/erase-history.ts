@@ -1,5 +1,5 @@
 import { createEpoch } from "../../../history/create-epoch.js";
-import { createErasure } from "../../../history/replicated/gaps.js";
+import { createTombstone } from "../../../history/replicated/gaps.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import { systemClock } from "../../../system/clock.js";
 import { systemRandom } from "../../../system/random.js";
@@ -16,11 +16,11 @@ export async function eraseHistory(
   settings: BrokerSettings,
   topic: string,
 ): Promise<void> {
-  const { prefix, eraKey, nameOf } = historyNames(settings);
+  const { prefix, serverEpochKey, nameOf } = historyNames(settings);
   const stream = nameOf(topic);
   const script = new StreamScript({
     prefix,
-    eraKey,
+    serverEpochKey,
     limits: defaultLimits,
     createEpoch: () => createEpoch(systemRandom),
   });
@@ -32,7 +32,7 @@ export async function eraseHistory(
       const keys = [stream, `${stream}.last`];
       if (!(await hasAnyKey(link, keys))) return;
 
-      const { id, data } = createErasure(systemRandom);
+      const { id, data } = createTombstone(systemRandom);
       await script.load(link);
       await script.append(link, stream, id, Buffer.from(data));
     });

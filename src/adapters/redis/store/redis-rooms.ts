@@ -14,10 +14,10 @@ import type { BrokerSettings } from "../../shared/broker-options.js";
 import type { ServerConnection } from "../../shared/server-connection.js";
 import { cannotOpen, requireKnownFormat, STORE_FORMAT } from "../../shared/store-errors.js";
 import { escapeBeginning, topicNames, unescapeName } from "../../shared/topic-names.js";
-import { Era } from "../connection/era.js";
 import type { RedisServers } from "../connection/redis-driver.js";
 import { isNotPermitted } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
+import { ServerEpoch } from "../connection/server-epoch.js";
 import { dataLossRiskOf } from "./durability.js";
 import { roomScripts, type Script } from "./room-scripts.js";
 import { cursorAfter, formatCursor, parseCursor, type ScanCursor } from "./scan-cursor.js";
@@ -43,12 +43,12 @@ export class RedisRooms implements RoomStore {
   isNew: boolean | undefined = undefined;
 
   readonly #host: RoomStoreHost;
-  readonly #keys: Readonly<Record<"store" | "era" | "due", string>>;
+  readonly #keys: Readonly<Record<"store" | "epoch" | "due", string>>;
   /** The key of a record continues with `t:` and its escaped topic, or with `h:` and a hash. */
   readonly #recordBase: string;
   readonly #roomKey: (room: string) => string;
   readonly #logKey: (room: string) => string;
-  readonly #era: Era;
+  readonly #serverEpoch: ServerEpoch;
   readonly #connection: ServerConnection<RedisLink>;
   readonly #stopChecking: Cancel;
   #id: string | undefined = undefined;
@@ -83,15 +83,15 @@ export class RedisRooms implements RoomStore {
     this.#recordBase = `${base}:record:`;
     this.#roomKey = topicNames(`${base}:record`, ":");
     this.#logKey = topicNames(`${base}:log`, ":");
-    this.#era = new Era({
-      key: this.#keys.era,
+    this.#serverEpoch = new ServerEpoch({
+      key: this.#keys.epoch,
       clock,
       createName: randomUUID,
       idlePeriodMs: timing.idlePeriodMs,
     });
 
     this.#connection = connectToStore(servers, clock, (link) => this.#prepare(link));
-    this.#stopChecking = this.#era.whenCheckIsDue(() => void this.#checkServer());
+    this.#stopChecking = this.#serverEpoch.whenCheckIsDue(() => void this.#checkServer());
   }
 
   get identity(): string {
@@ -105,7 +105,7 @@ export class RedisRooms implements RoomStore {
 
   async read(room: string): Promise<StoredRoom> {
     const [record, epoch = ""] = textsOf(
-      await this.#run(roomScripts.read, [this.#roomKey(room), this.#keys.era]),
+      await this.#run(roomScripts.read, [this.#roomKey(room), this.#keys.epoch]),
     );
     return { record: record || undefined, epoch };
   }
@@ -143,7 +143,7 @@ export class RedisRooms implements RoomStore {
     if (roomKey.startsWith("h:", this.#recordBase.length)) args.push("hashed");
 
     const isWritten = (await this.#run(roomScripts.write, keys, args.map(String))) === 1;
-    if (isWritten) this.#era.onConfirmed();
+    if (isWritten) this.#serverEpoch.onConfirmed();
     return isWritten;
   }
 
@@ -200,7 +200,7 @@ export class RedisRooms implements RoomStore {
     if (previous !== undefined && previous.keys.length > 0) return previous;
 
     const args = [previous?.position ?? "0", String(limit), this.#recordBase, `t:${escapeBeginning(prefix)}`];
-    return cursorAfter(previous, textsOf(await this.#run(roomScripts.scan, [this.#keys.era], args)));
+    return cursorAfter(previous, textsOf(await this.#run(roomScripts.scan, [this.#keys.epoch], args)));
   }
 
   async #prepare(link: RedisLink): Promise<void> {
@@ -208,7 +208,7 @@ export class RedisRooms implements RoomStore {
       Object.values(roomScripts).map(({ source }) => link.command(["SCRIPT", "LOAD", source])),
     );
     await this.#identify(link);
-    await this.#era.checkNewLink(link);
+    await this.#serverEpoch.checkNewLink(link);
   }
 
   async #identify(link: RedisLink): Promise<void> {
@@ -226,7 +226,7 @@ export class RedisRooms implements RoomStore {
       await this.#connection.use(async (link) => {
         await link.settled();
         await this.#identify(link);
-        await this.#era.checkAgain(link);
+        await this.#serverEpoch.checkAgain(link);
       });
     } catch (cause) {
       // The node reports an outage itself, because its own requests fail as well.

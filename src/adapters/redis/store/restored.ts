@@ -2,27 +2,27 @@ import { randomUUID } from "node:crypto";
 import { systemClock } from "../../../system/clock.js";
 import type { BrokerSettings } from "../../shared/broker-options.js";
 import { cannotOpen, noStoreWith } from "../../shared/store-errors.js";
-import { beginEra } from "../connection/era.js";
 import type { RedisServers } from "../connection/redis-driver.js";
 import type { RedisLink } from "../connection/redis-link.js";
+import { beginServerEpoch } from "../connection/server-epoch.js";
 import { historyNames } from "../history/redis-history.js";
 import { connectToStore, hasAnyKey, roomKeys, unlessMoved } from "./store-connection.js";
 
 /** Gives rooms and history a new era. Rejects with `store_unusable`, also if no node has used the prefix. */
 export async function markRestored(servers: RedisServers, settings: BrokerSettings): Promise<void> {
-  const roomEraKey = roomKeys(settings.prefix).era;
-  const connection = connectToStore(servers, systemClock, (link) => link.command(["EXISTS", roomEraKey]));
+  const roomEpochKey = roomKeys(settings.prefix).epoch;
+  const connection = connectToStore(servers, systemClock, (link) => link.command(["EXISTS", roomEpochKey]));
 
-  async function beginEras(link: RedisLink): Promise<boolean> {
-    const keys = [roomEraKey, historyNames(settings).eraKey];
+  async function beginEpochs(link: RedisLink): Promise<boolean> {
+    const keys = [roomEpochKey, historyNames(settings).serverEpochKey];
     if (!(await hasAnyKey(link, keys))) return false;
 
-    for (const key of keys) await unlessMoved(beginEra(link, key, randomUUID()));
+    for (const key of keys) await unlessMoved(beginServerEpoch(link, key, randomUUID()));
     return true;
   }
 
   try {
-    if (!(await connection.use(beginEras))) throw noStoreWith("redis", settings.prefix);
+    if (!(await connection.use(beginEpochs))) throw noStoreWith("redis", settings.prefix);
   } catch (cause) {
     throw cannotOpen("redis", cause);
   } finally {

@@ -6,7 +6,7 @@ const CURSOR = new RegExp(`^([0-9a-f]{12})\\.(\\d{1,20})((?:\\.[th]:${NAME_END_P
 
 /** Where a list of rooms continues. */
 export interface ScanCursor {
-  readonly eraHash: string;
+  readonly epochHash: string;
   /** The cursor of `SCAN`. "0": the scan is complete. */
   readonly position: string;
   /** The ends of keys that no page has had yet: `SCAN` can find a few more than it is asked for. */
@@ -15,21 +15,21 @@ export interface ScanCursor {
 
 /** Throws a `RangeError`. */
 export function parseCursor(cursor: string): ScanCursor {
-  const [eraHash = "", position = "", keys = ""] = readCursor(cursor, CURSOR);
-  return { eraHash, position, keys: keys.split(".").slice(1) };
+  const [epochHash = "", position = "", keys = ""] = readCursor(cursor, CURSOR);
+  return { epochHash, position, keys: keys.split(".").slice(1) };
 }
 
 /** Undefined if nothing is left. */
-export function formatCursor({ eraHash, position, keys }: ScanCursor): string | undefined {
+export function formatCursor({ epochHash, position, keys }: ScanCursor): string | undefined {
   if (position === "0" && keys.length === 0) return undefined;
-  return [eraHash, position, ...keys].join(".");
+  return [epochHash, position, ...keys].join(".");
 }
 
 /** Reads the reply of the script `scan`. Each run of a server orders its keys differently, so a new era throws `store_refused`. */
 export function cursorAfter(previous: ScanCursor | undefined, reply: readonly string[]): ScanCursor {
-  const [era = "", position = "0", ...keys] = reply;
-  const eraHash = hashOfEpoch(era);
-  if (previous === undefined || previous.eraHash === eraHash) return { eraHash, position, keys };
+  const [epoch = "", position = "0", ...keys] = reply;
+  const epochHash = hashOfEpoch(epoch);
+  if (previous === undefined || previous.epochHash === epochHash) return { epochHash, position, keys };
 
   throw new SimurghError(
     "store_refused",

@@ -3,13 +3,13 @@ import { answered } from "../../../shared/connect-error.js";
 import type { BrokerConnect } from "../../shared/driver.js";
 import { SERVER_TIMEOUT_MS, ServerConnection } from "../../shared/server-connection.js";
 import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
-import { explain, meaningOf, movedTo } from "../connection/redis-errors.js";
+import { errorClassOf, explain, movedTo } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 
 /** The keys of rooms have the prefix as their hash tag, so that one server of a Redis Cluster has them all. */
 export function roomKeys(prefix: string) {
   const base = `{${prefix}}:rooms`;
-  return { base, store: `${base}:store`, era: `${base}:era`, due: `${base}:due` };
+  return { base, store: `${base}:store`, epoch: `${base}:era`, due: `${base}:due` };
 }
 
 /** `prepare` runs on each new link. In a Redis Cluster, the link leads to the server that has the keys which `prepare` uses. */
@@ -42,7 +42,7 @@ export function connectToStore(
     }
   }
 
-  return new ServerConnection({ connect, meaningOf, explain, workMs: SERVER_TIMEOUT_MS }, clock);
+  return new ServerConnection({ connect, errorClassOf, explain, workMs: SERVER_TIMEOUT_MS }, clock);
 }
 
 /** In a Redis Cluster, the key of the history may belong to another server. A cluster keeps no history anyway. */

@@ -6,8 +6,8 @@ import { settlesWithin } from "../../../shared/settles-within.js";
 import type { BrokerTiming } from "../broker-options.js";
 import type { BrokerDriver, BrokerLink, BrokerLinkHandler, BrokerMessage, LinkHost } from "../driver.js";
 import { type Candidate, prepareCandidate, stoppedError } from "./candidate.js";
-import { Handover } from "./handover.js";
 import { Heartbeat, pingPeriodMs } from "./heartbeat.js";
+import { LinkReplacement } from "./link-replacement.js";
 
 export interface ReconnectingLinkHandler<Link extends BrokerLink>
   extends Pick<BrokerLinkHandler, "onMessage" | "onRefused"> {
@@ -23,7 +23,7 @@ export interface ReconnectingLinkHandler<Link extends BrokerLink>
  * Keeps a link to the broker. A link is replaced in three cases:
  * - It is lost: `#reconnect`.
  * - It is silent while the broker answers on another connection, or for too long: `#probe` and {@link Heartbeat}.
- * - Its server is about to stop: {@link Handover}. Only this case loses no message, and calls neither `onDown` nor `onUp`.
+ * - Its server is about to stop: {@link LinkReplacement}. Only this case loses no message, and calls neither `onDown` nor `onUp`.
  *
  * The client libraries can reconnect by themselves. But they queue messages meanwhile, and do not notice a silent server in time.
  */
@@ -35,9 +35,9 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   /** Aborted by `close`. It ends every pause, and the preparation of a new link. */
   readonly #closed = new AbortController();
   #active: { readonly link: Link; readonly heartbeat: Heartbeat } | undefined;
-  #handover: Handover<Link> | undefined;
-  /** Handovers run one after the other: the next server may announce its stop before the node has moved to it. */
-  #lastHandover: Promise<void> = Promise.resolve();
+  #replacement: LinkReplacement<Link> | undefined;
+  /** Replacements run one after the other: the next server may announce its stop before the node has moved to it. */
+  #lastReplacement: Promise<void> = Promise.resolve();
   /** The latest attempt to connect. `close` waits for it, so that it leaves no socket open. */
   #lastAttempt: Promise<void> = Promise.resolve();
 
@@ -73,8 +73,8 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
     const link = this.current;
     if (link === undefined) return;
 
-    if (this.#handover === undefined) link.publish(message);
-    else this.#handover.publish(link, message);
+    if (this.#replacement === undefined) link.publish(message);
+    else this.#replacement.publish(link, message);
   }
 
   /** Connects. Rejects after `startTimeoutMs`, or when the broker refuses this node. */
@@ -105,7 +105,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   async close(): Promise<void> {
     const link = this.current;
     this.#closed.abort();
-    for (const message of this.#cancelHandover()) link?.publish(message);
+    for (const message of this.#cancelReplacement()) link?.publish(message);
     this.#deactivate();
 
     const finished = link === undefined ? this.#lastAttempt : link.settled();
@@ -145,7 +145,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
       onMessage: (name, data, isCopy) => this.#onMessage(link, name, data, isCopy),
       onRefused: (operation, reason) => this.#handler.onRefused(operation, reason),
       onLeaving: () => {
-        this.#lastHandover = this.#lastHandover.then(() => this.#handOver(link));
+        this.#lastReplacement = this.#lastReplacement.then(() => this.#replaceLink(link));
       },
       onLost: (reason) => {
         lost.abort(new SimurghError("engine_unreachable", reason));
@@ -213,8 +213,8 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   #onMessage(link: Link | undefined, name: string, data: Uint8Array, isCopy?: () => boolean): void {
     this.#active?.heartbeat.onMessage();
 
-    if (this.#handover !== undefined && link !== undefined) {
-      if (!this.#handover.shouldDeliver(link, name, data, isCopy?.() ?? false)) return;
+    if (this.#replacement !== undefined && link !== undefined) {
+      if (!this.#replacement.shouldDeliver(link, name, data, isCopy?.() ?? false)) return;
     }
     this.#handler.onMessage(name, data, isCopy);
   }
@@ -243,7 +243,7 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
     if (link !== this.current) return;
 
     // Held messages are lost with the link, like those in its queue.
-    this.#cancelHandover();
+    this.#cancelReplacement();
     this.#deactivate();
     this.#handler.onDown(reason);
     void this.#reconnect(link, spare);
@@ -251,11 +251,11 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
 
   // ---- a server that stops
 
-  async #handOver(old: Link | undefined): Promise<void> {
+  async #replaceLink(old: Link | undefined): Promise<void> {
     if (old === undefined || old !== this.current) return;
 
     const { clock, logger } = this.#host;
-    this.#handover = new Handover(old, {
+    this.#replacement = new LinkReplacement(old, {
       clock,
       dial: () => this.#dial(),
       prepare: (link) => this.#handler.prepare(link),
@@ -267,14 +267,14 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
       },
     });
 
-    await this.#handover.run();
-    this.#handover = undefined;
+    await this.#replacement.run();
+    this.#replacement = undefined;
   }
 
-  /** Returns the messages that the handover has held. */
-  #cancelHandover(): readonly BrokerMessage[] {
-    const held = this.#handover?.cancel() ?? [];
-    this.#handover = undefined;
+  /** Returns the messages that the replacement has held. */
+  #cancelReplacement(): readonly BrokerMessage[] {
+    const held = this.#replacement?.cancel() ?? [];
+    this.#replacement = undefined;
     return held;
   }
 }

@@ -12,7 +12,7 @@ export const FLEET_FOLDER_VARIABLE = "SIMURGH_FLEET_FOLDER";
  * What tells this node's cluster from others in a store: a hash of its secret. Without a lasting secret, the machine and the folder take
  * its place, so that a restart is the same cluster.
  */
-export function clusterMark(
+export function clusterId(
   engine: PubSubAdapter,
   keyBase: string | readonly string[] | undefined,
   store: string,

@@ -6,7 +6,7 @@ type Data = string | ArrayBuffer;
  * Passes on the messages of the server, in order. In Node, several messages can arrive in one turn. Those that follow the reply to a
  * join wait for the next turn, so that code after `await channel.join()` can add its listeners first.
  */
-export class Inbox {
+export class IncomingQueue {
   readonly #handle: (data: Data) => void;
   readonly #held: (() => void)[] = [];
   #isYielding = false;

@@ -53,7 +53,7 @@ export function identifyRequest(
 }
 
 /** Remembers the requests with an `Idempotency-Key` that any node of the cluster has received. */
-export class Repeats implements Subscriber {
+export class IdempotencyKeys implements Subscriber {
   readonly #pubsub: PubSub;
   readonly #ofServers: Records = new Map();
   /** By owner. The user who has been silent for the longest time is first. */

@@ -3,7 +3,10 @@ import { positionMs } from "../../../history/stored/stream-link.js";
 import { type Database, type DatabaseSettings, literal } from "./database.js";
 
 /** The mark is a row of `topics` that no topic can have, and expires like the others. */
-export function postgresMark(database: Database, { schema, prefix }: DatabaseSettings): HandoverMark {
+export function postgresMigrationFlag(
+  database: Database,
+  { schema, prefix }: DatabaseSettings,
+): HandoverMark {
   const key = literal(`${prefix}:handed-over`);
 
   return {

@@ -8,7 +8,7 @@ const RENEW_MS = 6 * 3_600_000;
 const RETRY_MS = 60_000;
 
 /** Finds the nodes whose history is not in a store. */
-export interface OldNodes {
+export interface StorelessNodes {
   /** Calls `onHeard` for each status of such a node. */
   watch(onHeard: () => void): Cancel;
   /** Makes quiet nodes send their status. */
@@ -20,12 +20,12 @@ export interface OldNodes {
 export interface SearchContext {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly oldNodes: OldNodes;
+  readonly storelessNodes: StorelessNodes;
 }
 
 export interface SearchListener {
-  onOldNode(): void;
-  hasOldNodes(): boolean;
+  onStorelessNode(): void;
+  hasStorelessNodes(): boolean;
 }
 
 /**
@@ -34,11 +34,11 @@ export interface SearchListener {
  * Usually the mark in the store says that there are none. Without it, this may be the deploy that adds the store, so the node waits for
  * the statuses of the others.
  */
-export class OldNodeSearch {
+export class StorelessNodeSearch {
   /** Resolves when this node knows whether there are old nodes. */
   readonly done: Promise<void>;
 
-  readonly #mark: HandoverMark | undefined;
+  readonly #flag: HandoverMark | undefined;
   readonly #context: SearchContext;
   readonly #listener: SearchListener;
   #stage: "searching" | "done" | "stopped" = "searching";
@@ -48,8 +48,8 @@ export class OldNodeSearch {
   #writing = Promise.resolve();
   #cancelWrite: Cancel = () => {};
 
-  constructor(mark: HandoverMark | undefined, context: SearchContext, listener: SearchListener) {
-    this.#mark = mark;
+  constructor(flag: HandoverMark | undefined, context: SearchContext, listener: SearchListener) {
+    this.#flag = flag;
     this.#context = context;
     this.#listener = listener;
     this.done = new Promise((resolve) => {
@@ -63,22 +63,22 @@ export class OldNodeSearch {
 
   /** Call it as soon as the engine has started, so that it hears how the other nodes answer. */
   start(): void {
-    const { clock, oldNodes } = this.#context;
+    const { clock, storelessNodes } = this.#context;
     const onHeard = (): void => {
-      this.#listener.onOldNode();
+      this.#listener.onStorelessNode();
       this.#end();
     };
 
     this.#cancels.push(
-      oldNodes.watch(onHeard),
-      clock.after(oldNodes.heardWithinMs, () => this.#end()),
+      storelessNodes.watch(onHeard),
+      clock.after(storelessNodes.heardWithinMs, () => this.#end()),
     );
     this.#search().catch((cause: unknown) => this.#warn("other nodes not asked for their status", cause));
   }
 
-  /** Call it when the result of `hasOldNodes` has changed. */
-  updateMark(): void {
-    if (this.#stage === "done") this.#writing = this.#writing.then(() => this.#writeMark());
+  /** Call it when the result of `hasStorelessNodes` has changed. */
+  updateFlag(): void {
+    if (this.#stage === "done") this.#writing = this.#writing.then(() => this.#writeFlag());
   }
 
   stop(): void {
@@ -89,15 +89,15 @@ export class OldNodeSearch {
   }
 
   async #search(): Promise<void> {
-    const isMarked = await this.#mark
+    const isFlagSet = await this.#flag
       ?.isSet()
       .catch((cause: unknown) => this.#warn("handover mark not read", cause));
-    if (isMarked) this.#end();
+    if (isFlagSet) this.#end();
     if (this.isDone) return;
 
-    const { logger, oldNodes } = this.#context;
-    logger.info("listening for nodes without a store", { seconds: oldNodes.heardWithinMs / 1_000 });
-    await oldNodes.ask();
+    const { logger, storelessNodes } = this.#context;
+    logger.info("listening for nodes without a store", { seconds: storelessNodes.heardWithinMs / 1_000 });
+    await storelessNodes.ask();
   }
 
   #end(): void {
@@ -105,24 +105,24 @@ export class OldNodeSearch {
 
     this.#stage = "done";
     this.#resolve();
-    this.updateMark();
+    this.updateFlag();
   }
 
   /** Never rejects. */
-  async #writeMark(): Promise<void> {
-    if (this.#mark === undefined || this.#stage !== "done") return;
+  async #writeFlag(): Promise<void> {
+    if (this.#flag === undefined || this.#stage !== "done") return;
     this.#cancelWrite();
 
     let nextInMs = RENEW_MS;
     try {
-      await (this.#listener.hasOldNodes() ? this.#mark.clear() : this.#mark.set());
+      await (this.#listener.hasStorelessNodes() ? this.#flag.clear() : this.#flag.set());
     } catch (cause) {
       this.#warn("handover mark not written", cause);
       nextInMs = RETRY_MS;
     }
 
     if (this.#stage === "done")
-      this.#cancelWrite = this.#context.clock.after(nextInMs, () => this.updateMark());
+      this.#cancelWrite = this.#context.clock.after(nextInMs, () => this.updateFlag());
   }
 
   /** A stop closes the store, so its requests are expected to fail then. */

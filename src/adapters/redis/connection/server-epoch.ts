@@ -59,7 +59,7 @@ async function identityOf(link: RedisLink): Promise<string> {
   }
 }
 
-interface EraParts {
+interface ServerEpochParts {
   /** The key of the era. It is also the channel of the nodes that have checked the server. */
   readonly key: string;
   readonly clock: Clock;
@@ -74,7 +74,7 @@ const CHECK_MS = 5_000;
 const CHECK_IDLE_PERIODS = 5;
 
 /** Begins a new era, although the server has not restarted. */
-export async function beginEra(link: RedisLink, key: string, name: string): Promise<void> {
+export async function beginServerEpoch(link: RedisLink, key: string, name: string): Promise<void> {
   const [seconds] = [await link.command(["TIME"])].flat();
   const sinceMs = String(Number(String(seconds)) * 1_000);
 
@@ -82,15 +82,15 @@ export async function beginEra(link: RedisLink, key: string, name: string): Prom
 }
 
 /** Notices that Redis may have gone back in time. */
-export class Era {
-  readonly #parts: EraParts;
+export class ServerEpoch {
+  readonly #parts: ServerEpochParts;
   /** The result of the last check. */
-  #known: { readonly era: string; readonly server: string } | undefined;
+  #known: { readonly epoch: string; readonly server: string } | undefined;
   #confirmedAtMs: number | undefined;
   /** Time until an idle node checks the server. */
   #untilCheckMs = 0;
 
-  constructor(parts: EraParts) {
+  constructor(parts: ServerEpochParts) {
     this.#parts = parts;
   }
 
@@ -133,12 +133,12 @@ export class Era {
     const witnesses = mayBeAnotherServer ? key : "";
     const confirmedAgoMs =
       this.#confirmedAtMs === undefined ? "" : String(clock.monotonic() - this.#confirmedAtMs);
-    const memory = mayBeAnotherServer && before !== undefined ? [before.era, confirmedAgoMs] : [];
-    const era = String(
+    const memory = mayBeAnotherServer && before !== undefined ? [before.epoch, confirmedAgoMs] : [];
+    const epoch = String(
       await link.command(["EVAL", source, "1", key, createName(), server, witnesses, ...memory]),
     );
 
-    this.#known = { era, server };
-    return before !== undefined && before.era !== era;
+    this.#known = { epoch, server };
+    return before !== undefined && before.epoch !== epoch;
   }
 }

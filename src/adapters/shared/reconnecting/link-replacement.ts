@@ -7,7 +7,7 @@ import { Overlap } from "./overlap.js";
 /** Longer than a message or a subscription takes from one server of a cluster to another. */
 const propagationMs = 500;
 
-export interface HandoverHost<Link extends BrokerLink> {
+export interface ReplacementHost<Link extends BrokerLink> {
   readonly clock: Clock;
   /** Connects to any server of the cluster. */
   dial(): Promise<Candidate<Link>>;
@@ -27,21 +27,21 @@ export interface HandoverHost<Link extends BrokerLink> {
  * | holding     | wait             | of the old link    | all servers have what the old link has sent    |
  * | switched    | use the new link | of the new link    | no repetition of a delivered message can come  |
  */
-export class Handover<Link extends BrokerLink> {
+export class LinkReplacement<Link extends BrokerLink> {
   readonly #old: Link;
-  readonly #host: HandoverHost<Link>;
+  readonly #host: ReplacementHost<Link>;
   readonly #cancelled = new AbortController();
   #overlap: Overlap;
   /** The messages to send, in the step "holding". */
   #held: BrokerMessage[] | undefined;
 
-  constructor(old: Link, host: HandoverHost<Link>) {
+  constructor(old: Link, host: ReplacementHost<Link>) {
     this.#old = old;
     this.#host = host;
     this.#overlap = this.#createOverlap();
   }
 
-  /** Tries other servers until the link is replaced, or the handover is cancelled. Never rejects. */
+  /** Tries other servers until the link is replaced, or the replacement is cancelled. Never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#cancelled;
 
@@ -60,7 +60,7 @@ export class Handover<Link extends BrokerLink> {
     }
   }
 
-  /** Ends the handover, and closes the new link unless it is in use. Returns the messages that were not sent. */
+  /** Ends the replacement, and closes the new link unless it is in use. Returns the messages that were not sent. */
   cancel(): readonly BrokerMessage[] {
     this.#cancelled.abort();
     return this.#takeHeld();

@@ -1,5 +1,5 @@
 import type { Logger } from "../../../shared/logger.js";
-import { faultOf, hasCode, meaningOf, sqlStates } from "../connection/postgres-errors.js";
+import { errorClassOf, faultOf, hasCode, sqlStates } from "../connection/postgres-errors.js";
 import type { Session } from "../connection/session.js";
 import { requireKeysSql } from "./store-sql.js";
 
@@ -7,7 +7,7 @@ import { requireKeysSql } from "./store-sql.js";
  * Notices that the files of a cleanly stopped server were put back, which looks like a clean restart. The store lists each run of its
  * server. If the list lacks a run that this node has seen, the data is older than that run, and a new epoch begins.
  */
-export class ServerRuns {
+export class ServerStarts {
   readonly #schema: string;
   readonly #logger: Logger;
   #hasWarned = false;
@@ -29,7 +29,7 @@ export class ServerRuns {
       ]);
     } catch (cause) {
       // The next check makes up for this one. A read-only database can still be read, and a role may lack the grants for this table.
-      if (meaningOf(cause) === "away") throw cause;
+      if (errorClassOf(cause) === "unreachable") throw cause;
       if (hasCode([sqlStates.notPermitted], cause)) this.#onDenied(faultOf(cause).reason);
     }
   }
