@@ -2,7 +2,7 @@ import type { Task } from "../rooms/room-types.js";
 import type { ChatState, Chunk, Message } from "./chat-state.js";
 import { bytesOf, closeText, interrupt, partsToContinue } from "./conversation.js";
 
-/** Each save is a write to the store, so the words of this time are saved together. */
+/** The time between two saves. Each save is a write to the store, so the words are batched. */
 const SAVE_EVERY_MS = 100;
 
 /** Options of `withAnswers`. */

@@ -35,7 +35,7 @@ const NAME_LENGTH_MAX = 512;
 
 const EXPIRY_CHECK_MS = 1_000;
 const DIGEST_PERIOD_MS = 5_000;
-/** Revocations that arrive within this time share one check of all connections. */
+/** The delay before all connections are checked. Revocations that arrive meanwhile share that check. */
 const SWEEP_GAP_MS = 100;
 /** Maximum random delay in milliseconds before a node that has found a difference sends its digest. */
 const DIGEST_JITTER_MS = 200;

@@ -11,7 +11,7 @@ export interface RevocationMessage {
   /** The name of the sender, and its clock. */
   readonly from: string;
   readonly sentS: number;
-  /** All tokens that were issued before this time are revoked. */
+  /** The cutoff: all tokens that were issued before it are revoked. */
   readonly everyoneBeforeS: number;
   readonly entries: readonly RevocationEntry[];
   /** Of a digest: one hash for each bucket of the sender's table. */

@@ -55,7 +55,7 @@ const bucketCount = 64;
 const bucketOf = (key: string) => textHash(key) % bucketCount;
 
 /**
- * The revocations that one node knows. The latest time of each key counts, so nodes can merge them in any order. An
+ * The revocations that one node knows. The latest time of each key wins, so nodes can merge them in any order. An
  * entry is deleted when every token that it revokes has expired.
  */
 export class RevocationTable {

@@ -127,7 +127,7 @@ export class SessionAuth implements SessionAttachment {
     if (!isChecking) void this.#checkRefreshes();
   }
 
-  /** Checks the new tokens, one after the other. A token stays in the queue during its check, so that repeats can share it. */
+  /** Checks the new tokens, one after the other. A token stays in the queue during its check, so that retries can share it. */
   async #checkRefreshes(): Promise<void> {
     for (let next = this.#refreshes[0]; next !== undefined; next = this.#refreshes[0]) {
       const checking = this.#mount.verify(next.token, this.#session.id);

@@ -7,7 +7,7 @@ export interface VerifiedToken {
   /** The identifier that the token can be revoked by; the claim `jti`. */
   readonly tokenId?: string | undefined;
   /**
-   * When the token was issued. A revocation of the user refuses the tokens issued until then, and all tokens without this time,
+   * When the token was issued. A revocation of the user refuses the tokens issued until then, and all tokens without this field,
    * also new ones. If `verify` looks up a session, use the current time: the session is valid now.
    */
   readonly issuedAtS: number | undefined;

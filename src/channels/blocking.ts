@@ -1,6 +1,6 @@
 import type { Route, SessionHost } from "./host.js";
 
-/** A callback that runs this long without an `await` delays all clients of the node noticeably. */
+/** The time without an `await` from which a callback delays all clients of the node noticeably. */
 const BLOCKING_MS = 25;
 
 /** Counts a callback that has just returned, if it has blocked the node. Logs it if that adds up. */

@@ -1,14 +1,14 @@
 import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { Message, Ref } from "./protocol/message.js";
 
-/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is repeated, or has waited through an outage. */
+/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is a retry, or has waited through an outage. */
 const ONCE = "once:";
 const LATE = "late:";
 
 /** Maximum characters of a ref with an id, because nodes store and exchange the ids. Longer refs are ordinary refs. */
 const REF_LENGTH_MAX = 100;
 
-/** The id of a push that its client repeats until it is answered; undefined for other pushes. */
+/** The id of a push that its client retries until it is answered; undefined for other pushes. */
 export function pushIdOf(ref: Ref): string | undefined {
   if (typeof ref !== "string" || ref.length > REF_LENGTH_MAX) return undefined;
   if (ref.startsWith(ONCE)) return ref.slice(ONCE.length);

@@ -251,7 +251,7 @@ export interface Channel<
   ): Channel<Sends, Assigns, Params, Joined, Pushes, true, Stateful>;
 
   /**
-   * For events of which only the newest value counts, such as prices or cursors. While a client is behind, a newer message replaces
+   * For events of which only the newest value matters, such as prices or cursors. While a client is behind, a newer message replaces
    * the unsent one with the same key. Clients that keep up get every message. Without `key`, the topic has one value. See
    * docs/backpressure.md.
    *
@@ -432,7 +432,7 @@ export interface Channel<
   task(name: string, run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>): this;
 
   /**
-   * Changes the room as an action does when a task or timer is given up, for example to show an error.
+   * Changes the room as an action does when a task or timer has failed for good, for example to show an error.
    *
    * @example
    * ```ts

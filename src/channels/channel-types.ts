@@ -57,7 +57,7 @@ export interface ChannelContext<Assigns extends object, Sends> {
   readonly assigns: Assigns;
   readonly socket: SocketInfo;
   /**
-   * The id of the push that is handled, if its client repeats it until it is answered. Undefined for other pushes. The client
+   * The id of the push that is handled, if its client retries it until it is answered. Undefined for other pushes. The client
    * chooses it, so other clients can send the same: in a database use `pushKey`.
    */
   readonly pushId: string | undefined;

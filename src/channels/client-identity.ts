@@ -1,4 +1,4 @@
-/** Names and ids that a client chooses count only for its user. Otherwise one client could act for another by choosing the same. */
+/** Names and ids that a client chooses are scoped to its user. Otherwise one client could act for another by choosing the same. */
 
 import { hash } from "node:crypto";
 import type { Message } from "./protocol/message.js";
@@ -25,7 +25,7 @@ export function clientKeyOf({ path, userId, name }: ClientIdentity): string {
   return keyOf([path, userId, name]);
 }
 
-/** Stands for a push with an id. It is the same each time that the client repeats the push, and differs for all other pushes. */
+/** Stands for a push with an id. It is the same each time that the client retries the push, and differs for all other pushes. */
 export function pushKeyOf(
   client: ClientIdentity,
   pushId: string,
@@ -34,7 +34,7 @@ export function pushKeyOf(
   const fields = [client.path, client.userId, client.name, topic, pushId];
   if (!isAnonymous(client)) return keyOf(fields);
 
-  // The push of another client has the same fields, but most likely another content. A repeated push has the same content.
+  // The push of another client has the same fields, but most likely another content. A retried push has the same content.
   const content = payload instanceof Uint8Array ? Buffer.from(payload).toString("base64") : payload;
   return keyOf([...fields, event, content]);
 }

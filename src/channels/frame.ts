@@ -11,7 +11,7 @@ export interface Frame {
   readonly byteLength: number;
   /** The frame with the header of the transport. Set by the first transport that sends it. */
   wire: Uint8Array | undefined;
-  /** The `mark` of the last `BufferTally` that counted this frame. */
+  /** The `id` of the last `BufferTally` that counted this frame. */
   countedBy: number;
 }
 

@@ -347,7 +347,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     }
   }
 
-  /** A client repeats a push with an id until there is a reply, so it gets one even if the handler returns nothing. */
+  /** A client retries a push with an id until there is a reply, so it gets one even if the handler returns nothing. */
   #defaultReply(call: Call): Reply | undefined {
     if (call.repliesLater || call.pushId === undefined) return undefined;
     return this.session.clientName === undefined ? OK : OK_ALONE;
@@ -358,7 +358,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
    * into the history is stored and delivered. The error reply does not wait for that.
    */
   #crash({ message, pushId }: Call, cause: unknown): void {
-    // Without a reply the client would repeat the push, and the handler would fail again.
+    // Without a reply the client would retry the push, and the handler would fail again.
     if (message !== undefined && pushId !== undefined && this.#state === "joined") {
       this.writer.reply(this, message.ref, new Refusal("channel crashed"));
     }

@@ -6,11 +6,11 @@ import type { Sink } from "./transport.js";
 /** Minimum number of checks within a connection's timeout. */
 const CHECKS = 4;
 const PERIOD_MS_MAX = 10_000;
-/** Connections are checked in slices of this time, so that pings are not sent all at once. */
+/** The length of a slice. Connections are checked in slices, so that pings are not sent all at once. */
 const SLICE_MS = 1_000;
 /**
- * After this time, or half of the timeout if that is less, a client that sends nothing is pinged, and a client that
- * reads nothing is closed. phoenix.js sends heartbeats more often.
+ * How long a client may send nothing before it is pinged, or read nothing before it is closed. Half of the timeout applies if that
+ * is less. phoenix.js sends heartbeats more often.
  */
 const PATIENCE_MS = 30_000;
 

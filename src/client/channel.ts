@@ -38,7 +38,7 @@ export interface ClientChannel<Types = unknown> {
   readonly hasEnded: boolean;
   /**
    * Joins the topic, and joins it again after each lost connection. A function is called for the params of each join. If other
-   * handles of this topic have joined with other params, the latest ones count for all. Resolves with the reply, and waits through
+   * handles of this topic have joined with other params, the latest ones apply to all. Resolves with the reply, and waits through
    * failures that may pass. Rejects with a {@link ChannelError} when the server refuses for good.
    */
   join(...params: RejoinArguments<Types>): Promise<Joined<Types>>;
@@ -102,7 +102,7 @@ export function createChannel(socket: Socket, topic: string) {
     },
     /** For `presenceList`. A function, because Vue would wrap a property. */
     presences: () => handle.presences,
-    /** `keepsParams`, for components: these params count only if no other handle has joined the topic. */
+    /** `keepsParams`, for components: these params apply only if no other handle has joined the topic. */
     join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),

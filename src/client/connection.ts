@@ -10,7 +10,7 @@ import type { Frame } from "./wire.js";
 
 /** Milliseconds without a connection until the client says why. */
 const explainMs = 4_000;
-/** Milliseconds from dialing to the first answer. A busy server may take this long. */
+/** Milliseconds from dialing to the first answer. A busy server can be slow to answer. */
 const handshakeMs = 30_000;
 /** Milliseconds after which an attempt is replaced if the network may have changed. */
 const staleMs = 3_000;

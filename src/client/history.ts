@@ -30,7 +30,7 @@ type Progress =
   /** It needs earlier messages, and can ask when the topic is joined. */
   | { readonly kind: "behind" }
   | { readonly kind: "requested"; readonly ref: string }
-  /** The request was refused, and will be repeated. */
+  /** The request was refused, and will be retried. */
   | { readonly kind: "waiting"; readonly cancel: Cancel };
 
 /** The answer to one subscriber's request. The server sends nothing else of the topic in between. */

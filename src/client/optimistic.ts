@@ -8,17 +8,17 @@ export type Updater = (state: Json) => Json | undefined;
 interface Change {
   readonly push: Push;
   readonly update: Updater;
-  /** `counted`: the server's next state has the push. `included`: its latest state has it. */
+  /** `committed`: the server's next state has the push. `included`: its latest state has it. */
   stage: "pending" | "committed" | "included";
-  /** Whether a state has arrived that may or may not have the push. */
+  /** Whether the outcome is unknown: a state has arrived that may or may not have the push. */
   isUncertain: boolean;
 }
 
 /**
  * The changes that a page shows ahead of the server. They are applied to each state that lacks their pushes.
  *
- * The server names a push before the first state that has it. After a reconnect it cannot, and only the reply to the repeated push ends
- * the doubt. Until then, the changes stay on the last state that is known to lack them.
+ * The server names a push before the first state that has it. After a reconnect it cannot, and the outcome is unknown until the retried
+ * push gets its reply. Until then, the changes stay on the last state that is known to lack them.
  */
 export class OptimisticChanges {
   /** By the id of the push, in the order of the calls. */
@@ -54,7 +54,7 @@ export class OptimisticChanges {
     this.#changes.delete(id);
   }
 
-  /** `arePushesNamed`: the server has named all pushes that have counted since the state before. */
+  /** `arePushesNamed`: the server has named all pushes that have committed since the state before. */
   stateArrived(arePushesNamed: boolean): void {
     for (const change of this.#changes.values()) {
       const { transmissions, isStale } = change.push;
@@ -74,7 +74,7 @@ export class OptimisticChanges {
     let state = this.#base;
     for (const change of this.#changes.values()) state = this.#apply(state, change);
 
-    // An updater that has thrown may have taken the doubt with it.
+    // If an updater has thrown, its change is gone, and may have been the last one with an unknown outcome.
     return this.#base === latest || this.isUncertain ? state : this.rebase(latest);
   }
 

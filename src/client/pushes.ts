@@ -8,9 +8,9 @@ import { bytesOf, encode, type Frame, faultOf, type ServerReply } from "./wire.j
 
 /** Milliseconds that a push waits for a connection, and then for its reply. */
 const replyMs = 10_000;
-/** The same in a topic with history or state, where the push is repeated. The server knows its id for twice this time. */
+/** The same in a topic with history or state, where the push is retried. The server remembers its id for twice as long. */
 const retryWindowMs = 60_000;
-/** Maximum bytes of a push with all its repetitions. Its size may be why the connection is closed. */
+/** Maximum bytes of a push with all its retries. Its size may be why the connection is closed. */
 const retriedBytesMax = 1_000_000;
 
 /** A ref is one of these prefixes and the id of the push. */
@@ -29,7 +29,7 @@ export interface PushTopic {
   readonly joinRef: string | null;
   /** Whether the server accepts messages now. */
   readonly canPush: boolean;
-  /** Whether the server recognises a repeated push. */
+  /** Whether the server deduplicates a retried push. */
   readonly canRetry: boolean;
 }
 
@@ -73,7 +73,7 @@ export class Pushes {
   #queued = new Set<Push>();
   /** The pushes that have failed and will be retried, with their replies. They wait for the replies to later pushes of their topic. */
   readonly #held = new Map<Push, ServerReply>();
-  /** For each topic, the `sequence` of the last push that may have counted ahead of those before it. */
+  /** For each topic, the `sequence` of the last push that may have committed ahead of those before it. */
   readonly #overtaking = new WeakMap<PushTopic, number>();
   #sequence = 0;
   #cancelFlush: Cancel | undefined;
@@ -158,7 +158,7 @@ export class Pushes {
       push.isStale = true;
       push.timeoutReply = reply;
 
-      // With `in_order`, the server promises that this push has not counted ahead of the earlier ones.
+      // With `in_order`, the server promises that this push has not committed ahead of the earlier ones.
       if (Object(reply.response).in_order !== true) this.#markOvertaking(push);
       this.#hold(push, reply);
     } else {
@@ -176,7 +176,7 @@ export class Pushes {
     this.flush();
   }
 
-  /** Whether later pushes can count ahead of one that has got this reply. */
+  /** Whether later pushes can commit ahead of one that has got this reply. */
   #allowsOvertaking(reply: ServerReply): boolean {
     return !(isOutage(reply) && this.#sender.features.keepsOrder);
   }
@@ -185,7 +185,7 @@ export class Pushes {
     this.#overtaking.set(topic, Math.max(sequence, this.#overtaking.get(topic) ?? 0));
   }
 
-  /** Fails the held pushes whose repetition could count out of order. Repeats the others, once no later push awaits its reply. */
+  /** Fails the held pushes whose retry could commit out of order. Retries the others, once no later push awaits its reply. */
   #reviewHeld(topic: PushTopic): void {
     if (this.#held.size === 0) return;
 
@@ -252,7 +252,7 @@ export class Pushes {
     for (const push of this.all(topic)) if (!this.#isSent(push)) this.#settle(push, reply);
   }
 
-  /** The refs and events of a topic's pushes that may have counted. */
+  /** The refs and events of a topic's pushes that may have committed. */
   unanswered(topic: PushTopic): [ref: string, event: string][] {
     return this.all(topic)
       .filter((push) => push.transmissions > 0)

@@ -6,7 +6,7 @@ export function retryAfterMsOf({ response }: ServerReply): number | undefined {
   return typeof delayMs === "number" && delayMs > 0 ? delayMs : undefined;
 }
 
-/** Whether a push has failed because the store or the history has not answered. It may have counted, and only a retry can tell. */
+/** Whether a push has failed because the store or the history has not answered. It may have committed, and only a retry can tell. */
 export function isOutage({ code, response }: ServerReply): boolean {
   return code === "store_unavailable" || (code !== undefined && Object(response).retry === true);
 }

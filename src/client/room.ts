@@ -27,7 +27,7 @@ export class TopicRoom {
   readonly #topic: RoomTopic;
   /** Undefined before the first state, and in topics without a room. It stays while the connection is lost. */
   #latest: ServerState | undefined;
-  /** The ref of the join that the snapshot belongs to. */
+  /** The ref of the join that `#latest` belongs to. */
   #joinRef: string | null | undefined;
   #changes = new OptimisticChanges();
   /** What the application sees: the server's state with the optimistic changes. */
@@ -91,7 +91,7 @@ export class TopicRoom {
       for (const subscriber of [...subscribers]) subscriber.stateChanged();
     }
 
-    // The event follows the state with the gap, which is not shown during a doubt.
+    // The event follows the state with the gap, which is not shown while the outcome of a push is unknown.
     if (this.#owesGap && !this.#changes.isUncertain) {
       this.#owesGap = false;
       for (const subscriber of [...subscribers]) subscriber.deliver(gapEvent, {});

@@ -17,7 +17,7 @@ export interface ServerFeatures {
   readonly replaysOnRequest: boolean;
   /** Whether the server's own refusals have a `code`. */
   readonly sendsCodes: boolean;
-  /** Whether a push can be marked as repeated or late. */
+  /** Whether a push can be marked as retried or late. */
   readonly knowsStalePushes: boolean;
   /** Whether channels can have state. With other servers, `room_state` is an event of the application. */
   readonly hasRooms: boolean;

@@ -23,7 +23,7 @@ import { encode, type Frame, faultOf, type ServerMessage, type ServerReply } fro
 const firstJoinTimeoutMs = 16_000;
 /** The timeout doubles up to this, so that a slow join succeeds in the end. */
 const joinTimeoutMsMax = 64_000;
-/** Minimum milliseconds until such a join is repeated. If the connection is dead, that is noticed first. */
+/** Minimum milliseconds until such a join is retried. If the connection is dead, that is noticed first. */
 const afterTimeoutMs = 7_000;
 
 const roomEnded: ServerReply = { status: "error", response: { reason: "room ended" }, code: "room_ended" };
@@ -57,7 +57,7 @@ interface JoinCall {
 }
 
 /**
- * The join that all handles of a topic share. It is repeated after each failure that may pass:
+ * The join that all handles of a topic share. It is retried after each failure that may pass:
  *
  *     disconnected ⇄ joining → (loading) → joined        any state → ended
  *                      ↑ ↓         ↓         ↓
@@ -404,7 +404,7 @@ export class Topic implements PushTopic {
     const mayHaveCommitted = pushes.all(this).some((push) => push.isStale && push.transmissions > 0);
 
     if (isRoomEnd(response) && mayHaveCommitted) {
-      // A repetition has crossed the close. The refusal of one more join brings its first reply.
+      // A retry has crossed the close. The refusal of one more join brings its first reply.
       this.sendJoin();
       pushes.repliesLost(this);
       return;

@@ -3,12 +3,12 @@ import { PauseDetector } from "../shared/pause-detector.js";
 
 /** Smaller differences are ignored: messages between nodes take time. */
 const DIFFERENCE_MIN_MS = 500;
-/** Of this many messages, the one with the shortest delay counts: messages can wait for 10 s in a broker. */
+/** How many messages are compared. The one with the shortest delay is used, because messages can wait for 10 s in a broker. */
 const REPORTS = 15;
 
 /** A node whose tick is later than this was frozen. After a shorter pause, it still has the reports from before. */
 const FROZEN_MS = 3_000;
-/** Within this time after a freeze, the node reads old messages. They would set the clock back by the length of the freeze. */
+/** How long a node reads old messages after a freeze. They would set the clock back by the length of the freeze. */
 const WAKING_MS = 1_000;
 
 /**

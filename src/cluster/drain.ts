@@ -16,7 +16,7 @@ const IDLE_MAX = 0.65;
 /** Clients count as returning if the new connections are this share of the closed ones, and at least this number. */
 const RETURNING_SHARE = 0.4;
 const RETURNING_MIN = 10;
-/** If clients return, the rest is closed within this time. With the notice and the handlers, a node then ends within 10 s. */
+/** The time limit for closing the rest, if clients return. With the notice and the handlers, a node then ends within 10 s. */
 const RETURNING_TIMEOUT_MS = 2_000;
 
 interface DrainContext {

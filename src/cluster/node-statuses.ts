@@ -92,7 +92,7 @@ export class NodeStatuses implements Subscriber {
     this.#context.clusterClock.forget(node);
   }
 
-  /** A running node is heard within this time after the start of this one. */
+  /** The longest that it takes, from the start of this node, to hear a running node. */
   get heardWithinMs(): number {
     return Math.min(1.25 * this.#context.periodMs, ANSWER_MS_MAX);
   }

@@ -78,7 +78,7 @@ export interface PubSubAdapter {
    */
   readonly healthy: boolean;
   /**
-   * Set if each message costs money: the runtime sends its periodic messages at most once in this time, and expects the same of other
+   * Set if each message costs money: the minimum time between the periodic messages of the runtime, which expects the same of other
    * nodes. It can change while the engine runs. 0 or undefined: the usual periods.
    */
   readonly idlePeriodMs?: number;

@@ -45,7 +45,7 @@ const periodMs = 1_000;
 /** Periods between two samples of the history. */
 const samplePeriods = 5;
 const samplesMax = 60;
-/** Within this time, the connections of a revoked user are closed. */
+/** The longest that it takes to close the connections of a revoked user. */
 const revokeMs = 500;
 
 /** The dashboard of a fleet, as one node serves it. Nodes report to it only while a page is open. */

@@ -67,7 +67,7 @@ export interface HostStore {
 export interface AppHost {
   /** Defaults for the options of `createEndpoint`. */
   readonly context: NodeContext;
-  /** How `listen` waits for a store that is away. */
+  /** How `listen` waits for an unreachable store. */
   readonly storeWait?: StoreWait | undefined;
   readonly storeSource?: HostStore | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */

@@ -102,7 +102,7 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly adapter: PubSubAdapter;
   /** Undefined is allowed if no channel has state. */
   readonly store?: Store | undefined;
-  /** Undefined: a start rejects at once if the store is away. */
+  /** Undefined: a start rejects at once if the store is unreachable. */
   readonly storeWait?: StoreWait | undefined;
   /** Exchanges statuses with the other nodes; undefined for a single node. */
   readonly fleet?: (FleetOptions & { readonly processLoad: ProcessLoad }) | undefined;
@@ -279,7 +279,7 @@ export class EndpointCore {
   }
 
   #measure(processLoad: ProcessLoad): OwnStatus {
-    // Other nodes must not count on a node that stands back to take their clients.
+    // While a node is fenced, other nodes must not rely on it to take their clients.
     const state = this.#state === "ready" && this.rooms?.isFenced ? "starting" : this.#state;
     const stage = state === "ready" || state === "starting" ? state : "draining";
 

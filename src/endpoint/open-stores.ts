@@ -12,7 +12,7 @@ export interface StoreUser {
   closeStore(): Promise<void>;
 }
 
-/** How a node that a command has started waits for a store that is away. */
+/** How a node that a command has started waits for an unreachable store. */
 export interface StoreWait {
   readonly limitMs: number;
   /** Called when the wait begins. */

@@ -141,7 +141,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   /** The id of the channel's next broadcast. */
   #idOf({ call, pushKey, client }: AttachedChannel, topic: string, excludesSender: boolean): string {
     const cause = pushKey ?? this.#history.createId();
-    // Each earlier broadcast of this callback has added a condition, so a repeated push counts to the same numbers.
+    // Each earlier broadcast of this callback has added a condition, so a retried push gets the same numbers.
     const number = call?.conditions?.length ?? 0;
     return this.#history.idOf(topic, { cause, pushId: call?.pushId, number, client, excludesSender });
   }

@@ -1,6 +1,6 @@
 /**
  * The ids that 0.2.0 has stored with broadcasts. They have the name and the push id as the client chose them. After an upgrade, a client
- * can repeat such a push, and the history must still recognize the repeat.
+ * can retry such a push, and the history must still deduplicate it.
  */
 
 import type { ClientIdentity } from "../channels/client-identity.js";
@@ -25,7 +25,7 @@ export function hasEarlierSender(id: string, client: ClientIdentity | undefined)
   return client?.name !== undefined && id.startsWith(`${client.name},`);
 }
 
-/** A push id that other clients are likely to choose too is replaced all the same, because a lost message is worse than a repeated one. */
+/** A push id that other clients are likely to choose too is replaced all the same, because a lost message is worse than a duplicate. */
 function earlierId({ cause, pushId, number, client, excludesSender }: MessageOrigin): string {
   const { name } = client;
   const sender = excludesSender && name !== undefined ? `${name},` : "";

@@ -5,21 +5,21 @@ import { parseSince, type Resumed } from "./replicated/replay.js";
 import type { HistoryListener, HistoryStore } from "./store.js";
 import { type SearchContext, StorelessNodeSearch } from "./storeless-node-search.js";
 
-/** How long the handover goes on after the last status of an old node: as long as its clients usually stay away. */
+/** How long the handover goes on after the last status of a node without a store: as long as its clients usually stay offline. */
 const LINGER_MS = 120_000;
 
 const EVERYTHING = `-${Number.MAX_SAFE_INTEGER}`;
 
 export interface HandoverContext extends SearchContext {
-  /** Creates the history of the engine, which the old nodes use. */
+  /** Creates the history of the engine, which the nodes without a store use. */
   readonly createEngineHistory: (
     listener: Pick<HistoryListener, "deliver" | "missed">,
   ) => Promise<HistoryStore>;
 }
 
 /**
- * The history of a store, during the deploy that adds the store. Old nodes still use the history of the engine. While there are any,
- * this node passes messages between the two histories. Both ignore an id that they have, so no message comes back.
+ * The history of a store, during the deploy that adds the store. Nodes without a store still use the history of the engine. While
+ * there are any, this node passes messages between the two histories. Both ignore an id that they have, so no message comes back.
  *
  * Clients of this node only ever get the messages and positions of the store.
  */
@@ -46,7 +46,7 @@ export class HistoryHandover implements HistoryStore {
   async start(): Promise<void> {
     this.#search.start();
 
-    // It stays idle without old nodes. Were it created later, they would take this node for one without history.
+    // It stays idle while all nodes have a store. Were it created later, the others would take this node for one without history.
     this.#engine = await this.#context.createEngineHistory({
       deliver: (topic, message) => queueMicrotask(() => this.#passToStore(topic, message)),
       missed: () => {},
@@ -102,7 +102,7 @@ export class HistoryHandover implements HistoryStore {
     const missedOnStorelessNode = old.replay(topic, since);
     if (!missedOnStorelessNode.recovered) return stored;
 
-    // The client comes from an old node. It is told, and must not get again what it has received there.
+    // The client comes from a node without a store. It is told, and must not get again what it has received there.
     const received = new Set(oldIds.slice(0, oldIds.length - missedOnStorelessNode.messages.length));
     const messages = stored.messages.filter(({ id }) => !received.has(id));
     const { position: end } = this.#store.replay(topic);
@@ -136,7 +136,7 @@ export class HistoryHandover implements HistoryStore {
     return this.#cancelEnd === undefined ? undefined : this.#engine;
   }
 
-  /** A message of an old node reaches the store only if a new node has its topic open. */
+  /** A message of a node without a store reaches the store only if a node with one has its topic open. */
   #mayLackOldMessages(topic: string, stored: Resumed, oldIds: readonly string[]): boolean {
     const missed = new Set(stored.messages.map(({ id }) => id));
     const lastReceived = oldIds.findLastIndex((id) => this.has(topic, id) && !missed.has(id));

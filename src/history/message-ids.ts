@@ -1,7 +1,7 @@
 /**
  * The ids of the broadcasts that channels store: `[sender,]cause/number`.
  *
- * - `cause` is the key of a push, so that the store drops the broadcasts of a repeated push. Other broadcasts have a new id as cause.
+ * - `cause` is the key of a push, so that the store drops the broadcasts of a retried push. Other broadcasts have a new id as cause.
  * - `number` counts the broadcasts of one callback.
  * - `sender` is the key of a client that has called `broadcastFrom`. This client does not get the message after a reconnect either.
  */

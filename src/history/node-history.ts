@@ -179,7 +179,7 @@ export class NodeHistory {
     }
   }
 
-  /** Like `append`, but rejects if the broadcast may be lost. It can be repeated with the same id. */
+  /** Like `append`, but rejects if the broadcast may be lost. It can be retried with the same id. */
   async keep(broadcast: Broadcast, id: string, from?: object): Promise<void> {
     const { topic, event } = broadcast;
     const append = () => this.#started.append(topic, { id, data: broadcast.encode() });
@@ -202,7 +202,7 @@ export class NodeHistory {
     void this.append(Broadcast.of(topic, event, payload));
   }
 
-  /** An id for a broadcast that is not repeated. */
+  /** An id for a broadcast that is not retried. */
   createId(): string {
     this.#lastId++;
     return `${this.#idPrefix}/${this.#lastId}`;

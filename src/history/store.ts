@@ -13,10 +13,10 @@ export interface HistoryListener {
   missed(topic: string, position: string): void;
 }
 
-/** A mark in a store that all its nodes share. It says that no node keeps its history in the engine any more. */
+/** The migration flag: a flag in a store that all its nodes share. It says that no node keeps its history in the engine any more. */
 export interface HandoverMark {
   isSet(): Promise<boolean>;
-  /** The mark MUST last for a day, unless it is cleared. Running nodes set it again before that. */
+  /** The flag MUST last for a day, unless it is cleared. Running nodes set it again before that. */
   set(): Promise<void>;
   clear(): Promise<void>;
 }
@@ -40,7 +40,7 @@ export interface HistoryStore {
    * Undefined: it holds at once.
    */
   readonly isReady?: boolean;
-  /** For the history of a `Store`. Without the mark, each starting node listens for nodes without the store, usually for 1.25 s. */
+  /** For the history of a `Store`. Without the flag, each starting node listens for nodes without the store, usually for 1.25 s. */
   readonly handoverMark?: HandoverMark;
   /** The topic has subscribers on this node. */
   open(topic: string): void;
@@ -48,7 +48,7 @@ export interface HistoryStore {
   close(topic: string): void;
   /**
    * Broadcasts a message, also to this node. Resolves when it was delivered here and another node has it. Rejects with
-   * `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be repeated with the same id.
+   * `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
    */
   append(topic: string, message: KeptMessage): Promise<void>;
   /** Resolves when the node has caught up, and has what a client with this position missed. */
@@ -57,16 +57,16 @@ export interface HistoryStore {
   replay(topic: string, since?: string): Resumed;
   /**
    * Whether this node knows a message with this id in an open topic. Without this method, a push that a node of 0.2.0 has stored can be
-   * broadcast again if its client repeats it at a newer node.
+   * broadcast again if its client retries it at a newer node.
    */
   has?(topic: string, id: string): boolean;
   /**
    * Removes all messages of a topic, which need not be open. When it resolves, this node replays them no more. Other nodes follow within
    * about a second; a node that is frozen or cut off, within about a second after it has connected again. A client that resumes from
-   * before an erased message is told `recovered: false`, and subscribers MAY be told so too. Rejects like `append`, and can be repeated.
+   * before an erased message is told `recovered: false`, and subscribers MAY be told so too. Rejects like `append`, and can be retried.
    * Only operators need it.
    */
   erase?(topic: string): Promise<void>;
-  /** Hands over to other nodes, within a bound, and frees everything. */
+  /** Lets other nodes take over, within a bound, and frees everything. */
   stop(): Promise<void>;
 }

@@ -2,9 +2,9 @@ import type { Cancel, Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import type { HandoverMark } from "./store.js";
 
-/** How often a node sets the mark again, which expires after a day. */
+/** How often a node sets the migration flag again, which expires after a day. */
 const RENEW_MS = 6 * 3_600_000;
-/** The pause after a failed write of the mark. */
+/** The pause after a failed write of the flag. */
 const RETRY_MS = 60_000;
 
 /** Finds the nodes whose history is not in a store. */
@@ -13,7 +13,7 @@ export interface StorelessNodes {
   watch(onHeard: () => void): Cancel;
   /** Makes quiet nodes send their status. */
   ask(): Promise<void>;
-  /** A running node is heard within this time. */
+  /** The longest that it takes to hear a running node. */
   readonly heardWithinMs: number;
 }
 
@@ -31,11 +31,11 @@ export interface SearchListener {
 /**
  * Finds out, when a node starts, whether its cluster has nodes without a store. Afterwards it goes on reporting them.
  *
- * Usually the mark in the store says that there are none. Without it, this may be the deploy that adds the store, so the node waits for
- * the statuses of the others.
+ * Usually the migration flag in the store says that there are none. Without it, this may be the deploy that adds the store, so the node
+ * waits for the statuses of the others.
  */
 export class StorelessNodeSearch {
-  /** Resolves when this node knows whether there are old nodes. */
+  /** Resolves when this node knows whether there are nodes without a store. */
   readonly done: Promise<void>;
 
   readonly #flag: HandoverMark | undefined;
@@ -44,7 +44,7 @@ export class StorelessNodeSearch {
   #stage: "searching" | "done" | "stopped" = "searching";
   #resolve = (): void => {};
   readonly #cancels: Cancel[] = [];
-  /** The last write of the mark. Each one waits for the one before. */
+  /** The last write of the flag. Each one waits for the one before. */
   #writing = Promise.resolve();
   #cancelWrite: Cancel = () => {};
 

@@ -37,7 +37,7 @@ export interface BudgetNode {
   readonly counters: Counters;
 }
 
-/** Each tally marks the frames that it has counted with its own number. */
+/** Each tally marks the frames that it has counted with its id. */
 let lastTallyId = 0;
 
 /** Adds up buffers. Shared buffers count once. */

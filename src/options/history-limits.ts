@@ -1,6 +1,6 @@
 /** What one node keeps, where the application sets no limit. */
 export const defaultLimits = {
-  /** How long messages are kept, and how long a client may be away, in milliseconds. */
+  /** How long messages are kept, and how long a client may be offline, in milliseconds. */
   ttlMs: 120_000,
   /** Messages per topic. Above it the oldest are dropped; clients that missed them get `recovered: false`. */
   messages: 1_000,
@@ -13,5 +13,5 @@ export const defaultLimits = {
 /** Limits of the history that one node keeps. */
 export type HistoryLimits = Readonly<typeof defaultLimits>;
 
-/** Number of push ids kept in a topic, as a multiple of `messages`. A push repeated later than that is broadcast again. */
+/** Number of push ids kept in a topic, as a multiple of `messages`. A push retried later than that is broadcast again. */
 export const idsPerMessage = 10;

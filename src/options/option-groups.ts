@@ -89,7 +89,7 @@ export const fleetDefaults = {
 export type FleetOptions = Partial<Readonly<typeof fleetDefaults>>;
 
 export const endpointAuthDefaults = {
-  /** Maximum age of a token in seconds. Revocations are kept for this time. Default 1 209 600 (two weeks). */
+  /** Maximum age of a token in seconds. Revocations are kept equally long. Default 1 209 600 (two weeks). */
   lifetimeMaxS: 1_209_600,
   /**
    * Maximum revocations. Above this, the oldest are replaced by one of all tokens issued until then: these clients must

@@ -97,7 +97,7 @@ export const optionTables = {
     },
   }),
   history: table({ group: "history", defaults: defaultLimits }),
-  // An action that waits longer could outlive the stored reply by which it is recognised as a repeat.
+  // An action that waits longer could outlive the stored reply that deduplicates its retries.
   rooms: table({ group: "rooms", defaults: roomDefaults, ranges: { timeoutMs: [1, 30_000] } }),
   state: table({
     group: "state()",

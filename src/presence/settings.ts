@@ -16,7 +16,7 @@ type Options = Required<Omit<PresenceSetup<object, object>, "handleMetas">> & {
 
 export type ErasedOptions = Partial<Options>;
 
-/** After this time, presences are sent without the fields that `fetch` adds. */
+/** How long presences wait for `fetch`. Then they are sent without the fields that it adds. */
 const FETCH_TIMEOUT_MS = 5_000;
 
 const presenceTable: OptionTable<Options> = {

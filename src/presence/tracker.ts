@@ -17,7 +17,7 @@ export const PRESENCE_PREFIX = "phx_presence:";
 
 const EVENT = "tracker";
 
-/** Ticks after which an unanswered request is repeated. */
+/** Ticks after which an unanswered request is retried. */
 const ANSWER_TICKS = 2;
 
 /**
@@ -176,7 +176,7 @@ export class Tracker implements Subscriber {
     const known = this.#replicas.get(name);
     if (known?.id === id) return known.hasEnded ? undefined : known;
 
-    // The later start wins, because this may be a late message of an earlier one. The clocks of two hosts differ, so this counts only
+    // The later start wins, because this may be a late message of an earlier one. The clocks of two hosts differ, so this applies only
     // while the known one runs.
     const isRunning = known !== undefined && !known.hasEnded && !known.isLost;
     if (id === this.#self || (isRunning && id < known.id)) return undefined;

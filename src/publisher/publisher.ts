@@ -76,7 +76,7 @@ export interface Publisher<App = AnyApp> {
     options?: RequestOptions,
   ): Promise<HistoryPage>;
   /**
-   * The room of a topic, as `endpoint.room` returns it. The retries of a call count once. `signal` aborts all requests of this handle. It
+   * The room of a topic, as `endpoint.room` returns it. Retries of a call are deduplicated. `signal` aborts all requests of this handle. It
    * needs a key; the token of a user is refused.
    *
    * @example

@@ -7,7 +7,7 @@ export interface PublisherOptions {
   readonly url: string | URL;
   /** A key of the API, or the token of a user. Without one, requests are rejected. */
   readonly key: string | undefined;
-  /** How often a request is repeated after a network error, a timeout, 408, 429 or 5xx. Default: 5. */
+  /** How often a request is retried after a network error, a timeout, 408, 429 or 5xx. Default: 5. */
   readonly retries?: number;
   /** Milliseconds that one attempt may take. Default: 15,000. */
   readonly timeoutMs?: number;
@@ -39,7 +39,7 @@ type Outcome =
   | { readonly kind: "temporary"; readonly error: PublishError; readonly retryAfterMs: number };
 
 const FIRST_PAUSE_MS = 250;
-/** No pause is longer. If `Retry-After` asks for more, the request is not repeated. */
+/** No pause is longer. If `Retry-After` asks for more, the request is not retried. */
 const PAUSE_MS_MAX = 30_000;
 /** The longest delay of a timer. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
@@ -48,7 +48,7 @@ const VISIBLE_ASCII = /^[\x21-\x7e]+$/;
 
 /**
  * Returns a function that sends a request until it succeeds or no retries are left, and resolves with the JSON of the response. Every
- * request must be safe to repeat.
+ * request must be safe to retry.
  */
 export function requester(options: PublisherOptions): <Result>(request: ApiRequest) => Promise<Result> {
   const { retries = 5, timeoutMs = 15_000 } = options;

@@ -7,7 +7,7 @@ export function backoffMs(attempt: number, baseMs: number, maxMs: number, fracti
   return Math.ceil(ceiling * fraction);
 }
 
-/** The pause before a node tries again to reach a server that is away: up to 100 ms at first, and never more than 2 s. */
+/** The pause before a node retries an unreachable server: up to 100 ms at first, and never more than 2 s. */
 export function reconnectPauseMs(attempt: number, fraction: number): number {
   return backoffMs(attempt, 100, 2_000, fraction);
 }

@@ -70,8 +70,9 @@ export function plainMessageOf(error: unknown): string {
   return message.replace(`${code}: `, "");
 }
 
-/** A store cannot be opened now, because its server is away. Unlike after a refusal, a later attempt may succeed. */
+/** A store cannot be opened now, because its server is unreachable. Unlike after a refusal, a later attempt may succeed. */
 export class StoreUnreachableError extends SimurghError {
+  /** Other copies of this package, also of earlier releases, read this property, so its name must stay. */
   readonly isStoreAway = true;
 
   constructor(message: string, cause: unknown) {

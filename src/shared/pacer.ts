@@ -3,7 +3,7 @@ import type { Clock } from "./clock.js";
 import { Fifo } from "./fifo.js";
 import type { Steps } from "./json-in-steps.js";
 
-/** Heavy work goes on for about this time. Then the node serves its connections before it continues. */
+/** Roughly how long heavy work goes on at a stretch. Then the node serves its connections before it continues. */
 export const SLICE_MS = 10;
 
 /** JSON of this length can take milliseconds to parse. */

@@ -28,7 +28,7 @@ export interface AcceptedConnect {
   readonly id: string | undefined;
   /** The user whose sockets are counted; undefined: the connection counts for no user. */
   readonly user: string | undefined;
-  /** The user for whom the names and ids of the client count: the subject of the token, or else `user`. */
+  /** The user to whom the names and ids of the client are scoped: the subject of the token, or else `user`. */
   readonly userId: string | undefined;
   /** The address whose sockets are counted; undefined: addresses are not counted. */
   readonly address: string | undefined;

@@ -30,7 +30,7 @@ export type Params = { readonly [name: string]: string | undefined };
 
 /** The argument of `connect`. */
 export interface ConnectRequest {
-  /** Query and path parameters, including `vsn`. The last value of a name counts; `info.uri` has all. */
+  /** Query and path parameters, including `vsn`. The last value of a name wins; `info.uri` has all. */
   readonly params: Params;
   /** The option `authToken` of phoenix.js. Undefined without a valid one. */
   readonly authToken: string | undefined;

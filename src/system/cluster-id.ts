@@ -9,8 +9,8 @@ export const SECRET_VARIABLE = "SIMURGH_SECRET";
 export const FLEET_FOLDER_VARIABLE = "SIMURGH_FLEET_FOLDER";
 
 /**
- * What tells this node's cluster from others in a store: a hash of its secret. Without a lasting secret, the machine and the folder take
- * its place, so that a restart is the same cluster.
+ * The id that tells this node's cluster from others in a store: a hash of its secret. Without a lasting secret, the machine and the
+ * folder take its place, so that a restart is the same cluster.
  */
 export function clusterId(
   engine: PubSubAdapter,

@@ -37,7 +37,7 @@ const beatMs = 100;
 /** The rest of a larger body is dropped. */
 const bodyBytesMax = 1_000_000;
 
-/** After this time without a report, health checks are no longer answered. */
+/** How long health checks are still answered after the last report. */
 const hungMsMax = 30_000;
 
 /** Delay before the thread is restarted after a crash. */

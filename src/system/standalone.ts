@@ -1,6 +1,6 @@
 import type { Logger } from "../shared/logger.js";
 
-/** Signals within this time count as one. For one Ctrl-C, a process can receive a signal from the terminal and one from npm. */
+/** The window in which several signals count as one. For one Ctrl-C, a process can receive a signal from the terminal and one from npm. */
 export const DUPLICATE_SIGNAL_MS = 300;
 
 /** Most platforms stop a program with SIGTERM. Fly.io sends SIGINT, or another signal that its configuration names. */

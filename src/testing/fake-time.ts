@@ -2,10 +2,10 @@ import { SessionAuth } from "../auth/session-auth.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import type { Cancel } from "../shared/clock.js";
 
-/** After each call of a test client, periodic work keeps its usual pace for this time. */
+/** How long periodic work keeps its usual pace after each call of a test client. */
 const AWAKE_MS = 60_000;
 
-/** Then it runs once in this time. */
+/** The period of that work afterwards. */
 const REST_MS = 300_000;
 
 /** Until their endpoints stop. */

@@ -59,7 +59,7 @@ export class TestedEndpoint {
  * import assert from "node:assert/strict";
  * import { takeErrors } from "simurgh/testing";
  *
- * assert.deepEqual(await takeErrors(endpoint), [new Error("the database is away")]);
+ * assert.deepEqual(await takeErrors(endpoint), [new Error("the database is unreachable")]);
  * ```
  */
 export async function takeErrors(endpoint: { stop(): Promise<void> }): Promise<unknown[]> {

@@ -9,7 +9,7 @@ export interface HttpServer {
   close(): Promise<void>;
 }
 
-/** After this time, `close` closes the remaining connections. */
+/** How long `close` waits before it closes the remaining connections. */
 export const STOP_TIMEOUT_MS = 6_000;
 /**
  * Longer than the idle timeouts of load balancers, so that these close the connection. Otherwise some requests would get a 502. Traefik

@@ -3,7 +3,7 @@ import type { Cancel, Clock } from "../../shared/clock.js";
 const retryMs = 1_000;
 
 export interface AccessHandler {
-  /** Repeats the operations that the broker has refused. */
+  /** Retries the operations that the broker has refused. */
   retry(): void;
   /** Whether the broker answers. Otherwise a missing refusal means nothing. */
   isBrokerAnswering(): boolean;

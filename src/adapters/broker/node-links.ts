@@ -207,7 +207,7 @@ export class NodeLinks implements HistoryLinks {
   }
 
   #encodeShared(frame: Uint8Array, open: readonly { readonly peer: Peer }[]): Buffer {
-    // All names of this node begin with its run, which the head has only once.
+    // All names of this node begin with its incarnation, which the head has only once.
     const entries = open.map(({ peer }) => `${peer.their}:${parseName(peer.own).number}:${peer.sent + 1}`);
     const head = `${wireVersion} ${kinds.shared} ${this.#incarnation} ${entries.join(",")} ${open.length} ${this.#host.nodeName}\n`;
     return Buffer.concat([Buffer.from(head), frame]);
@@ -327,14 +327,14 @@ export class NodeLinks implements HistoryLinks {
     this.store.onStalled(node);
   }
 
-  /** Names of one run of a node are ordered, so that a late message is not taken for a new link. */
+  /** Names of one incarnation of a node are ordered, so that a late message is not taken for a new link. */
   #createName(): string {
     this.#links += 1;
     return `${this.#incarnation}-${this.#links}`;
   }
 }
 
-/** The name of a side of a link: the run of its node, and a number. */
+/** The name of a side of a link: the incarnation of its node, and a number. */
 function parseName(name: string): { readonly incarnation: string | undefined; readonly number: number } {
   const [incarnation, number] = name.split("-");
   return { incarnation, number: Number(number) };

@@ -24,7 +24,7 @@ export class Expiry {
     this.#host = host;
   }
 
-  /** A file that was last written before this time has expired. */
+  /** The cutoff: a file that was last written before it has expired. */
   async limitMs(): Promise<number> {
     const { clock, logMs } = this.#host;
     // A full disk needs its old files removed all the more.

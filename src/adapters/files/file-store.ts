@@ -190,7 +190,7 @@ class FileRooms implements RoomStore {
       .then(() => folder.moveHead(head, name))
       .catch(async (cause: unknown) => {
         await this.#undo(key, name);
-        // The disk is full or read-only, but not away: reads go on.
+        // The disk is full or read-only, but still reachable: reads go on.
         throw new SimurghError("store_refused", explainPermission(cause) ?? Object(cause).message, { cause });
       });
 
@@ -199,7 +199,7 @@ class FileRooms implements RoomStore {
     return isWritten;
   }
 
-  /** All that belongs to a record exists before the record counts. If it rejects, none of its steps is still running. */
+  /** All that belongs to a record exists before the record is committed. If it rejects, none of its steps is still running. */
   async #prepare(key: string, name: RecordName, { room, record, entry }: RoomWrite): Promise<void> {
     const folder = this.#folderOf(key);
     const steps = [
@@ -309,7 +309,7 @@ class FileRooms implements RoomStore {
     await this.#tidying.current;
   }
 
-  /** Call it when nothing was found. If the disk is not mounted, the store is away, and not empty. */
+  /** Call it when nothing was found. If the disk is not mounted, the store is unreachable, and not empty. */
   async #requireFolder(): Promise<void> {
     if (await hasStore(this.#root)) return;
     throw new Error(

@@ -8,7 +8,7 @@ import { Expiry } from "./expiry.js";
 const VERSIONS_PER_FILE = 128;
 
 /**
- * A file gets entries only for this time. So the time of its last write tells the age of all of them, and no node appends to a file
+ * How long a file gets new entries. So the time of its last write tells the age of all of them, and no node appends to a file
  * while another one removes it for being old. Readers do not depend on this number.
  */
 const PERIOD_MS = 5_000;
@@ -98,7 +98,7 @@ async function blankEntries(file: FileHandle, beforeVersion: number): Promise<vo
   for (const { 0: line, index } of content.matchAll(/[^\n]+/g)) {
     // A line without text is blank already, or is just being appended.
     const hasText = /[^\d ]|^\d+ \d+ ./.test(line);
-    // A line without a version is the rest of an interrupted erasure.
+    // If erasing was interrupted, it has left a line without a version.
     const version = Number(/^\d+(?= )/.exec(line) ?? 0);
     if (!hasText || version >= beforeVersion) continue;
 

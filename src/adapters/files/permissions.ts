@@ -1,4 +1,4 @@
-/** A missing permission concerns one file, so the store refuses that request, and is not away. */
+/** A missing permission concerns one file, so the store refuses that request, and stays reachable. */
 
 import type { RoomStore } from "../../rooms/store.js";
 import { SimurghError } from "../../shared/errors.js";

@@ -56,7 +56,7 @@ export function isObsolete(name: RecordName, head: RecordName | undefined): bool
  * - `head/<name>` is one empty file, which names the current record.
  *
  * A commit writes a new record, and renames the head. Only one process can rename a file from a given name, and no name returns. So this
- * is a conditional write without a lock, which a frozen process would hold.
+ * is a compare-and-swap without a lock, which a frozen process would hold.
  */
 export class RoomFolder {
   readonly #folder: string;
@@ -106,7 +106,7 @@ export class RoomFolder {
     throw new Error(`the record that ${this.#headFolder} names is missing`);
   }
 
-  /** Writes a record that does not count yet. */
+  /** Writes a record that is not committed yet. */
   async prepare(name: RecordName, room: string, record: string): Promise<void> {
     await writeSynced(this.pathOf(name), `${JSON.stringify(room)}\n${record}`);
   }

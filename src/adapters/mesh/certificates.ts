@@ -13,7 +13,7 @@ export interface MeshTls {
   readonly serverName?: string;
 }
 
-/** For this time, new connections use the same certificates without a call of the application. */
+/** How long new connections reuse the certificates before the application is asked again. */
 const freshMs = 1_000;
 
 const dayMs = 86_400_000;

@@ -64,7 +64,7 @@ export const defaultTiming = {
   /** Time between two heartbeats. Default: 500. */
   heartbeatPeriodMs: 500,
   /**
-   * A link is closed after this time without data from the peer and without an answer from its health port. A busy
+   * How long a link stays open without data from the peer and without an answer from its health port. A busy
    * peer still answers there, a frozen one does not. A peer without a health port has five times as long. Default:
    * 2,000.
    */
@@ -77,18 +77,18 @@ export const defaultTiming = {
   backoffBaseMs: 100,
   /** Longest wait between two dials. Default: 2,000. */
   backoffMaxMs: 2_000,
-  /** `subscribe` waits at most this long for the other nodes. Default: 3,000. */
+  /** The longest that `subscribe` waits for the other nodes. Default: 3,000. */
   interestTimeoutMs: 3_000,
-  /** `start` waits at most this long for the listed peers. Default: 2,000. */
+  /** The longest that `start` waits for the listed peers. Default: 2,000. */
   startTimeoutMs: 2_000,
-  /** `stop` waits at most this long for queued data to be sent. Default: 1,000. */
+  /** The longest that `stop` waits for queued data to be sent. Default: 1,000. */
   stopTimeoutMs: 1_000,
   /** Time before a peer that left the cluster is dialled again. Default: 10,000. */
   redialAfterLeaveMs: 10_000,
-  /** An unreachable peer is logged as a warning only after this time, because nodes may start together. Default: 5,000. */
+  /** How long a peer may be unreachable before a warning is logged, because nodes may start together. Default: 5,000. */
   unreachableGraceMs: 5_000,
   /**
-   * A node that may be cut off from the others is ready again when none of them has answered for this time, because it may be
+   * How long a node that may be cut off waits for an answer from the others. Then it is ready again, because it may be
    * the last one. Default: 10,000.
    */
   aloneAfterMs: 10_000,

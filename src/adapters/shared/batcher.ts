@@ -75,7 +75,7 @@ export class Batcher<Request, Result> {
       for (const [index, result] of results.entries()) batch[index]?.resolve(result);
     } catch (cause) {
       for (const { reject } of batch) reject(cause);
-      // Otherwise requests would pile up behind a store that is away, long after their callers have given up.
+      // Otherwise requests would pile up behind an unreachable store, long after their callers have given up.
       for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift())
         next.reject(cause);
     }

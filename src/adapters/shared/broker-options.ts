@@ -18,13 +18,13 @@ export type BrokerLimits = Readonly<typeof brokerLimits>;
 
 /** Timeouts and periods of an engine with a broker, in milliseconds. */
 export const brokerTiming = {
-  /** `start` waits at most this long for the broker. Default: 10,000. */
+  /** The longest that `start` waits for the broker. Default: 10,000. */
   startTimeoutMs: 10_000,
   /** Timeout of one attempt to connect. Default: 5,000. */
   connectTimeoutMs: 5_000,
-  /** `subscribe` waits at most this long for the broker. Default: 3,000. */
+  /** The longest that `subscribe` waits for the broker. Default: 3,000. */
   interestTimeoutMs: 3_000,
-  /** `stop` waits at most this long for queued messages to be sent. Default: 1,000. */
+  /** The longest that `stop` waits for queued messages to be sent. Default: 1,000. */
   stopTimeoutMs: 1_000,
   /**
    * Time between two announcements of this node. After three of them without an announcement, a node is removed from

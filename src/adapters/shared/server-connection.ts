@@ -10,7 +10,7 @@ import type { ErrorClass } from "./error-class.js";
 /** How long an attempt to connect to Redis or NATS, or a request to them, may take. */
 export const SERVER_TIMEOUT_MS = 5_000;
 
-/** A request that still collides with others after this many attempts, or this time, counts as refused. */
+/** How often and how long a request that collides with others is retried. Then it counts as refused. */
 const AGAIN = { attemptsMax: 100, forMs: 8_000 };
 
 /** What a {@link ServerConnection} needs to know about one kind of server. */
@@ -31,8 +31,8 @@ interface Attempt<Link> {
 }
 
 /**
- * The connection for requests to a server. It opens when a request needs it, and is dropped only if the server is away. A node that
- * listens to a server must notice a failure without a request, and uses `ReconnectingLink`.
+ * The connection for requests to a server. It opens when a request needs it, and is dropped only if the server is unreachable. A node
+ * that listens to a server must notice a failure without a request, and uses `ReconnectingLink`.
  */
 export class ServerConnection<Link extends { destroy(): void }> {
   readonly #connector: Connector<Link>;
@@ -51,8 +51,8 @@ export class ServerConnection<Link extends { destroy(): void }> {
   }
 
   /**
-   * Runs requests on the link. `work` MUST be safe to repeat. Rejects with `store_refused` if the server refuses it, and with any other
-   * error if the server is away.
+   * Runs requests on the link. `work` MUST be safe to retry. Rejects with `store_refused` if the server refuses it, and with any other
+   * error if the server is unreachable.
    */
   async use<Result>(work: (link: Link) => Promise<Result>): Promise<Result> {
     const untilMs = this.#clock.monotonic() + AGAIN.forMs;
@@ -107,7 +107,7 @@ export class ServerConnection<Link extends { destroy(): void }> {
     return attempt;
   }
 
-  /** Rejects with a `SimurghError`: `engine_unreachable` if the server is away. */
+  /** Rejects with a `SimurghError`: `engine_unreachable` if the server is unreachable. */
   async #connect(onLost: (reason: string) => void, dropped: AbortSignal): Promise<Link> {
     const request: BrokerConnect = {
       handler: { onMessage() {}, onRefused() {}, onLeaving: () => onLost("the server stops"), onLost },

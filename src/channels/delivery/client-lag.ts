@@ -1,6 +1,6 @@
 import type { Sink } from "../transport.js";
 
-/** A ping costs about as much as two messages, so it follows only after this many bytes, and this long after the last one. */
+/** The minimum bytes and time between two pings. A ping costs about as much as two messages. */
 export const PING_BYTES = 4_096;
 const PING_PERIOD_MS = 100;
 /** While a client keeps up, both grow to this multiple. A link that narrows suddenly is noticed that much later. */

@@ -13,7 +13,7 @@ export const roomEvents = {
   lost: "phx_room_lost",
   /** Tells `simurgh/client` that the topic has a room, so a state follows the reply `ok`. It is an event: a binary reply has no fields. */
   joining: "phx_room_joining",
-  /** Every later state has the change of the push with this `id`. */
+  /** Every later state has the change of the push with this `id`. On the wire, a committed push is "counted". */
   committed: "phx_room_counted",
 } as const;
 

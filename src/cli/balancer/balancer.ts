@@ -59,7 +59,7 @@ export interface Balancer {
   start(servers: readonly BalancerServer[]): Promise<void>;
   /**
    * Replaces the list of servers after the start. Without servers, clients get 503. Resolves when the load balancer uses the
-   * latest list; until then it repeats changes that fail.
+   * latest list; until then it retries changes that fail.
    * - A new server is `up` until a check fails.
    * - If the address or weight of a server changes, its connections MUST stay.
    * - The connections of a server that is no longer in the list are closed. To lose no client, first set its weight to 0 and

@@ -8,7 +8,7 @@ export interface Reporting {
 }
 
 export interface DrainOptions {
-  /** Connections that remain after this time are closed at once. */
+  /** The time limit. Connections that remain after it are closed at once. */
   readonly limitMs: number;
   /** Drains the node even if no other node is ready. Default false. */
   readonly force?: boolean;

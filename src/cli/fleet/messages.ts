@@ -59,7 +59,7 @@ export function readApiKeys(
 
 /** Messages from a node to `simurgh up`, over the IPC channel. */
 export type NodeMessage =
-  /** The store is away. The node waits for it up to `limitMs`. */
+  /** The store is unreachable. The node waits for it up to `limitMs`. */
   | { readonly type: "simurgh:waiting"; readonly limitMs: number }
   /** The node is ready. */
   | {
@@ -79,7 +79,7 @@ export type NodeMessage =
   /** The node cannot start and exits. `isPortTaken`: another program uses one of its ports. */
   | { readonly type: "simurgh:failed"; readonly message: string; readonly isPortTaken?: boolean };
 
-/** A change of the other nodes. It also counts while the node starts. */
+/** A change of the other nodes. It also applies while the node starts. */
 export type PeerCommand =
   /** Another node has begun to start: dial it. */
   | { readonly type: "simurgh:added"; readonly peer: string }

@@ -1,5 +1,5 @@
 const firstMs = 100;
-/** After this time without a crash, the delay starts again. */
+/** The time without a crash after which the delay is reset. */
 const stableMs = 10_000;
 
 /** Returns the delay before the next restart. It doubles with each crash up to `maxMs`. */

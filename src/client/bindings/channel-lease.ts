@@ -19,7 +19,7 @@ export interface UntypedChannel {
   readonly error: ChannelError | undefined;
   readonly state: unknown;
   readonly hasEnded: boolean;
-  /** `keepsParams`: these params count only if no other channel has joined the topic. */
+  /** `keepsParams`: these params apply only if no other channel has joined the topic. */
   join(params: () => Params, keepsParams: boolean): Promise<unknown>;
   /** Without params, it uses those of the previous join. */
   rejoin(params?: () => Params): Promise<unknown>;

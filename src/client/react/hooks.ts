@@ -15,7 +15,7 @@ import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../type
 
 /**
  * Joins a topic while the component is mounted; with `null`, it waits for a topic. Components that use the same topic share one join,
- * with the params of the first component. Changed params count from the next join: call `rejoin` to join with them now.
+ * with the params of the first component. Changed params apply from the next join: call `rejoin` to join with them now.
  */
 export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,

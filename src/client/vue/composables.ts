@@ -42,7 +42,7 @@ export interface BoundChannel<Types> extends ChannelActions<Types> {
 
 /**
  * Joins a topic until the component or effect scope ends; with `null`, it waits for a topic. A changed topic is joined at once.
- * Changed params count from the next join: call `rejoin` to join with them now.
+ * Changed params apply from the next join: call `rejoin` to join with them now.
  */
 export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,

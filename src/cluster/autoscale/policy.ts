@@ -14,7 +14,7 @@ export interface AutoscalePolicy {
   readonly maxNodes: number;
   /** At least one. The highest recommendation applies. */
   readonly signals: { readonly [Name in SignalName]?: SignalTarget };
-  /** The fleet shrinks when fewer nodes were enough for this time. Later nodes follow after a fifth of it. */
+  /** How long fewer nodes must have been enough before the fleet shrinks. Later nodes follow after a fifth of it. */
   readonly scaleInDelayMs: number;
 }
 

@@ -11,7 +11,7 @@ import type { DiscoveredNode, DiscoveryStrategy } from "./strategy.js";
 const defaultTiming = {
   /** Time between two lookups, changed by a random amount of up to 25 %. Default: 5,000. */
   periodMs: 5_000,
-  /** A server is asked again, or the next one is asked, after this time without an answer. Default: 2,000. */
+  /** How long a query waits for its answer. Then the server is asked again, or the next one is asked. Default: 2,000. */
   queryTimeoutMs: 2_000,
 };
 

@@ -15,7 +15,7 @@ import type { DiscoveredNode, DiscoveryHost, DiscoveryStrategy } from "./strateg
 const defaultTiming = {
   /** Time between two packets of a node, changed by a random amount of up to 25 %. Default: 1,000. */
   periodMs: 1_000,
-  /** A node without a packet for this long is removed from the results. Default: 15,000. */
+  /** How long a node stays in the results after its last packet. Default: 15,000. */
   expiryMs: 15_000,
 };
 

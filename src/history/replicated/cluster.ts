@@ -86,8 +86,8 @@ export class Cluster {
     this.ticks++;
     this.#cachedSummary = undefined;
 
-    // While the broker is down, links wait to be opened. The wait for their nodes begins when they are given up. A link can only be
-    // for the latest start of its node.
+    // While the broker is down, links wait to be opened. The wait for their nodes begins when the links are abandoned. A link can
+    // only be for the latest start of its node.
     const latestByName = new Map([...this.#failures.values()].map((failure) => [failure.name, failure]));
     for (const [name, failure] of latestByName) if (this.#unannounced.has(name)) failure.atTick = this.ticks;
 

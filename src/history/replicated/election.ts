@@ -66,7 +66,7 @@ export class Election {
   }
 
   /**
-   * Undefined when this node has the longest log. Among empty logs, the one with the most copies counts: clients can have its
+   * Undefined when this node has the longest log. Among empty logs, the one with the most copies wins: clients can have its
    * position.
    */
   #holderOfLongestLog(): string | undefined {
@@ -90,7 +90,7 @@ export class Election {
     return holder;
   }
 
-  /** A tail that does not continue the log belongs to an older term. No node has delivered it, so its senders repeat it. */
+  /** A tail that does not continue the log belongs to an older term. No node has delivered it, so its senders retry it. */
   #longestTail(last: Position): readonly Entry[] {
     let longest = this.#topic.tailEntries;
     for (const { at, entries } of this.#reports.values()) {

@@ -6,7 +6,7 @@ import { parseSince, type Resumed, readLog } from "./replay.js";
 /** Begins the id of a gap. */
 export const gapIdPrefix = "gap:";
 
-/** Begins the id of an erasure: a gap that removes all messages before it. To a stream of 0.3.0, it is a gap like any other. */
+/** Begins the id of a tombstone: a gap that removes all messages before it. To a stream of 0.3.0, it is a gap like any other. */
 export const tombstoneIdPrefix = `${gapIdPrefix}erased:`;
 
 /** Whether an entry is no message, but marks a place where some were erased, or may have been lost. A broadcast is never empty. */
@@ -18,7 +18,7 @@ export function isTombstone(entry: Pick<Entry, "id" | "data">): boolean {
   return isGap(entry) && entry.id.startsWith(tombstoneIdPrefix);
 }
 
-/** An erasure is appended like a message, so it reaches each copy in the order of the topic, also a copy that was away. */
+/** A tombstone is appended like a message, so it reaches each copy in the order of the topic, also one that was unreachable. */
 export function createTombstone(random: { bytes(count: number): Uint8Array }): KeptMessage {
   return { id: tombstoneIdPrefix + random.bytes(12).join("."), data: new Uint8Array() };
 }

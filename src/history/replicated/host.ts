@@ -2,7 +2,7 @@ import type { NodeFrame } from "./frames.js";
 
 /** A broadcast of a topic with history. */
 export interface KeptMessage {
-  /** The id of the push. A push that is repeated with the same id is broadcast once. */
+  /** The id of the push. A push that is retried with the same id is broadcast once. */
   readonly id: string;
   readonly data: Uint8Array;
 }

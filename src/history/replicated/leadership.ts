@@ -75,7 +75,7 @@ export class Leadership implements Role {
     return isInTail || !this.#hasConsent;
   }
 
-  /** Gives a message its position, and sends it to the followers. A repeated one changes nothing. */
+  /** Gives a message its position, and sends it to the followers. A retry is deduplicated. */
   publish(id: string, data: Uint8Array): void {
     const after = this.#end;
     if (after === undefined || this.#topic.log?.has(id) || this.#tail.has(id)) return;
@@ -96,7 +96,7 @@ export class Leadership implements Role {
   receive(peer: string, frame: TopicFrame): void {
     switch (frame.kind) {
       case "push":
-        // Any other node repeats its pushes, in order, when it is admitted.
+        // Any other node retries its pushes, in order, when it is admitted.
         if (this.#followers.get(peer)?.isAdmitted) this.publish(frame.id, frame.data);
         break;
       case "ack":

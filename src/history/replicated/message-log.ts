@@ -4,7 +4,7 @@ import { entryBytes, payloadOverheadBytes } from "./memory-cost.js";
 /** One message of a log. Its offset follows from its place. */
 export interface Entry {
   readonly epoch: string;
-  /** The id of the push. A push that is repeated has the same id. */
+  /** The id of the push. A retry has the same id. */
   readonly id: string;
   /** Undefined when the payload was dropped; the id is kept longer. */
   readonly data: Uint8Array | undefined;

@@ -15,7 +15,7 @@ export class PendingPushes {
     return this.#pushes.size;
   }
 
-  /** A snapshot, so that pushes can be answered while it is read. */
+  /** A copy, so that pushes can be answered while it is read. */
   list(): [id: string, push: { readonly data: Uint8Array }][] {
     return [...this.#pushes];
   }
@@ -36,7 +36,7 @@ export class PendingPushes {
     for (const done of push.done) done(isKept);
   }
 
-  /** Fails all pushes when the oldest one is late. Otherwise a later push could overtake one that its client repeats. */
+  /** Fails all pushes when the oldest one is late. Otherwise a later push could overtake one that its client retries. */
   expire(nowMs: number): void {
     const [oldest] = this.#pushes.values();
     if (oldest === undefined || oldest.untilMs > nowMs) return;

@@ -69,7 +69,7 @@ export class Retention {
   }
 
   append(log: MessageLog, entry: Entry, nowMs: number): void {
-    // The ids stay, so that a repeated push does not bring its message back.
+    // The ids stay, so that a retried push does not bring its message back.
     if (isTombstone(entry)) log.dropPayloads(log.last.offset);
 
     log.append(entry);
@@ -98,7 +98,7 @@ export class Retention {
     if (log.length > messages * idsPerMessage) log.remove(log.base.offset + 1);
   }
 
-  /** Removes what is oldest: an unused topic, or a payload. Its id stays if possible, so that a repeated push is recognized. */
+  /** Removes what is oldest: an unused topic, or a payload. Its id stays if possible, so that a retry is deduplicated. */
   #enforceNodeBytes(growing: MessageLog | undefined): void {
     const { nodeBytes } = this.limits;
     while (this.bytes > nodeBytes) {

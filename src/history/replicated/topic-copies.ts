@@ -187,7 +187,7 @@ export class TopicCopies {
     }
   }
 
-  /** The link is lost, but the peer may still run. Until a new link is open or given up, no term begins. */
+  /** The link is lost, but the peer may still run. Until a new link is open or abandoned, no term begins. */
   onStalled(peer: string): void {
     this.onLinked(peer);
   }

@@ -13,7 +13,7 @@ import { endOf, entriesAfter, type Segment } from "./segment.js";
 /** How long pushes wait for a node that was asked to follow. The leader learns it by another link. */
 const holdMs = 100;
 
-/** How long a push waits for its answer, unless `ttlMs` is so short that it could be repeated after that. */
+/** How long a push waits for its answer, unless `ttlMs` is so short that it could be retried after that. */
 const pushMs = 10_000;
 
 interface Join {

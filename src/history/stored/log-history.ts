@@ -81,7 +81,7 @@ export class LogHistory extends StreamHistory {
     this.#log.close();
   }
 
-  /** A link stands for the time between two failures. Pushes that one link has left without an answer are repeated with the next. */
+  /** A link stands for the time between two failures. Pushes that one link has left without an answer are retried with the next. */
   #createLink(): StreamLink {
     const link: StreamLink = {
       follow: (stream) => this.#follow(stream),

@@ -98,7 +98,7 @@ export class StreamCopy {
     this.#pushes.sendAll(this.#context.link());
   }
 
-  /** Uses a new link: reads what was missed, and repeats the pushes that were not answered. */
+  /** Uses a new link: reads what was missed, and retries the pushes that were not answered. */
   async connect(): Promise<void> {
     const link = this.#context.link();
     if (link === undefined) return;

@@ -13,7 +13,7 @@ import type { StreamLink } from "./stream-link.js";
 
 const tickMs = 250;
 
-/** How long a push waits for the server, unless `ttlMs` is so short that it could be repeated after that. */
+/** How long a push waits for the server, unless `ttlMs` is so short that it could be retried after that. */
 const pushMs = 10_000;
 
 interface StreamSettings {

@@ -26,8 +26,8 @@ export interface StreamLink {
   /** Reads the entries after an offset, or all that a client can ask for. Where the server may have lost some, the stream has a gap. */
   read(stream: string, after?: number): Promise<StreamPage>;
   /**
-   * Appends a message, unless the stream has its id. MUST keep the order of the calls. Returns a position at or after the message. An
-   * erasure MUST remove the data before it.
+   * Appends a message, unless the stream has its id. MUST keep the order of the calls. Returns a position at or after the message. A
+   * tombstone MUST remove the data before it.
    */
   append(stream: string, id: string, data: Buffer): Promise<Position>;
   /** Whether an error concerns only its request, so that the link can stay. */

@@ -60,7 +60,7 @@ export class StreamPushes {
     this.#link = undefined;
   }
 
-  /** Sends the pushes that were held, and repeats those that another link has left without an answer. */
+  /** Sends the pushes that were held, and retries those that another link has left without an answer. */
   sendAll(link: StreamLink | undefined): void {
     if (link === undefined || link === this.#link) return;
 
@@ -78,7 +78,7 @@ export class StreamPushes {
     }
   }
 
-  /** If one push is overdue, all fail. Otherwise a later push of a client could go before one that the client repeats. */
+  /** If one push is overdue, all fail. Otherwise a later push of a client could go before one that the client retries. */
   expire(nowMs: number): void {
     const [oldest] = this.#pushes.values();
     if (oldest !== undefined && oldest.deadlineMs <= nowMs) this.failAll();

@@ -2,12 +2,12 @@ import { NO_MESSAGES, type PollAnswer } from "./poll-answer.js";
 
 /**
  * How often a client is offered a numbered token before it counts as one that keeps its first token. An offer can get lost like any
- * other answer, and proxies repeat a request up to about three times.
+ * other answer, and proxies retry a request up to about three times.
  */
 const OFFERS_MAX = 8;
 
 /**
- * The answers with messages of one session. A proxy repeats a poll whose answer it has lost, so each answer is kept until the token of
+ * The answers with messages of one session. A proxy retries a poll whose answer it has lost, so each answer is kept until the token of
  * a later poll shows that the client has received it.
  */
 export class SentAnswers {

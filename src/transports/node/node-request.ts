@@ -10,7 +10,7 @@ import type { SocketReader } from "./socket-reader.js";
 /** Smaller requests and responses do not count towards `bufferedBytesMax`. */
 const SMALL_BYTES = 65_536;
 
-/** The connection is closed if the client does not read its response for this time. */
+/** How long a client may leave its response unread before the connection is closed. */
 const UNREAD_TIMEOUT_MS = 30_000;
 
 /** Reads what costs memory or time only if it is needed. */

@@ -31,7 +31,7 @@ const CLOSE_CODE_BYTES = 2;
 /** The code for a close frame without a code. */
 export const NO_STATUS = 1005;
 
-/** After this time without a close frame from the client, the connection is closed. */
+/** How long the node waits for the client's close frame before it closes the connection. */
 export const CLOSE_TIMEOUT_MS = 5_000;
 
 /** What the connections of a mount share. */

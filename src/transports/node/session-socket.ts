@@ -3,7 +3,7 @@ import { LARGE_FROM_LENGTH } from "../../shared/pacer.js";
 import { NO_STATUS, type NodeSink } from "./node-sink.js";
 import { serverSideArguments, type WsOptions } from "./ws-internals.js";
 
-/** Reading, unmasking and decoding this many bytes takes about this long. */
+/** The size of one portion, and roughly how long it takes to read, unmask and decode. */
 const PORTION = { bytes: 1_000_000, ms: 2 };
 
 /** A connection that `ws` reads. It handles its events itself, because listeners would use more memory. */

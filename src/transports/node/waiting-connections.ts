@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { type ReadSocket, readWith, release, type SocketReader } from "./socket-reader.js";
 
-/** A connection that has sent nothing for this time goes to Node's HTTP server, which has the time limits. */
+/** How long a new connection may send nothing before it goes to Node's HTTP server, which has the time limits. */
 const SILENT_MS = 500;
 
 /** When thousands of clients connect at once, their requests arrive a little later. */

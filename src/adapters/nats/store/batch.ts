@@ -24,7 +24,7 @@ export interface BatchHead {
   readonly atMs: number;
   /** The node that has written the batch, if it also writes for others. */
   readonly writer?: string | undefined;
-  /** In the batch of an erasure: the latest ids before it, so that a repeated push does not bring its message back. */
+  /** In the batch of a tombstone: the latest ids before it, so that a retried push does not bring its message back. */
   readonly erasedIds?: readonly string[];
   /** The sequence of the batch before, or 0. */
   readonly previous: number;
@@ -69,7 +69,7 @@ export function fitting(messages: readonly NewMessage[], bytesMax: number): read
   return firstTooMany < 0 ? messages : messages.slice(0, firstTooMany);
 }
 
-/** The first messages that can share a batch. An erasure has its own, because JetStream removes only whole batches. */
+/** The first messages that can share a batch. A tombstone has its own, because JetStream removes only whole batches. */
 export function nextBatchOf(messages: readonly NewMessage[], bytesMax: number): readonly NewMessage[] {
   const first = fitting(messages, bytesMax);
   const tombstoneAt = first.findIndex(isTombstone);

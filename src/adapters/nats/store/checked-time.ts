@@ -6,7 +6,7 @@ import { errorClassOf } from "../connection/nats-errors.js";
 /** A clock that is this close to that of the server counts as right. */
 const TOLERANCE_MS = 5_000;
 
-/** A clock that has not jumped is compared again after this time. */
+/** The time between two comparisons of a clock that has not jumped. */
 const COMPARE_MS = 600_000;
 
 interface Comparison extends ClockReading {

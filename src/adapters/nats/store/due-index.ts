@@ -9,7 +9,7 @@ const MINUTE_MS = 60_000;
 /** How often a node lists the minutes that have markers. Between two lists it only looks at the minutes that it expects. */
 const LIST_MS = 30_000;
 
-/** A marker whose write has not arrived within this time belongs to a writer that has died. */
+/** How long a marker waits for its write. After that, its writer is presumed dead. */
 export const ABANDONED_MS = 60_000;
 
 /** Says that a room may be due from a time on. */
@@ -43,7 +43,7 @@ const minuteOf = (timeMs: number) => Math.floor(timeMs / MINUTE_MS);
 /**
  * Finds due rooms without looking at the others. Each minute is a subject with markers, and nodes read only the minutes that have come.
  *
- * The rule: a room with a due time has a marker at or before this time. So a writer adds one before it makes a room due earlier. Only
+ * The rule: a room with a due time has a marker at or before its due time. So a writer adds one before it makes a room due earlier. Only
  * the record says when a room is due: whoever finds a marker compares the two, and moves or removes the marker.
  */
 export class DueIndex {

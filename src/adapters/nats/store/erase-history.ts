@@ -7,10 +7,10 @@ import { connectJetStream, type NatsSettings } from "./jetstream.js";
 import { OVERHEAD_BYTES, openHistoryStream } from "./jetstream-log.js";
 import { TopicSubjects } from "./topic-subjects.js";
 
-/** An attempt fails if a node writes the topic meanwhile. Without the engine, this process cannot leave the erasure to that node. */
+/** An attempt fails if a node writes the topic meanwhile. Without the engine, this process cannot forward the tombstone to that node. */
 const ATTEMPTS_MAX = 200;
 
-/** Appends an erasure, if JetStream has the topic. Rejects with `store_unusable`. */
+/** Appends a tombstone, if JetStream has the topic. Rejects with `store_unusable`. */
 export async function eraseHistory(settings: NatsSettings, subject: string): Promise<void> {
   const host = { ...hostWithoutNode, limits: defaultLimits };
   const connection = connectJetStream(settings, host, async (open, hasStream) => {

@@ -6,7 +6,7 @@ import { ExpiringMap } from "./expiring-map.js";
 import { joinHeadAndBody, splitHeadAndBody } from "./head-and-body.js";
 import type { Placement, WriteRequest, Written } from "./topic-subjects.js";
 
-/** A topic is busy for this time after a batch. The next message of a quieter one is written by its own node. */
+/** How long a topic is busy after a batch. The next message of a quieter topic is written by its own node. */
 const BUSY_MS = 2_000;
 
 /** A node that does not reply within the first time gets no requests for the second, or until it is heard again. */
@@ -45,7 +45,7 @@ const writerSubjectOf = (node: string) => `writer.${node}`;
  * Of the nodes that write one topic at the same moment, JetStream accepts one. The others must read and try again, and the winner is
  * ahead of them in the next round, too. So they send their messages to the winner, which writes them with its own.
  *
- * This only saves work: JetStream still decides which batch counts, and a node that gets no reply writes its messages itself.
+ * This only saves work: JetStream still decides which batch commits, and a node that gets no reply writes its messages itself.
  */
 export class Forwarding {
   /** Names this node in its batches. The engine's incarnation cannot serve, because the store works with any engine. */

@@ -106,7 +106,7 @@ export class JetStreamLog implements HistoryLog {
     this.#connection.close();
   }
 
-  /** Repeats until the topic has all messages. Each attempt that fails means that another node has written a batch, or is gone. */
+  /** Retries until the topic has all messages. Each attempt that fails means that another node has written a batch, or is gone. */
   async #place(subject: string, messages: readonly NewMessage[]): Promise<Placement[]> {
     const placements: Placement[] = [];
     let forwardsLeft = FORWARDS_MAX;

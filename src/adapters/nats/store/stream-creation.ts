@@ -28,7 +28,7 @@ interface AccountInfo {
   readonly tiers?: Readonly<Record<string, { readonly limits: AccountLimits }>>;
 }
 
-/** While a stream has no leader, its servers drop this question. So it is repeated until one of the requests has a result. */
+/** While a stream has no leader, its servers drop this question. So it is retried until one of the requests has a result. */
 export async function findStream(client: Client, name: string): Promise<StreamInfo | undefined> {
   const ask = () => unlessCode(jetStreamCodes.noStream, callApi<StreamInfo>(client, `STREAM.INFO.${name}`));
 

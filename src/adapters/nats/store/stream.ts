@@ -70,8 +70,8 @@ export class Stream<Head> {
   }
 
   /**
-   * Rejects if the stream has another epoch than when it was opened: it was deleted and created again, or marked as restored. That counts
-   * as away, so the next link knows the new epoch, and nothing that this one has learned.
+   * Rejects if the stream has another epoch than when it was opened: it was deleted and created again, or marked as restored. The error
+   * class is `unreachable`, so the next link knows the new epoch, and nothing that this one has learned.
    */
   async requireSameEpoch(): Promise<void> {
     const { config } = await this.#infos.add(null);

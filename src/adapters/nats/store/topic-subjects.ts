@@ -10,7 +10,7 @@ import { ExpiringMap } from "./expiring-map.js";
 import { REREAD_BYTES_MAX, type Stream } from "./stream.js";
 import { TopicTail } from "./topic-tail.js";
 
-/** A node forgets the ids of a topic that it has not written for this time, and reads them again when it needs them. */
+/** How long a node remembers the ids of a topic after its last write there. Later it reads them again when it needs them. */
 const IDLE_MS = 10_000;
 
 /** A reader goes back from the last batch for up to this many batches. Otherwise it reads forwards from the oldest one. */
@@ -53,7 +53,7 @@ type Host = Pick<StoreHistoryHost, "clock" | "limits">;
 
 /**
  * Each topic is a subject, and each of its JetStream messages is a batch. JetStream numbers the messages of all subjects together, so
- * the writer gives the offsets, and its batch counts only if it follows the last batch of the subject.
+ * the writer gives the offsets, and its batch commits only if it follows the last batch of the subject.
  */
 export class TopicSubjects {
   /** The clock for the times of batches. */

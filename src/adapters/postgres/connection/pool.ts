@@ -11,13 +11,13 @@ import { resultsOf, rowsOfLast, type Session, sessionOf } from "./session.js";
 /** Enough for a batch of writes, a batch of reads, and a slow statement beside them. */
 const CONNECTIONS_MAX = 3;
 
-/** An unused connection is closed after this time. In a full database, another node may be waiting for it. */
+/** How long an unused connection stays open. In a full database, another node may be waiting for it. */
 const IDLE_MS = 30_000;
 
-/** For this time, a node takes it for granted that the database is still full. */
+/** How long a node assumes that a full database is still full. */
 const RECHECK_MS = 10_000;
 
-/** When the database is back, a query that has waited for this time is taken for lost. */
+/** The wait after which a query is presumed lost, once the database is back. */
 const HANGS_MS = 1_000;
 
 /**

@@ -19,7 +19,7 @@ type WithNewSession = (use: (session: Session) => Promise<void>) => Promise<void
  * Makes sure that the connections of a pool lead to the server that has its address now. A former primary can stay up, read-only, and
  * keep its connections. And a session stays read-only when its database is not any more. Only a new connection can tell either.
  *
- * Its errors have no code, so they mean that the server is away, and a new pool takes over.
+ * Its errors have no code, so they mean that the server is unreachable, and a new pool takes over.
  */
 export class ServerCheck {
   readonly #clock: Clock;

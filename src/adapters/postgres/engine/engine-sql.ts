@@ -15,7 +15,7 @@ const ROW_BYTES = 200;
 /** One exchange reads this many batches, or ends with the one that reaches this size. */
 const READ = { batchesMax: 2_000, bytesMax: 4_000_000 };
 
-/** While batches follow each other within this time, the nodes poll, and nobody notifies. */
+/** The longest gap between batches at which the engine is busy: the nodes then poll, and nobody notifies. */
 const BUSY_WITHIN = "20 ms";
 
 /** Above this share of the notification queue, 8 MB by default, some listener is stuck. The nodes then poll for a while. */

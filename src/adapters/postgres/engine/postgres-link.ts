@@ -24,7 +24,7 @@ export interface OpenConnection {
   readonly first: Exchanged;
   /** Closes the client. */
   readonly closed: AbortController;
-  /** After this time, a join is answered although its subscription is not confirmed. */
+  /** How long a join waits for its subscription to be confirmed. Then it is answered anyway. */
   readonly interestTimeoutMs: number;
 }
 

@@ -20,7 +20,7 @@ export interface Row {
   readonly n: string;
   /** Its row in the table `outbox`. */
   readonly id: string;
-  /** Unique, also if numbers are given again. All releases MUST derive the same key, so that history recognises a repeat. */
+  /** Unique, also if numbers are given again. All releases MUST derive the same key, so that history deduplicates a retry. */
   readonly key: string;
   /** Null: the message was deleted by hand. */
   readonly topic: string | null;

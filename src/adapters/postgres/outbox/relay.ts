@@ -78,7 +78,7 @@ class PostgresRelay implements OutboxRelay {
     const ended = this.#run(host, connection);
 
     this.#end = async () => {
-      // The database may not answer. Another node then repeats the batch.
+      // The database may not answer. Another node then retries the batch.
       await settlesWithin(host.clock, stopMs, ended);
       connection.close();
     };

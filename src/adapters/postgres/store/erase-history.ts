@@ -7,7 +7,7 @@ import { hasCode, sqlStates, unwrapped } from "../connection/postgres-errors.js"
 import { Database, type DatabaseSettings } from "./database.js";
 import { PostgresLog } from "./postgres-log.js";
 
-/** Appends an erasure, if the database has the topic. Rejects with `store_unusable`. */
+/** Appends a tombstone, if the database has the topic. Rejects with `store_unusable`. */
 export async function eraseHistory(settings: DatabaseSettings, stream: string): Promise<void> {
   const database = await openIfInstalled(settings);
   if (database === undefined) return;

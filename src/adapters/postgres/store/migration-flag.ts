@@ -2,7 +2,7 @@ import type { HandoverMark } from "../../../history/store.js";
 import { positionMs } from "../../../history/stored/stream-link.js";
 import { type Database, type DatabaseSettings, literal } from "./database.js";
 
-/** The mark is a row of `topics` that no topic can have, and expires like the others. */
+/** The migration flag is a row of `topics` that no topic can have, and expires like the others. */
 export function postgresMigrationFlag(
   database: Database,
   { schema, prefix }: DatabaseSettings,

@@ -60,7 +60,7 @@ export class PostgresLog implements HistoryLog {
   readonly #database: Database;
   readonly #schema: string;
   readonly #limits: HistoryLimits;
-  /** How long the row of a stream stays. It is renewed when half of this time is left, and so outlives its messages. */
+  /** How long the row of a stream stays. The row is renewed at half of its lifetime, and so outlives its messages. */
   readonly #positionMs: number;
   readonly #appends = new Batcher(
     (appends: readonly Append[]) => this.#appendAll(appends),
@@ -125,7 +125,7 @@ export class PostgresLog implements HistoryLog {
   }
 
   /**
-   * The rows keep the hashes of their ids until they expire, so that a repeated push does not bring its message back. Appends delete
+   * The rows keep the hashes of their ids until they expire, so that a retried push does not bring its message back. Appends delete
    * old rows, so this takes their lock first.
    */
   async #emptyRowsBefore(stream: string, id: string): Promise<void> {

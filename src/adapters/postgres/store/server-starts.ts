@@ -4,13 +4,14 @@ import type { Session } from "../connection/session.js";
 import { requireKeysSql } from "./store-sql.js";
 
 /**
- * Notices that the files of a cleanly stopped server were put back, which looks like a clean restart. The store lists each run of its
- * server. If the list lacks a run that this node has seen, the data is older than that run, and a new epoch begins.
+ * Notices that the files of a cleanly stopped server were put back, which looks like a clean restart. The store lists each start of its
+ * server. If the list lacks a start that this node has seen, the data is older than that start, and a new epoch begins.
  */
 export class ServerStarts {
   readonly #schema: string;
   readonly #logger: Logger;
   #hasWarned = false;
+  /** The row of the last check. The schema calls a server start a `run`, here and in `store_runs` and `check_run`. */
   #known: { readonly run: string; readonly epoch: string } | undefined = undefined;
 
   constructor(schema: string, logger: Logger) {

@@ -10,7 +10,7 @@ const randomId = "left(encode(sha256((random() || ' ' || clock_timestamp())::byt
 /** The start of the server, in milliseconds since 1970. */
 const serverStart = "floor(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint";
 
-/** Ends the epochs of the messages that this run of the server appends. */
+/** Ends the epochs of the messages that the server appends until its next start. */
 const serverStartSuffix = `right(to_hex(${serverStart}), 6)`;
 
 const newTopicEpoch = `'e' || left(${randomId}, 10) || ${serverStartSuffix}`;

@@ -11,7 +11,7 @@ const isOutdated = /(^|: -)(READONLY|MASTERDOWN|LOADING|NOSCRIPT|NOAUTH)|^MOVED/
 /** Another attempt to connect would fail alike. Other replies to a new connection, such as "too many clients", pass. */
 const isWrongLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR AUTH|ERR invalid password|ERR Client sent AUTH)/;
 
-/** What an error of a command or a login means. */
+/** Classifies the error of a command or a login. */
 export function errorClassOf(error: unknown, request: "command" | "login" = "command"): ErrorClass {
   if (request === "login") return isWrongLogin.test(reasonOf(error)) ? "refused" : "unreachable";
 
@@ -27,7 +27,7 @@ export function explain(error: unknown): string {
   return `Redis is full; raise maxmemory, because even ending or erasing a room needs space (${reason})`;
 }
 
-/** Whether Redis only refused a command that is not repeated, for example without memory. The link can stay. */
+/** Whether Redis only refused a command that is not retried, for example without memory. The link can stay. */
 export function isRefusedCommand(error: unknown): boolean {
   return errorClassOf(error) !== "unreachable";
 }

@@ -4,11 +4,12 @@ import type { RedisLink } from "./redis-link.js";
 
 /**
  * Redis confirms a write before the disk or a replica has it. After a restart or a failover it can be in an earlier state, which looks
- * like any other. So the time between two such events has a name, the era. One key has the current era, and each stream has the era in
- * which it was last used. If they differ, the stream gets a gap.
+ * like any other. So the time between two such events has a name, the server epoch. One key has the current server epoch, and each
+ * stream has the one in which it was last used. If they differ, the stream gets a gap. Keys, stored fields and scripts call the server
+ * epoch `era`; the `epoch` that they store is that of a topic's positions.
  *
- * This script decides whether a new era begins, and returns the current one. The first era is the empty string, which is also the era
- * of streams from releases without eras. A node whose link has stayed with one server passes no `witnesses` and no `knownEra`.
+ * This script decides whether a new epoch begins, and returns the current one. The first epoch is the empty string, which is also that
+ * of streams from releases without server epochs. A node whose link has stayed with one server passes no `witnesses` and no `knownEra`.
  */
 const source = `
 local key = KEYS[1]
@@ -45,7 +46,7 @@ return era`;
 /** The fields of `INFO` that change when a server restarts, and when a replica becomes the primary. */
 const identityFields = /^(?:run_id|master_replid2):(\S+)/gm;
 
-/** What tells this run of the server from others. Empty if the server does not say. */
+/** Identifies the current start of the server. Empty if the server does not say. */
 async function identityOf(link: RedisLink): Promise<string> {
   try {
     const sections = await Promise.all(["server", "replication"].map((name) => link.command(["INFO", name])));
@@ -60,7 +61,7 @@ async function identityOf(link: RedisLink): Promise<string> {
 }
 
 interface ServerEpochParts {
-  /** The key of the era. It is also the channel of the nodes that have checked the server. */
+  /** The key of the server epoch. It is also the channel of the nodes that have checked the server. */
   readonly key: string;
   readonly clock: Clock;
   readonly createName: () => string;
@@ -73,7 +74,7 @@ const CHECK_MS = 5_000;
 /** With `idlePeriodMs`, a node that has written nothing asks only after this number of such periods. */
 const CHECK_IDLE_PERIODS = 5;
 
-/** Begins a new era, although the server has not restarted. */
+/** Begins a new epoch, although the server has not restarted. */
 export async function beginServerEpoch(link: RedisLink, key: string, name: string): Promise<void> {
   const [seconds] = [await link.command(["TIME"])].flat();
   const sinceMs = String(Number(String(seconds)) * 1_000);
@@ -113,14 +114,14 @@ export class ServerEpoch {
     });
   }
 
-  /** Call it before a new link reads or writes a stream. Returns whether the era has changed. */
+  /** Call it before a new link reads or writes a stream. Returns whether the epoch has changed. */
   async checkNewLink(link: RedisLink): Promise<boolean> {
     const hasChanged = await this.#check(link, await identityOf(link), true);
     await link.subscribe([this.#parts.key]);
     return hasChanged;
   }
 
-  /** A proxy can keep a link open while the server behind it is replaced. Returns whether the era has changed. */
+  /** A proxy can keep a link open while the server behind it is replaced. Returns whether the epoch has changed. */
   async checkAgain(link: RedisLink): Promise<boolean> {
     const server = await identityOf(link);
     return this.#check(link, server, server !== this.#known?.server);

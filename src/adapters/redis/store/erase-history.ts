@@ -10,7 +10,7 @@ import { historyNames } from "../history/redis-history.js";
 import { StreamScript } from "../history/stream-script.js";
 import { connectToStore, hasAnyKey } from "./store-connection.js";
 
-/** Appends an erasure, if Redis has the topic. The script sends it to the nodes. Rejects with `store_unusable`. */
+/** Appends a tombstone, if Redis has the topic. The script sends it to the nodes. Rejects with `store_unusable`. */
 export async function eraseHistory(
   servers: RedisServers,
   settings: BrokerSettings,

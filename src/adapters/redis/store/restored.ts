@@ -8,7 +8,7 @@ import { beginServerEpoch } from "../connection/server-epoch.js";
 import { historyNames } from "../history/redis-history.js";
 import { connectToStore, hasAnyKey, roomKeys, unlessMoved } from "./store-connection.js";
 
-/** Gives rooms and history a new era. Rejects with `store_unusable`, also if no node has used the prefix. */
+/** Gives rooms and history a new server epoch. Rejects with `store_unusable`, also if no node has used the prefix. */
 export async function markRestored(servers: RedisServers, settings: BrokerSettings): Promise<void> {
   const roomEpochKey = roomKeys(settings.prefix).epoch;
   const connection = connectToStore(servers, systemClock, (link) => link.command(["EXISTS", roomEpochKey]));

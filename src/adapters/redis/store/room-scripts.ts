@@ -62,8 +62,8 @@ redis.call('DEL', room)
 return redis.call('ZREM', due, topic)`),
 
   /**
-   * Returns the era, the next cursor, and the ends of the keys that are hashed or have the wanted beginning. It looks at about 1,000 keys to
-   * fill a page, but asks only for as many at once as the page lacks, because the cursor has to carry any more.
+   * Returns the epoch, the next cursor, and the ends of the keys that are hashed or have the wanted beginning. It looks at about 1,000 keys
+   * to fill a page, but asks only for as many at once as the page lacks, because the cursor has to carry any more.
    */
   scan: script(`
 local cursor, limit, base, wanted = unpack(ARGV)

@@ -25,7 +25,7 @@ export function formatCursor({ epochHash, position, keys }: ScanCursor): string 
   return [epochHash, position, ...keys].join(".");
 }
 
-/** Reads the reply of the script `scan`. Each run of a server orders its keys differently, so a new era throws `store_refused`. */
+/** Reads the reply of the script `scan`. After each start, a server orders its keys differently, so a new epoch throws `store_refused`. */
 export function cursorAfter(previous: ScanCursor | undefined, reply: readonly string[]): ScanCursor {
   const [epoch = "", position = "0", ...keys] = reply;
   const epochHash = hashOfEpoch(epoch);

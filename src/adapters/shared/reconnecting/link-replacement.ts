@@ -19,13 +19,13 @@ export interface ReplacementHost<Link extends BrokerLink> {
 }
 
 /**
- * Replaces a link whose server is about to stop, while it still works, so that no message is lost, repeated or reordered.
+ * Replaces a link whose server is about to stop, while it still works, so that no message is lost, duplicated or reordered.
  *
  * | Step        | Sent messages    | Delivered messages | Waits until                                    |
  * | ----------- | ---------------- | ------------------ | ---------------------------------------------- |
  * | subscribing | use the old link | of the old link    | all servers know the new link's subscriptions  |
  * | holding     | wait             | of the old link    | all servers have what the old link has sent    |
- * | switched    | use the new link | of the new link    | no repetition of a delivered message can come  |
+ * | switched    | use the new link | of the new link    | no duplicate of a delivered message can come   |
  */
 export class LinkReplacement<Link extends BrokerLink> {
   readonly #old: Link;

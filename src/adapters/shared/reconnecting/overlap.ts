@@ -9,7 +9,7 @@ interface Arrival extends BrokerMessage {
  * Merges what a node receives while it has links to two servers of a cluster. Messages of other nodes arrive by both links. The node's
  * own messages arrive by the link that did not send them.
  *
- * The old link delivers until `move`, and then the new one. No message is lost, repeated or delivered out of order.
+ * The old link delivers until `move`, and then the new one. No message is lost, duplicated or delivered out of order.
  */
 export class Overlap {
   readonly #nowMs: () => number;
