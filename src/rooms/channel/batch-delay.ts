@@ -10,6 +10,8 @@ const ENOUGH_PUSHES = 50;
  * Delays the next batch of a client's actions. A client that keeps several actions in flight sends a new one for each reply. Without a
  * pause after the replies, those would just miss the next commit, and the client would need twice as many commits. A client that awaits
  * each reply never waits here.
+ *
+ * In the row `under-way` of `npm run bench -- rooms`, it gives 1.1 to 1.2 times the actions per CPU second.
  */
 export class BatchDelay {
   readonly #clock: Clock;

@@ -13,6 +13,8 @@ export interface Claim {
 /**
  * Lets the writers of one room take turns, such as its owner and the node of a task. Whoever has written last has the newest record
  * first, and would win every time. The store still decides each write. Times are monotonic.
+ *
+ * Without claims, a task beside a busy owner and a slow store commits no update at all: see `test/rooms/task-handover.test.ts`.
  */
 export class Claims {
   readonly #publish: (claim: Claim) => void;

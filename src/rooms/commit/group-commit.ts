@@ -18,7 +18,11 @@ const TURNS_MAX = 40;
  */
 const QUIET_TURNS = 3;
 
-/** Group commit: delays a commit briefly to batch more operations. There is one for all rooms of a node. */
+/**
+ * Group commit: delays a commit briefly to batch more operations. There is one for all rooms of a node.
+ *
+ * In the rows `one-room`, `many-rooms` and `board` of `npm run bench -- rooms`, it gives about 1.2 times the actions per CPU second.
+ */
 export class GroupCommit {
   readonly #context: RoomContext;
   readonly #isWorthwhile: boolean;

@@ -8,6 +8,8 @@ const BREAK_MS_MAX = 100;
 /**
  * Keeps a busy writer from starving the other side of a split, whose claims do not reach it. Each of its commits makes the other side's
  * working copy stale. Times are of a monotonic clock.
+ *
+ * Without breaks, an action on the other side waits for seconds: see `test/rooms/faults.test.ts`.
  */
 export class WriteTurns {
   #turnBeganAtMs = 0;
