@@ -50,9 +50,8 @@ export type {
   ListenOptions,
   TypedEndpoint,
 } from "./endpoint/endpoint-types.js";
-export type { KeptMessage } from "./history/replicated/host.js";
-export type { Resumed } from "./history/replicated/replay.js";
-export type { HandoverMark, HistoryListener, HistoryStore } from "./history/store.js";
+export type { Resumed } from "./history/log/replay.js";
+export type { HandoverMark, HistoryListener, HistoryStore, KeptMessage } from "./history/store.js";
 export type { ApiAction } from "./http-api/caller.js";
 export type { ApiKey } from "./http-api/keys.js";
 export type { PublicApiOptions } from "./http-api/public-api.js";

@@ -71,7 +71,7 @@ export class Liveness {
   ): LivenessFault | undefined {
     const patienceMs = Math.min(PATIENCE_MS, timeoutMs / 2);
 
-    if (writer.isStalled()) {
+    if (writer.sampleStall()) {
       // The writer compares with the previous check, so the stall began a period ago.
       this.#stalledSinceMs ??= nowMs - periodMs;
       if (nowMs - this.#stalledSinceMs >= patienceMs) return "stalled";

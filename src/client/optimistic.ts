@@ -57,10 +57,10 @@ export class OptimisticChanges {
   /** `arePushesNamed`: the server has named all pushes that have committed since the state before. */
   stateArrived(arePushesNamed: boolean): void {
     for (const change of this.#changes.values()) {
-      const { transmissions, isStale } = change.push;
+      const { transmissions, isLate } = change.push;
 
       if (change.stage === "committed") change.stage = "included";
-      if (transmissions > 0 && (isStale || !arePushesNamed)) change.isUncertain = true;
+      if (transmissions > 0 && (isLate || !arePushesNamed)) change.isUncertain = true;
     }
   }
 

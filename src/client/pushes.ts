@@ -14,12 +14,12 @@ const retryWindowMs = 60_000;
 const retriedBytesMax = 1_000_000;
 
 /** A ref is one of these prefixes and the id of the push. */
-const refPrefixes = { fresh: "once:", stale: "late:" };
+const refPrefixes = { fresh: "once:", late: "late:" };
 
 interface PushSender {
   /** Returns an id that no other push has, also of other clients. */
   createPushId(): string;
-  readonly features: { readonly knowsStalePushes: boolean; readonly keepsOrder: boolean };
+  readonly features: { readonly knowsLatePushes: boolean; readonly keepsOrder: boolean };
   readonly connection: { readonly isOpen: boolean; send(frame: Frame): void; check(): void };
 }
 
@@ -55,7 +55,7 @@ export interface Push {
   /** The number of its last transmission, among those of all pushes. */
   sequence: number;
   /** Whether it may have been handled before, or has waited through an outage. The server then broadcasts only kept events. */
-  isStale: boolean;
+  isLate: boolean;
   /** What the caller gets when the time is over. */
   timeoutReply: ServerReply;
   cancelTimer: Cancel;
@@ -107,7 +107,7 @@ export class Pushes {
         sinceMs: nowMs,
         transmissions: 0,
         sequence: 0,
-        isStale: false,
+        isLate: false,
         timeoutReply: { status: "timeout" },
         cancelTimer: after(timeoutMs ?? replyMs, () => this.#checkTimeout(push)),
         resolve,
@@ -155,7 +155,7 @@ export class Pushes {
       this.rate.refused(retryAfterMs, Date.now());
       this.#hold(push, reply);
     } else if (isOutage(reply) && mayRetry(push)) {
-      push.isStale = true;
+      push.isLate = true;
       push.timeoutReply = reply;
 
       // With `in_order`, the server promises that this push has not committed ahead of the earlier ones.
@@ -221,7 +221,7 @@ export class Pushes {
 
     const sent = this.all(topic).filter((push) => this.#isSent(push));
     for (const push of sent) {
-      if (mayRetry(push)) push.isStale = true;
+      if (mayRetry(push)) push.isLate = true;
       else this.#settle(push, { status: "timeout", response: { reason: "connection lost" } });
     }
     this.#requeue(sent);
@@ -237,7 +237,7 @@ export class Pushes {
     for (const push of this.#queued) {
       if (topic && push.topic !== topic) continue;
       if (nowMs >= deadlineOf(push)) this.#settle(push, push.timeoutReply);
-      else if (push.topic.canRetry && nowMs - push.calledAtMs > replyMs) push.isStale = true;
+      else if (push.topic.canRetry && nowMs - push.calledAtMs > replyMs) push.isLate = true;
     }
     this.flush();
   }
@@ -256,7 +256,7 @@ export class Pushes {
   unanswered(topic: PushTopic): [ref: string, event: string][] {
     return this.all(topic)
       .filter((push) => push.transmissions > 0)
-      .map(({ id, event }) => [refPrefixes.stale + id, event]);
+      .map(({ id, event }) => [refPrefixes.late + id, event]);
   }
 
   /** Sends the queued pushes, as fast as the server allows. */
@@ -288,13 +288,13 @@ export class Pushes {
   /** Returns the frame of a push. If the push must not be sent, rejects it and returns undefined. */
   #prepare(push: Push, nowMs: number): Frame | undefined {
     // The server may have forgotten the id, and would take the push for a new one.
-    if (push.isStale && push.transmissions > 0 && nowMs - push.sinceMs > retryWindowMs) {
+    if (push.isLate && push.transmissions > 0 && nowMs - push.sinceMs > retryWindowMs) {
       this.#settle(push, push.timeoutReply);
       return undefined;
     }
 
-    const { topic, id, event, payload, isStale } = push;
-    const prefix = isStale && this.#sender.features.knowsStalePushes ? refPrefixes.stale : refPrefixes.fresh;
+    const { topic, id, event, payload, isLate } = push;
+    const prefix = isLate && this.#sender.features.knowsLatePushes ? refPrefixes.late : refPrefixes.fresh;
     let reason: string | undefined;
     try {
       const frame = encode([topic.joinRef, prefix + id, topic.name, event], payload);

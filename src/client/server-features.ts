@@ -18,7 +18,7 @@ export interface ServerFeatures {
   /** Whether the server's own refusals have a `code`. */
   readonly sendsCodes: boolean;
   /** Whether a push can be marked as retried or late. */
-  readonly knowsStalePushes: boolean;
+  readonly knowsLatePushes: boolean;
   /** Whether channels can have state. With other servers, `room_state` is an event of the application. */
   readonly hasRooms: boolean;
   /** Whether a join can name the room that the client was in. Other servers would pass that param to the application. */
@@ -36,7 +36,7 @@ export function featuresOf({ frame_bytes, revision = 0 }: Hello): ServerFeatures
     positionEvent: knowsClient ? "phx_position" : "position",
     replaysOnRequest: knowsClient,
     sendsCodes: revision >= 1,
-    knowsStalePushes: revision >= 1,
+    knowsLatePushes: revision >= 1,
     hasRooms: revision >= 1,
     knowsRejoins: revision >= 2,
     namesCommits: revision >= 2,

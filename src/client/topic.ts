@@ -401,7 +401,7 @@ export class Topic implements PushTopic {
 
   #channelClosed(response: unknown): void {
     const { pushes } = this.#socket;
-    const mayHaveCommitted = pushes.all(this).some((push) => push.isStale && push.transmissions > 0);
+    const mayHaveCommitted = pushes.all(this).some((push) => push.isLate && push.transmissions > 0);
 
     if (isRoomEnd(response) && mayHaveCommitted) {
       // A retry has crossed the close. The refusal of one more join brings its first reply.

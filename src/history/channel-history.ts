@@ -16,8 +16,8 @@ import {
   Stop,
 } from "../shared/result.js";
 import { requireLimit } from "./history-limit.js";
+import { parseSince } from "./log/replay.js";
 import type { AppendOutcome, NodeHistory } from "./node-history.js";
-import { parseSince } from "./replicated/replay.js";
 import { type Resume, takeResume } from "./resume-params.js";
 
 /** The reply to a push whose broadcasts may be lost. */

@@ -1,8 +1,7 @@
 import type { Cancel } from "../shared/clock.js";
 import { eraseTopic } from "./erase-topic.js";
-import type { KeptMessage } from "./replicated/host.js";
-import { parseSince, type Resumed } from "./replicated/replay.js";
-import type { HistoryListener, HistoryStore } from "./store.js";
+import { parseSince, type Resumed } from "./log/replay.js";
+import type { HistoryListener, HistoryStore, KeptMessage } from "./store.js";
 import { type SearchContext, StorelessNodeSearch } from "./storeless-node-search.js";
 
 /** How long the handover goes on after the last status of a node without a store: as long as its clients usually stay offline. */

@@ -1,7 +1,7 @@
 /** How far back a client or a user of the HTTP API may read. A limit is written like `since`. */
 
+import { parseSince, type Resumed } from "./log/replay.js";
 import { parsePosition } from "./position.js";
-import { parseSince, type Resumed } from "./replicated/replay.js";
 
 /** Throws a TypeError for an invalid limit, which could otherwise show the whole history. */
 export function requireLimit(limit: unknown): string {

@@ -7,12 +7,11 @@ import { randomText } from "../shared/random.js";
 import { hasEarlierSender, storedEarlierId } from "./earlier-releases.js";
 import { eraseTopic } from "./erase-topic.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
+import { parseSince, type Resumed } from "./log/replay.js";
 import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
-import type { KeptMessage } from "./replicated/host.js";
-import { parseSince, type Resumed } from "./replicated/replay.js";
+import { type OpenedHistory, openStoreHistory, type StoreHistoryContext } from "./opened-history.js";
 import { takeSince } from "./resume-params.js";
-import type { HistoryListener, HistoryStore } from "./store.js";
-import { openStoreHistory, type StoreHistory, type StoreHistoryContext } from "./store-history.js";
+import type { HistoryListener, HistoryStore, KeptMessage } from "./store.js";
 
 export interface HistoryContext extends StoreHistoryContext {
   /** The events that the channels of a topic keep. Undefined: the topic has no history. */
@@ -72,7 +71,7 @@ export class NodeHistory {
   isInStore = false;
   readonly #context: HistoryContext;
   readonly #listener: HistoryListener;
-  #opening: Promise<StoreHistory | undefined> | undefined = undefined;
+  #opening: Promise<OpenedHistory | undefined> | undefined = undefined;
   #store: HistoryStore | undefined = undefined;
   #starting: Promise<HistoryStore> | undefined = undefined;
   /** Broadcasts of this node that are not delivered yet, with the channel that they exclude. By `ownKey`. */

@@ -1,5 +1,11 @@
-import type { KeptMessage } from "./replicated/host.js";
-import type { Resumed } from "./replicated/replay.js";
+import type { Resumed } from "./log/replay.js";
+
+/** A broadcast of a topic with history. */
+export interface KeptMessage {
+  /** The id of the push. A push that is retried with the same id is broadcast once. */
+  readonly id: string;
+  readonly data: Uint8Array;
+}
 
 /** What the runtime gives a history store. None of these functions may call the store. */
 export interface HistoryListener {

@@ -13,7 +13,7 @@ import { ApiFailure, badBody, forbidden } from "./failure.js";
 
 /** After these replies, the same request may succeed. */
 const temporaryFailures: readonly Reply[] = [
-  failures.timeout,
+  failures.unavailable,
   failures.noCommonStore,
   failures.outdatedNode,
   failures.busy,

@@ -96,9 +96,14 @@ export class BufferBudget {
     this.#addedBytes += bytes;
   }
 
-  /** As `add`. Then closes connections if the limit is reached. */
+  /** For a caller that can have connections closed at this moment. */
   addAndEnforce(bytes: number): void {
-    this.#addedBytes += bytes;
+    this.add(bytes);
+    this.enforceIfDue();
+  }
+
+  /** Once enough bytes have been added, measures all buffers, and closes connections if they are near the limit. */
+  enforceIfDue(): void {
     if (this.#addedBytes > this.#bytesMax * COUNT_EVERY_SHARE) this.#enforce();
   }
 

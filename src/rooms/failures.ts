@@ -3,7 +3,7 @@ import { Refusal } from "../channels/delivery/refusal.js";
 /** The replies of a room that do not come from the application. docs/room-limits.md lists them. */
 export const failures = {
   /** The only failure after which the action may still commit. */
-  timeout: new Refusal("store unavailable"),
+  unavailable: new Refusal("store unavailable"),
   noCommonStore: new Refusal("nodes have no common store"),
   outdatedNode: new Refusal("room needs a newer release"),
   busy: new Refusal("room busy"),

@@ -4,8 +4,8 @@ import type { Cancel } from "../shared/clock.js";
 import type { Reply } from "../shared/result.js";
 import { SingleFlight } from "../shared/single-flight.js";
 import { dueAtOf } from "./codec.js";
-import { ROOM_LEASE_MS } from "./commit/jobs.js";
 import { Alarm } from "./jobs/alarm.js";
+import { ROOM_LEASE_MS } from "./jobs/attempts.js";
 import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./jobs/due-work.js";
 import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
@@ -207,7 +207,7 @@ export class RoomMaintenance {
     if (owner !== pubsub.nodeName) return;
 
     this.markUsed();
-    if (standby !== undefined) requestLink.askToStandBy(standby, room.topic);
+    if (standby !== undefined) requestLink.askToOpen(standby, room.topic);
   }
 
   /** The store lists a handed-over task only when any node may take it, so its successor needs a message. */
@@ -215,7 +215,7 @@ export class RoomMaintenance {
     const { topic, record } = this.room;
     const successors = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
 
-    for (const successor of successors) this.#host.requestLink.askToStandBy(successor, topic);
+    for (const successor of successors) this.#host.requestLink.askToOpen(successor, topic);
   }
 
   /** Sets the alarm only for work that is due soon. A later tick sets the alarm for the rest. */

@@ -10,8 +10,8 @@ import { Reply } from "../shared/result.js";
 import type { AdminHost } from "./admin/admin-host.js";
 import { nodesOf } from "./admin/admin-requests.js";
 import { ClientLimits } from "./channel/client-limits.js";
+import { ExpiredCalls } from "./cluster/expired-calls.js";
 import { Peers, type Requirements } from "./cluster/peers.js";
-import { StaleCalls } from "./cluster/stale-calls.js";
 import { Uptime } from "./cluster/uptime.js";
 import { RequestLink, type RequestListener } from "./cluster/wire.js";
 import { GroupCommit } from "./commit/group-commit.js";
@@ -71,7 +71,7 @@ export class NodeRooms implements Watched, RequestListener {
   readonly context: RoomContext;
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
-  readonly staleCalls: StaleCalls;
+  readonly expiredCalls: ExpiredCalls;
   readonly memory: RoomMemory;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
@@ -92,7 +92,7 @@ export class NodeRooms implements Watched, RequestListener {
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
     this.clientLimits = new ClientLimits(context, (topic) => this.#rooms.get(topic)?.bytes);
-    this.staleCalls = new StaleCalls(context);
+    this.expiredCalls = new ExpiredCalls(context);
     this.memory = context.memory;
     this.#store = store;
     this.#pubsub = pubsub;
@@ -169,7 +169,7 @@ export class NodeRooms implements Watched, RequestListener {
     context.clock.follow(store);
     // Nothing is written until the store has told its time.
     await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
-    this.staleCalls.now();
+    this.expiredCalls.now();
 
     await requestLink.open();
     await peers.start();
@@ -310,8 +310,9 @@ export class NodeRooms implements Watched, RequestListener {
     const { room } = opened;
     if (!room.definition.actions.has(request.name)) return failures.unknownAction;
 
-    const { staleCalls } = this;
-    if (request.id !== undefined && staleCalls.mayPredateFreeze(staleCalls.now())) return failures.timeout;
+    const { expiredCalls } = this;
+    if (request.id !== undefined && expiredCalls.mayPredateFreeze(expiredCalls.now()))
+      return failures.unavailable;
 
     // The writer may run earlier code, without this option.
     const needsRoom = room.definition.onlyExisting && request.only === undefined;
@@ -322,7 +323,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
   callGroup(topic: string, actions: readonly EncodedAction[]): Promise<Reply>[] {
     // The node may have stopped while these actions were waiting for earlier ones.
-    const opened = this.#host === undefined ? failures.timeout : this.open(topic);
+    const opened = this.#host === undefined ? failures.unavailable : this.open(topic);
     if (opened instanceof Reply) return [Promise.resolve(opened)];
 
     const deadlineMs = this.#nextDeadlineMs();
@@ -407,7 +408,7 @@ export class NodeRooms implements Watched, RequestListener {
     const { roomsWithMembers, leases, peers, storeHealth, uptime } = host;
     if (peers.haveReadyNode) uptime.markServing();
     this.#busyRooms = 0;
-    this.staleCalls.now();
+    this.expiredCalls.now();
 
     for (const [topic, maintenance] of this.#rooms) {
       if (maintenance.isUnused) {
@@ -448,7 +449,7 @@ export class NodeRooms implements Watched, RequestListener {
     this.#rooms.get(topic)?.room.refused(ids);
   }
 
-  onStandby(topic: string): void {
+  onAskedToOpen(topic: string): void {
     this.#openStored(topic)?.prepareToWrite();
   }
 

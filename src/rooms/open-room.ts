@@ -145,7 +145,7 @@ export class OpenRoom {
 
   /** Reads the store, and sends the clients what is new. Resolves with the reason if that fails. */
   async refresh(): Promise<Reply | undefined> {
-    if (this.#loop === "closed") return failures.timeout;
+    if (this.#loop === "closed") return failures.unavailable;
 
     // No commit after the read may be missed.
     await this.#link.subscribed;

@@ -215,7 +215,7 @@ export class Replica {
       return await this.#host.endedRooms.find(this.#topic, epoch);
     } catch (cause) {
       this.#host.storeHealth.failed(cause);
-      return failures.timeout;
+      return failures.unavailable;
     }
   }
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import type { KeptMessage } from "../history/replicated/host.js";
-import type { Resumed } from "../history/replicated/replay.js";
-import type { HistoryListener, HistoryStore } from "../history/store.js";
+import type { Resumed } from "../history/log/replay.js";
+import type { HistoryListener, HistoryStore, KeptMessage } from "../history/store.js";
 import type { HistoryLimits } from "../options/history-limits.js";
 
 /** Creates the stores of a new cluster: one node for each listener. */

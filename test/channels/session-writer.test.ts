@@ -129,19 +129,19 @@ describe("a slow client", () => {
 
   it("is stalled only if it has read nothing since the last check", async () => {
     const { sink, writer } = setUp();
-    expect([writer.isStalled(), writer.isStalled()]).toEqual([false, false]);
+    expect([writer.sampleStall(), writer.sampleStall()]).toEqual([false, false]);
     sink.full = true;
     writer.send(bytes(100));
     await turn();
-    expect([writer.isStalled(), writer.isStalled()]).toEqual([false, true]);
+    expect([writer.sampleStall(), writer.sampleStall()]).toEqual([false, true]);
     sink.queuedBytes = 99;
-    expect([writer.isStalled(), writer.isStalled()]).toEqual([false, true]);
+    expect([writer.sampleStall(), writer.sampleStall()]).toEqual([false, true]);
     // The client reads everything. Then the same number of bytes waits again.
     writer.send(bytes(99));
     sink.queuedBytes = 0;
     writer.drained();
     expect(sink.queuedBytes).toBe(99);
-    expect([writer.isStalled(), writer.isStalled()]).toEqual([false, true]);
+    expect([writer.sampleStall(), writer.sampleStall()]).toEqual([false, true]);
   });
 
   it("keeps its blockedSinceMs until no frame waits", async () => {

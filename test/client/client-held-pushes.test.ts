@@ -15,7 +15,7 @@ function sendThree(keepsOrder = false) {
 
   const pushes = new Pushes({
     createPushId: () => String(++lastId),
-    features: { knowsStalePushes: true, keepsOrder },
+    features: { knowsLatePushes: true, keepsOrder },
     connection: { isOpen: true, send: (frame) => void sent.push(JSON.parse(String(frame))[1]), check() {} },
   });
   onTestFinished(() => pushes.reject(pushes.all()));

@@ -137,7 +137,7 @@ describe("a push", () => {
   it("takes the same time if many others wait for their replies", () => {
     let refs = 0;
     const pushes = new Pushes({
-      features: { knowsStalePushes: true, keepsOrder: true },
+      features: { knowsLatePushes: true, keepsOrder: true },
       connection: { isOpen: true, send: () => {}, check: () => {} },
       createPushId: () => String(++refs),
     });

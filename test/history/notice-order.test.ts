@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { HistoryLog } from "../../src/history/stored/history-log.js";
-import { LogHistory } from "../../src/history/stored/log-history.js";
+import type { HistoryDatabase } from "../../src/history/stored/history-database.js";
 import { NOTICE_WAIT_MS } from "../../src/history/stored/notice-order.js";
+import { PolledHistory } from "../../src/history/stored/polled-history.js";
 import { encodeEntry, type StreamEntry } from "../../src/history/stored/stream-link.js";
 import { defaultLimits } from "../../src/options/history-limits.js";
 import { FakeClock } from "../support/fake-clock.js";
@@ -17,7 +17,7 @@ async function follow() {
   let onNotice = (_notice: Uint8Array) => {};
 
   const last = () => ({ epoch: "e", offset: stored.length });
-  const log: HistoryLog = {
+  const log: HistoryDatabase = {
     handoverMark: { isSet: async () => true, async set() {}, async clear() {} },
     positionsMax: 10,
     append: () => expect.fail("this node only reads"),
@@ -28,7 +28,7 @@ async function follow() {
     lastPositions: async (streams) => streams.map(last),
     close: () => {},
   };
-  const history = new LogHistory("a database", log, (topic) => topic, {
+  const history = new PolledHistory("a database", log, (topic) => topic, {
     ...systemParts,
     clock,
     limits: defaultLimits,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { connect } from "@nats-io/transport-node";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { nats } from "../../src/adapters/nats/nats-engine.js";
-import type { KeptMessage } from "../../src/history/replicated/host.js";
+import type { KeptMessage } from "../../src/history/store.js";
 import type { SimurghError } from "../../src/shared/errors.js";
 import { type Broker, type Files, startNats } from "../support/brokers.js";
 import { Authority } from "../support/certificates.js";

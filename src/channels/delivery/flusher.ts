@@ -40,7 +40,7 @@ export class Flusher {
     const hasTimeLeft = this.#flushWriters(untilMs);
     if (hasTimeLeft) this.#flushFeeds(untilMs);
 
-    this.budget.addAndEnforce(0);
+    this.budget.enforceIfDue();
     if (this.#writers.length + this.#feeds.length > 0) this.#schedule();
   };
 

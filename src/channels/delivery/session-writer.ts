@@ -54,7 +54,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   /** Whether the sink is full, until `drained`. */
   #isBlocked = false;
   #isEnded = false;
-  /** Bytes in the sink at the last call of `isStalled`. Undefined if the sink was not full then, or has drained since. */
+  /** Bytes in the sink at the last call of `sampleStall`. Undefined if the sink was not full then, or has drained since. */
   #unreadBytes: number | undefined = undefined;
   /** Since when data has been waiting without a pause; monotonic milliseconds. */
   blockedSinceMs: number | undefined = undefined;
@@ -91,7 +91,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   send(frame: Frame, key?: string): void {
     this.catchUp();
     this.#put(frame, key);
-    if (this.#isWaiting) this.#flusher.budget.addAndEnforce(0);
+    if (this.#isWaiting) this.#flusher.budget.enforceIfDue();
   }
 
   /** Takes the waiting broadcasts of all channels. Feeds call it before the client leaves one, or skips a broadcast. */
@@ -300,7 +300,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   }
 
   /** Whether the client has read nothing since the last call, although data was waiting all the time. */
-  isStalled(): boolean {
+  sampleStall(): boolean {
     const before = this.#unreadBytes;
     this.#unreadBytes = this.#isWaiting ? this.sink.queuedBytes : undefined;
     return before !== undefined && before === this.#unreadBytes;

@@ -1,6 +1,6 @@
+import type { Entry, MessageLog } from "../log/message-log.js";
 import type { Position } from "../position.js";
 import type { Log } from "./frames.js";
-import type { Entry, MessageLog } from "./message-log.js";
 import { endOf } from "./segment.js";
 
 /** A frame ends after the entry that reaches this size, so that other frames do not wait long. */

@@ -1,7 +1,7 @@
+import type { Entry } from "../log/message-log.js";
 import { formatPosition, isSamePosition, type Position } from "../position.js";
 import { LogAssembler } from "./catch-up.js";
 import type { Follow, Log } from "./frames.js";
-import type { Entry } from "./message-log.js";
 import type { RoleTopic } from "./role.js";
 import { entriesAfter, type Segment } from "./segment.js";
 

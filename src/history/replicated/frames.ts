@@ -1,5 +1,5 @@
+import type { Entry } from "../log/message-log.js";
 import type { Position } from "../position.js";
-import type { Entry } from "./message-log.js";
 import type { Segment } from "./segment.js";
 
 /** What one node tells another. A node closes the link when it receives an unknown kind, but ignores unknown fields. */

@@ -1,11 +1,5 @@
+import type { KeptMessage } from "../store.js";
 import type { NodeFrame } from "./frames.js";
-
-/** A broadcast of a topic with history. */
-export interface KeptMessage {
-  /** The id of the push. A push that is retried with the same id is broadcast once. */
-  readonly id: string;
-  readonly data: Uint8Array;
-}
 
 /** What the history of a node needs from its surroundings. None of these functions may call the history. */
 export interface HistoryHost {

@@ -1,8 +1,8 @@
+import type { Entry } from "../log/message-log.js";
 import { isSamePosition, type Position } from "../position.js";
 import { catchUpFrames } from "./catch-up.js";
 import { Election } from "./election.js";
 import type { Follow, Log, TopicFrame } from "./frames.js";
-import type { Entry } from "./message-log.js";
 import type { NodeContext, Role, RoleTopic } from "./role.js";
 
 interface Follower {

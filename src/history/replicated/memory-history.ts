@@ -5,11 +5,11 @@ import { SimurghError } from "../../shared/errors.js";
 import { pauseWhile } from "../../shared/pause.js";
 import type { Random } from "../../shared/random.js";
 import { createEpoch } from "../create-epoch.js";
-import type { HistoryListener, HistoryStore } from "../store.js";
+import { createTombstone } from "../log/gaps.js";
+import type { HistoryListener, HistoryStore, KeptMessage } from "../store.js";
 import { tickMs } from "./cluster.js";
-import { createTombstone } from "./gaps.js";
 import { decodeNodeFrame, encodeNodeFrame } from "./history-codec.js";
-import type { HistoryHost, KeptMessage } from "./host.js";
+import type { HistoryHost } from "./host.js";
 import { TopicCopies } from "./topic-copies.js";
 
 /** How often the history and its links get a tick, in milliseconds. */

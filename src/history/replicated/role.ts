@@ -1,10 +1,10 @@
+import type { Entry, MessageLog } from "../log/message-log.js";
+import type { Retention } from "../log/retention.js";
 import type { Position } from "../position.js";
 import type { Announcer } from "./announcer.js";
 import type { Cluster } from "./cluster.js";
 import type { Log, TopicFrame } from "./frames.js";
 import type { HistoryHost } from "./host.js";
-import type { Entry, MessageLog } from "./message-log.js";
-import type { Retention } from "./retention.js";
 import type { Segment } from "./segment.js";
 
 /** What all topics of a node share. */

@@ -1,5 +1,5 @@
+import type { Entry } from "../log/message-log.js";
 import { isSamePosition, type Position } from "../position.js";
-import type { Entry } from "./message-log.js";
 
 /** Consecutive entries of a log. */
 export interface Segment {

@@ -1,15 +1,16 @@
 import type { HistoryLimits } from "../../options/history-limits.js";
 import { textHash } from "../../shared/text-hash.js";
+import { readAcrossGaps } from "../log/gaps.js";
+import type { Resumed } from "../log/replay.js";
+import { Retention } from "../log/retention.js";
 import { parsePosition } from "../position.js";
+import type { KeptMessage } from "../store.js";
 import { Announcer } from "./announcer.js";
 import { Cluster, missingTicks, type NodeState, tickMs } from "./cluster.js";
 import { DifferingPeers } from "./differing-peers.js";
 import type { Announcement, NodeFrame, TopicFrame } from "./frames.js";
-import { readAcrossGaps } from "./gaps.js";
-import type { HistoryHost, KeptMessage } from "./host.js";
+import type { HistoryHost } from "./host.js";
 import type { Done } from "./pending-pushes.js";
-import type { Resumed } from "./replay.js";
-import { Retention } from "./retention.js";
 import type { TopicCopy } from "./topic-copy.js";
 import { TopicTable } from "./topic-table.js";
 

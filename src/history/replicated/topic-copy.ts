@@ -1,11 +1,11 @@
 import { textHash } from "../../shared/text-hash.js";
+import { isGap } from "../log/gaps.js";
+import type { Entry, MessageLog } from "../log/message-log.js";
 import { formatPosition, type Position } from "../position.js";
 import { Following } from "./following.js";
 import type { Log, TopicFrame } from "./frames.js";
-import { isGap } from "./gaps.js";
 import { Keeper } from "./keeper.js";
 import { Leadership } from "./leadership.js";
-import type { Entry, MessageLog } from "./message-log.js";
 import { type Done, PendingPushes } from "./pending-pushes.js";
 import type { NodeContext, Role, RoleTopic } from "./role.js";
 import { endOf, entriesAfter, type Segment } from "./segment.js";

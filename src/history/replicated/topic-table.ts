@@ -1,6 +1,6 @@
+import { topicCost } from "../log/memory-cost.js";
+import type { MessageLog } from "../log/message-log.js";
 import { tickMs } from "./cluster.js";
-import { topicCost } from "./memory-cost.js";
-import type { MessageLog } from "./message-log.js";
 import { Recency, type RecencyEntry } from "./recency.js";
 import type { NodeContext } from "./role.js";
 import { TopicCopy } from "./topic-copy.js";

@@ -1,9 +1,9 @@
 import { reasonOf } from "../../shared/connect-error.js";
+import { isGap } from "../log/gaps.js";
+import type { MessageLog } from "../log/message-log.js";
+import { parseSince } from "../log/replay.js";
+import type { Retention } from "../log/retention.js";
 import { formatPosition, type Position } from "../position.js";
-import { isGap } from "../replicated/gaps.js";
-import type { MessageLog } from "../replicated/message-log.js";
-import { parseSince } from "../replicated/replay.js";
-import type { Retention } from "../replicated/retention.js";
 import type { HistoryListener } from "../store.js";
 import { positionMs, type StreamEntry, type StreamLink, type StreamPage } from "./stream-link.js";
 import { StreamPushes } from "./stream-pushes.js";

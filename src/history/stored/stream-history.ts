@@ -3,11 +3,10 @@ import type { HistoryLimits } from "../../options/history-limits.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Random } from "../../shared/random.js";
-import { createTombstone, readAcrossGaps } from "../replicated/gaps.js";
-import type { KeptMessage } from "../replicated/host.js";
-import type { Resumed } from "../replicated/replay.js";
-import { Retention } from "../replicated/retention.js";
-import type { HistoryListener, HistoryStore } from "../store.js";
+import { createTombstone, readAcrossGaps } from "../log/gaps.js";
+import type { Resumed } from "../log/replay.js";
+import { Retention } from "../log/retention.js";
+import type { HistoryListener, HistoryStore, KeptMessage } from "../store.js";
 import { type StreamContext, StreamCopy } from "./stream-copy.js";
 import type { StreamLink } from "./stream-link.js";
 

@@ -2,7 +2,7 @@
 
 import { plainMessageOf } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
-import { idOf } from "../commit/jobs.js";
+import { idOf } from "../jobs/attempts.js";
 import { failedJob, isFailed } from "../jobs/failed-jobs.js";
 import {
   type FailedJob,

@@ -1,5 +1,5 @@
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
-import { idOf, waitingJob } from "../commit/jobs.js";
+import { idOf, waitingJob } from "../jobs/attempts.js";
 import { isExpired } from "../jobs/failed-jobs.js";
 import type { FailedJob } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";

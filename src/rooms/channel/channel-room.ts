@@ -21,13 +21,13 @@ import { WaitingPushes } from "./waiting-pushes.js";
  * `store unavailable` for an action that cannot have committed ahead of the client's earlier actions with this reply. Clients of 0.4 retry
  * the earlier actions only if they get it.
  */
-const UNAVAILABLE_IN_ORDER = new Refusal(failures.timeout.response.reason, { in_order: true });
+const UNAVAILABLE_IN_ORDER = new Refusal(failures.unavailable.response.reason, { in_order: true });
 
 /** A push with an id, which its client may also have sent to another node. */
 interface Retryable {
   readonly id: string;
   readonly arrivedAtMs: number;
-  readonly isRetry: boolean;
+  readonly isLate: boolean;
 }
 
 /** An action that a client has pushed, until its reply. */
@@ -59,7 +59,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       ? new BatchDelay(rooms.context.clock, this.#waiting)
       : undefined;
     this.#entry = new RoomEntry(rooms);
-    this.#createdAtMs = rooms.staleCalls.now();
+    this.#createdAtMs = rooms.expiredCalls.now();
   }
 
   takeParams(_channel: AttachedChannel, params: Payload): Payload {
@@ -104,7 +104,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   }
 
   holdPush(push: Message, frame: string | Uint8Array): Reply | undefined {
-    if (!this.#waiting.add(push, frame, this.#rooms.staleCalls.now())) return failures.busy;
+    if (!this.#waiting.add(push, frame, this.#rooms.expiredCalls.now())) return failures.busy;
 
     this.#batchDelay?.arrived();
     return undefined;
@@ -180,9 +180,11 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
 
   async #callAlone(channel: AttachedChannel, request: ActionRequest): Promise<Reply> {
     const push = this.#runningPush(channel);
-    const reply = this.#refuseIfStale(channel, push) ? failures.timeout : await this.#send(channel, request);
+    const reply = this.#refuseIfExpired(channel, push)
+      ? failures.unavailable
+      : await this.#send(channel, request);
 
-    if (reply === failures.timeout) channel.awaitRetry(push?.id);
+    if (reply === failures.unavailable) channel.awaitRetry(push?.id);
     return reply;
   }
 
@@ -205,15 +207,15 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #runningPush({ call }: AttachedChannel): Retryable | undefined {
     return call?.pushId === undefined
       ? undefined
-      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isRetry: call.isLate };
+      : { id: call.pushId, arrivedAtMs: this.#arrivedAtMs, isLate: call.isLate };
   }
 
   /** Returns true if the push must not run. After a freeze of the node, it also ends the channel. */
-  #refuseIfStale(channel: AttachedChannel, push: Retryable | undefined): boolean {
-    const { staleCalls } = this.#rooms;
+  #refuseIfExpired(channel: AttachedChannel, push: Retryable | undefined): boolean {
+    const { expiredCalls } = this.#rooms;
     if (push === undefined) return false;
-    if (!staleCalls.mayPredateFreeze(this.#createdAtMs))
-      return staleCalls.isTooOld(push.arrivedAtMs, push.isRetry, channel.alive);
+    if (!expiredCalls.mayPredateFreeze(this.#createdAtMs))
+      return expiredCalls.isTooOld(push.arrivedAtMs, push.isLate, channel.alive);
 
     // Old pushes may still be on their way. After a new join, their join_ref is outdated.
     channel.end({ kind: "stopped", reason: "node was frozen" });
@@ -242,13 +244,13 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     while (unanswered.length > 0 && laterReply === undefined) {
       const actions = unanswered.map(({ action }) => action);
       const oldest = unanswered.find(({ push }) => push !== undefined)?.push;
-      const replies = this.#refuseIfStale(channel, oldest)
-        ? [failures.timeout]
+      const replies = this.#refuseIfExpired(channel, oldest)
+        ? [failures.unavailable]
         : this.#rooms.callGroup(channel.topic, actions);
 
       for (const replied of replies) {
         const reply = await replied;
-        const isUnavailable = reply === failures.timeout;
+        const isUnavailable = reply === failures.unavailable;
         const answered = unanswered.shift();
 
         answered?.resolve(isUnavailable ? (laterReply ?? reply) : this.#forClient(channel, reply));

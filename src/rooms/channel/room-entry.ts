@@ -225,7 +225,7 @@ export class RoomEntry {
         return { ref, reply: await this.#firstReplyTo(channel, ref, event) };
       }),
     );
-    if (replies.some(({ reply }) => reply === failures.timeout)) return failures.timeout;
+    if (replies.some(({ reply }) => reply === failures.unavailable)) return failures.unavailable;
 
     const last = outcome.kind === "ended" ? outcome.ended.last : undefined;
     // A refused join gets no messages of the history.

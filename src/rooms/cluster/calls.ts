@@ -126,7 +126,7 @@ export class Calls {
 
   /** Fails all calls, because the node stops. */
   abandon(): void {
-    for (const call of this.#calls.values()) this.#settle(call, failures.timeout);
+    for (const call of this.#calls.values()) this.#settle(call, failures.unavailable);
   }
 
   /** The actions at the start of the list that can form a new group. */
@@ -191,7 +191,7 @@ export class Calls {
   }
 
   #giveUp(group: Group): void {
-    for (const call of group.unanswered) this.#settle(call, failures.timeout);
+    for (const call of group.unanswered) this.#settle(call, failures.unavailable);
   }
 
   #settle(call: Call, reply: Reply): void {

@@ -129,7 +129,7 @@ export interface RequestListener {
   /** Another node has no memory for operations of this one. */
   onRefused(room: string, ids: readonly string[]): void;
   /** This node is next in line for a busy room, is the successor for its tasks, or should check its members. */
-  onStandby(room: string): void;
+  onAskedToOpen(room: string): void;
 }
 
 interface RequestPayload {
@@ -174,7 +174,7 @@ export class RequestLink implements Subscriber {
     }
   }
 
-  askToStandBy(node: string, room: string): void {
+  askToOpen(node: string, room: string): void {
     this.#pubsub.broadcast(requestsTopic(node), "standby", { room });
   }
 
@@ -185,7 +185,7 @@ export class RequestLink implements Subscriber {
     if (event === "action" || event === "use") this.#passOn(room, [operation], from);
     else if (event === "group") this.#passOn(room, operations, from);
     else if (event === "refused") this.#pubsub.afterDispatch(() => this.#listener.onRefused(room, ids));
-    else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onStandby(room));
+    else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onAskedToOpen(room));
   }
 
   #passOn(room: string, operations: readonly Forwardable[], from: string): void {

@@ -2,11 +2,6 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Reply } from "../../shared/result.js";
 import { encodeFailedJob } from "../codec.js";
 import { failures } from "../failures.js";
-import { failedJob } from "../jobs/failed-jobs.js";
-import type { TaskEnd, TaskUpdate } from "../operations.js";
-import type { FailedJob, Job } from "../record.js";
-import type { RoomContext } from "../room-context.js";
-import { endedTopicOf } from "../storage/system-keys.js";
 import {
   idOf,
   LOST_ATTEMPTS_MAX,
@@ -17,7 +12,12 @@ import {
   retriedMs,
   retryDelayMs,
   waitingJob,
-} from "./jobs.js";
+} from "../jobs/attempts.js";
+import { failedJob } from "../jobs/failed-jobs.js";
+import type { TaskEnd, TaskUpdate } from "../operations.js";
+import type { FailedJob, Job } from "../record.js";
+import type { RoomContext } from "../room-context.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 import type { WorkingCopy } from "./working-copy.js";
 
 /** Maximum tasks that one commit starts. The others follow with the next commits. */

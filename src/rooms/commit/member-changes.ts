@@ -1,6 +1,7 @@
 import { LEAVE_AFTER_MS, type RoomDefinition } from "../../channels/room-definition.js";
 import { type Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
+import { retryDelayMs } from "../jobs/attempts.js";
 import {
   bytesOfMembers,
   connectedMember,
@@ -11,7 +12,6 @@ import {
 import type { ConnectionChange, Enter } from "../operations.js";
 import type { RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
-import { retryDelayMs } from "./jobs.js";
 import { DONE, type WorkingCopy } from "./working-copy.js";
 
 /** The longest further wait that a member gets after a second outage. Otherwise a daily restart would put off a long wait for ever. */

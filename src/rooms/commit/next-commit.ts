@@ -6,6 +6,7 @@ import { LARGE_FROM_LENGTH, SLICE_MS } from "../../shared/pacer.js";
 import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
 import { epochAfter, inStoreEpoch, isAlive } from "../instances.js";
+import { idOf } from "../jobs/attempts.js";
 import { keptUntilMs } from "../jobs/failed-jobs.js";
 import { membersOf, visibleOf } from "../members/members.js";
 import type { ActionCall, Operation } from "../operations.js";
@@ -27,7 +28,6 @@ import { diff } from "../state/diff.js";
 import { sizeOf } from "../state/state-size.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import { JobChanges, type JobWriter } from "./job-changes.js";
-import { idOf } from "./jobs.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
 import {

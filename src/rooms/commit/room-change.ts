@@ -4,10 +4,10 @@ import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
 import { SimurghError } from "../../shared/errors.js";
 import { requireSync } from "../../shared/result.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "../jobs/attempts.js";
 import { visibleOf } from "../members/members.js";
 import type { Job, RoomMember } from "../record.js";
 import type { Member } from "../room-types.js";
-import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 
 /** What a callback has asked for, besides the new state. */
 export interface Effects {

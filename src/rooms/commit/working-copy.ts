@@ -4,6 +4,7 @@ import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition
 import type { Json } from "../../shared/json.js";
 import { Reply, requireSync, Stop, toReply } from "../../shared/result.js";
 import { failures } from "../failures.js";
+import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "../jobs/attempts.js";
 import { isExpired } from "../jobs/failed-jobs.js";
 import { bytesOfMembers } from "../members/members.js";
 import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomRecord } from "../record.js";
@@ -16,7 +17,6 @@ import { sizeAfter, sizeOf } from "../state/state-size.js";
 import { SMALL_STATE_BYTES } from "../storage/snapshots.js";
 import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { historyIdOf } from "./history-id.js";
-import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "./jobs.js";
 import { type Effects, RoomChange } from "./room-change.js";
 
 /** The reply of a callback without a result. */

@@ -1,12 +1,12 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Requirements } from "../cluster/peers.js";
 import { nameOfFirstDue } from "../codec.js";
-import { renewalAtMs } from "../commit/jobs.js";
 import type { Writer } from "../commit/next-commit.js";
 import { hasJobsOrMembers, NO_JOBS_OR_MEMBERS, outboxRetryAtMs, type RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomHost } from "../room-host.js";
 import { isNewerThanCode } from "../state/state.js";
+import { renewalAtMs } from "./attempts.js";
 
 /** Milliseconds between two ticks. At each one, a node asks the store for due rooms, and its open rooms set their alarms. */
 export const TICK_MS = 500;

@@ -3,7 +3,6 @@ import { isStoreRefusal } from "../../shared/errors.js";
 import { AdminRequests } from "../admin/admin-requests.js";
 import type { Peers } from "../cluster/peers.js";
 import { dueAtOf } from "../codec.js";
-import { ROOM_LEASE_MS } from "../commit/jobs.js";
 import type { DueWorkMonitor } from "../due-work-monitor.js";
 import type { RoomMaintenance } from "../maintenance.js";
 import type { RoomContext } from "../room-context.js";
@@ -13,6 +12,7 @@ import type { ProcessLeases } from "../storage/process-leases.js";
 import type { StoreFormat } from "../storage/store-format.js";
 import type { StoreHealth } from "../storage/store-health.js";
 import type { DueRoom, RoomStore } from "../store.js";
+import { ROOM_LEASE_MS } from "./attempts.js";
 import { horizonMsOf } from "./due-work.js";
 
 /** Rooms of one request for due rooms, and the requests of one round. */

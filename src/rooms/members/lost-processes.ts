@@ -1,5 +1,5 @@
 import { MEMBERS_CAPABILITY } from "../cluster/peers.js";
-import { PROCESS_LEASE_MS, ROOM_LEASE_MS, retryDelayMs } from "../commit/jobs.js";
+import { PROCESS_LEASE_MS, ROOM_LEASE_MS, retryDelayMs } from "../jobs/attempts.js";
 import { SEARCHING_NODES } from "../jobs/due-work.js";
 import type { RoomHost } from "../room-host.js";
 import type { RoomRoutes } from "../room-routes.js";

@@ -69,7 +69,7 @@ export class MemberConnections {
 
     if (this.#recorded.get(member) === true && isAlive(this.#room.record, epoch)) return OK;
     // The client has gone while it waited.
-    if (!this.#channels.has(member)) return failures.timeout;
+    if (!this.#channels.has(member)) return failures.unavailable;
 
     return this.#request(member, { kind: "enter", process: this.#process, member, identity, epoch });
   }
@@ -117,7 +117,7 @@ export class MemberConnections {
 
   #request(member: string, request: Request): Promise<Reply> {
     const replied = this.#call(request).then((reply) => {
-      const isSettled = request.kind === "enter" ? reply !== failures.timeout : reply.status === "ok";
+      const isSettled = request.kind === "enter" ? reply !== failures.unavailable : reply.status === "ok";
       if (!isSettled) this.#unsettled.add(member);
       else if (reply.status === "ok") this.#unsettled.delete(member);
 
@@ -139,9 +139,9 @@ export class MemberConnections {
         await roomsWithMembers.add(topic, record?.storeEpoch ?? "");
     } catch (cause) {
       storeHealth.failed(cause);
-      return failures.timeout;
+      return failures.unavailable;
     }
-    if (this.#isClosed) return failures.timeout;
+    if (this.#isClosed) return failures.unavailable;
 
     const deadlineMs = context.clock.now() + context.options.timeoutMs;
     return this.#room.call({ ...request, id: context.ids.next(), deadlineMs });
@@ -159,7 +159,7 @@ export class MemberConnections {
     try {
       for (const process of processes) {
         const node = peers.nodeOf(process);
-        if (node !== undefined && mayHaveGoneBack) requestLink.askToStandBy(node, this.#room.topic);
+        if (node !== undefined && mayHaveGoneBack) requestLink.askToOpen(node, this.#room.topic);
 
         const isGone = node === undefined && (await leases.read(process)) === undefined;
         if (isGone && !(await this.disconnectProcess(process))) this.#checkedEpoch = undefined;

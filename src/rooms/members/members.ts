@@ -1,13 +1,6 @@
 import type { MemberInfo, RoomHead, RoomMember } from "../record.js";
+import type { Member } from "../room-types.js";
 import { deepFreeze } from "../state/plain-json.js";
-
-/** A member as the application sees it. */
-export interface VisibleMember {
-  readonly id: string;
-  readonly user?: string;
-  readonly assigns: object;
-  readonly isConnected: boolean;
-}
 
 /** In the order of their entry. */
 export function membersOf(record: RoomHead | undefined): readonly RoomMember[] {
@@ -38,10 +31,10 @@ export function withoutConnection(member: RoomMember, process: string, leaveAtMs
   return processes.length === 0 ? { ...member, info, leaveAtMs } : { ...member, info };
 }
 
-const visibles = new WeakMap<MemberInfo, VisibleMember>();
+const visibles = new WeakMap<MemberInfo, Member>();
 
 /** Frozen, and the same object for each call, so that a callback can compare members with `===`. */
-export function visibleOf({ id, info }: RoomMember): VisibleMember {
+export function visibleOf({ id, info }: RoomMember): Member {
   const known = visibles.get(info);
   if (known !== undefined) return known;
 

@@ -1,5 +1,5 @@
 import { SingleFlight } from "../../shared/single-flight.js";
-import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../commit/jobs.js";
+import { PROCESS_LEASE_MS, ROOM_LEASE_MS } from "../jobs/attempts.js";
 import type { Job } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { DueRoom, RoomStore } from "../store.js";

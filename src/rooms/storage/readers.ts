@@ -33,7 +33,7 @@ export class Readers {
         this.#waiting.delete(settle);
         resolve(failure);
       };
-      const cancelTimeout = clock.after(options.timeoutMs, () => settle(failures.timeout));
+      const cancelTimeout = clock.after(options.timeoutMs, () => settle(failures.unavailable));
 
       this.#waiting.add(settle);
     });
@@ -50,6 +50,6 @@ export class Readers {
   }
 
   close(): void {
-    for (const settle of this.#waiting) settle(failures.timeout);
+    for (const settle of this.#waiting) settle(failures.unavailable);
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { tombstoneIdPrefix } from "../../../src/history/log/gaps.js";
 import { tickMs } from "../../../src/history/replicated/cluster.js";
-import { tombstoneIdPrefix } from "../../../src/history/replicated/gaps.js";
 import type { HistoryHost } from "../../../src/history/replicated/host.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
 import { defaultLimits } from "../../../src/options/history-limits.js";

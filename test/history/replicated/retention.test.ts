@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { entryBytes, payloadOverheadBytes } from "../../../src/history/replicated/memory-cost.js";
-import { Retention } from "../../../src/history/replicated/retention.js";
+import { entryBytes, payloadOverheadBytes } from "../../../src/history/log/memory-cost.js";
+import { Retention } from "../../../src/history/log/retention.js";
 import { defaultLimits, type HistoryLimits, idsPerMessage } from "../../../src/options/history-limits.js";
 
 const base = { epoch: "e", offset: 0 };

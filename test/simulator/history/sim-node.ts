@@ -1,6 +1,6 @@
 import { decodeNodeFrame, encodeNodeFrame } from "../../../src/history/replicated/history-codec.js";
-import type { KeptMessage } from "../../../src/history/replicated/host.js";
 import type { MemoryHistory } from "../../../src/history/replicated/memory-history.js";
+import type { KeptMessage } from "../../../src/history/store.js";
 import type { HistoryWorld } from "./history-world.js";
 import type { LinkEvent, NodeLink } from "./links.js";
 import { NodeClock } from "./node-clock.js";

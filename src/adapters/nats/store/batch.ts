@@ -1,5 +1,5 @@
+import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { StreamEntry } from "../../../history/stored/stream-link.js";
 import type { HeadAndBody } from "./head-and-body.js";
 import type { StreamMessage } from "./stream.js";

@@ -1,7 +1,7 @@
+import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { HandoverMark } from "../../../history/store.js";
-import type { Appended, HistoryLog } from "../../../history/stored/history-log.js";
+import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import { positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { SimurghError } from "../../../shared/errors.js";
@@ -31,7 +31,7 @@ export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<Op
 }
 
 /** The history in JetStream. A node has one batch of each topic under way, with all messages that have waited for it. */
-export class JetStreamLog implements HistoryLog {
+export class JetStreamLog implements HistoryDatabase {
   readonly positionsMax = 100;
   readonly handoverMark: HandoverMark = {
     isSet: () => this.#connection.use(({ stream }) => stream.has(MIGRATION_FLAG_SUBJECT)),

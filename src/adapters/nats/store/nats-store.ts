@@ -1,4 +1,4 @@
-import { LogHistory } from "../../../history/stored/log-history.js";
+import { PolledHistory } from "../../../history/stored/polled-history.js";
 import { checkNames } from "../../../options/read-options.js";
 import type { RoomStore, RoomStoreHost, Store } from "../../../rooms/store.js";
 import { brokerPrefix } from "../../shared/broker-options.js";
@@ -39,7 +39,7 @@ export function natsStore(options: NatsStoreOptions = {}): Store {
     name: "nats",
     rooms: (host) => openRooms(settings, host),
     history: async (host) =>
-      new LogHistory("NATS", await JetStreamLog.open(settings, host), topicNames("topic", "."), host),
+      new PolledHistory("NATS", await JetStreamLog.open(settings, host), topicNames("topic", "."), host),
     markRestored: () => markRestored(settings),
     eraseHistory: (topic) => eraseHistory(settings, topicNames("topic", ".")(topic)),
   };

@@ -1,6 +1,6 @@
 import { createEpoch } from "../../../history/create-epoch.js";
+import { gapIdPrefix, isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import { gapIdPrefix, isTombstone } from "../../../history/replicated/gaps.js";
 import { positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { systemRandom } from "../../../system/random.js";

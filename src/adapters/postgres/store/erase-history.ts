@@ -1,4 +1,4 @@
-import { createTombstone } from "../../../history/replicated/gaps.js";
+import { createTombstone } from "../../../history/log/gaps.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import { systemRandom } from "../../../system/random.js";
 import { hostWithoutNode } from "../../shared/host-without-node.js";

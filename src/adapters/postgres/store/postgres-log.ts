@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
+import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import { isTombstone } from "../../../history/replicated/gaps.js";
 import type { HandoverMark } from "../../../history/store.js";
-import type { Appended, HistoryLog } from "../../../history/stored/history-log.js";
+import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
@@ -53,7 +53,7 @@ function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry
 }
 
 /** The history in the tables `topics` and `messages`. The appends of one turn are one statement. */
-export class PostgresLog implements HistoryLog {
+export class PostgresLog implements HistoryDatabase {
   readonly positionsMax = 1_000;
   readonly handoverMark: HandoverMark;
 

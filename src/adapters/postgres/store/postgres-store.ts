@@ -1,4 +1,4 @@
-import { LogHistory } from "../../../history/stored/log-history.js";
+import { PolledHistory } from "../../../history/stored/polled-history.js";
 import { option } from "../../../options/option-checks.js";
 import { readOptions } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
@@ -62,7 +62,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
       if (dataLossRisk !== undefined)
         host.logger.warn("store can lose messages of the history", { reason: dataLossRisk });
 
-      return new LogHistory(
+      return new PolledHistory(
         "PostgreSQL",
         new PostgresLog(database, settings, host),
         topicNames(settings.prefix, ":"),

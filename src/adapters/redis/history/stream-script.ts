@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
+import { gapIdPrefix, tombstoneIdPrefix } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import { gapIdPrefix, tombstoneIdPrefix } from "../../../history/replicated/gaps.js";
 import { decodeEntry, positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import { reasonOf } from "../../../shared/connect-error.js";

@@ -1,5 +1,5 @@
 import { createEpoch } from "../../../history/create-epoch.js";
-import { createTombstone } from "../../../history/replicated/gaps.js";
+import { createTombstone } from "../../../history/log/gaps.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import { systemClock } from "../../../system/clock.js";
 import { systemRandom } from "../../../system/random.js";

@@ -16,7 +16,7 @@ export interface Appended {
  *
  * Each method rejects with `store_refused` if the database only refuses the request. Any other error means that it is unreachable.
  */
-export interface HistoryLog {
+export interface HistoryDatabase {
   /** Streams that one call of `lastPositions` may name. */
   readonly positionsMax: number;
   readonly handoverMark: HandoverMark;

@@ -1,5 +1,5 @@
 import { formatPosition, type Position, parsePosition } from "../position.js";
-import type { KeptMessage } from "./host.js";
+import type { KeptMessage } from "../store.js";
 import type { MessageLog } from "./message-log.js";
 
 /** A position, a number of latest messages, or undefined for a client that starts with the next message. */

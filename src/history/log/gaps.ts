@@ -1,5 +1,5 @@
 import { formatPosition, type Position } from "../position.js";
-import type { KeptMessage } from "./host.js";
+import type { KeptMessage } from "../store.js";
 import type { Entry, MessageLog } from "./message-log.js";
 import { parseSince, type Resumed, readLog } from "./replay.js";
 

@@ -23,7 +23,7 @@ export interface StoreHistoryContext {
 }
 
 /** The history in the store of an endpoint. */
-export interface StoreHistory {
+export interface OpenedHistory {
   readonly store: HistoryStore;
   /** Call it when the engine has started. */
   start(): Promise<void>;
@@ -33,7 +33,7 @@ export interface StoreHistory {
 export async function openStoreHistory(
   context: StoreHistoryContext,
   listener: HistoryListener,
-): Promise<StoreHistory | undefined> {
+): Promise<OpenedHistory | undefined> {
   const { pubsub, clock, random, logger, limits, store } = context;
   const notices = new Notices(pubsub);
   const { publish, subscribe } = notices;

@@ -8,7 +8,7 @@ import { pause } from "../../shared/pause.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import type { Position } from "../position.js";
 import type { HandoverMark } from "../store.js";
-import type { HistoryLog } from "./history-log.js";
+import type { HistoryDatabase } from "./history-database.js";
 import { NOTICE_WAIT_MS, NoticeOrder } from "./notice-order.js";
 import { StreamHistory } from "./stream-history.js";
 import { decodeEntry, encodeEntry, type StreamEntry, type StreamLink } from "./stream-link.js";
@@ -35,9 +35,9 @@ function channelOf(stream: string): string {
  * The history in a database that cannot tell nodes of new messages. The writer tells them through the engine. These notices only save
  * time: a node reads the database when one is missing, and compares its copies with the database regularly.
  */
-export class LogHistory extends StreamHistory {
+export class PolledHistory extends StreamHistory {
   readonly #server: string;
-  readonly #log: HistoryLog;
+  readonly #log: HistoryDatabase;
   readonly #host: StoreHistoryHost;
   /** By stream, the one that was compared longest ago first. */
   readonly #followed = new Map<string, Followed>();
@@ -46,7 +46,12 @@ export class LogHistory extends StreamHistory {
   #state: { readonly kind: "up"; readonly link: StreamLink } | { readonly kind: "down" | "stopped" };
   #cancelPoll: Cancel;
 
-  constructor(server: string, log: HistoryLog, nameOf: (topic: string) => string, host: StoreHistoryHost) {
+  constructor(
+    server: string,
+    log: HistoryDatabase,
+    nameOf: (topic: string) => string,
+    host: StoreHistoryHost,
+  ) {
     super({ ...host, server, nameOf, sizes: brokerLimits });
 
     this.#server = server;

@@ -13,7 +13,7 @@ const WAKING_MS = 2_000;
  * A room forgets the id of an action after some minutes. A call that has waited on this node for so long may have been retried on
  * another one meanwhile, and would commit again. This class detects such calls. Its times are those of `now`.
  */
-export class StaleCalls {
+export class ExpiredCalls {
   readonly #context: RoomContext;
   readonly #pauses = new PauseDetector();
 
@@ -39,8 +39,8 @@ export class StaleCalls {
   }
 
   /** Whether a push has waited for too long, as behind a slow handler. A client retries no push while its channel lives. */
-  isTooOld(arrivedAtMs: number, isRetry: boolean, hasClient: boolean): boolean {
-    if (hasClient && !isRetry) return false;
-    return this.now() - arrivedAtMs > (isRetry ? WAIT_MS_MAX : DEDUPLICATION_WINDOW_MS);
+  isTooOld(arrivedAtMs: number, isLate: boolean, hasClient: boolean): boolean {
+    if (hasClient && !isLate) return false;
+    return this.now() - arrivedAtMs > (isLate ? WAIT_MS_MAX : DEDUPLICATION_WINDOW_MS);
   }
 }
