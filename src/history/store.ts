@@ -53,8 +53,8 @@ export interface HistoryStore {
   /** The last subscriber left. The messages stay for `ttlMs`. */
   close(topic: string): void;
   /**
-   * Broadcasts a message, also to this node. Resolves when it was delivered here and another node has it. Rejects with
-   * `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
+   * Broadcasts a message, also to this node. Resolves when it was delivered here, and is kept: by a server, or by another node too. Rejects
+   * with `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
    */
   append(topic: string, message: KeptMessage): Promise<void>;
   /** Resolves when the node has caught up, and has what a client with this position missed. */

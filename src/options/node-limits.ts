@@ -10,7 +10,7 @@ export const nodeLimitDefaults = {
   /** Milliseconds that a join waits before it gets an error reply with `retry_after_ms`. Default: 5,000. */
   joinWaitMs: 5_000,
   /**
-   * Bytes that the node buffers for all connections: unread output and incomplete messages. At the limit, connections
+   * Bytes that the node buffers for all connections: unread output and incomplete messages. Above 3/4 of it, connections
    * with the most bytes for the longest time are closed with 1013. Default: 256 MiB, or 1/16 of the memory if that is less.
    */
   bufferedBytesMax: 268_435_456,

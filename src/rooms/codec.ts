@@ -1,5 +1,5 @@
 /**
- * Converts between a record in memory and its JSON in stores and notices. No other module knows the stored form.
+ * Converts between a record in memory and its JSON in stores and notices. Only `Job` and `MemberInfo` are stored as they are.
  *
  * The stored form has one list, `jobs`. Members, failed jobs and final tasks are in that list too, under names for which no application
  * has code. The reason is rollbacks: a node of 0.3.0 drops unknown fields of a record, but keeps unknown jobs as they are.

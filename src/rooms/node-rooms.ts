@@ -192,7 +192,7 @@ export class NodeRooms implements Watched, RequestListener {
     );
   }
 
-  /** A draining node leaves its rooms to the others. */
+  /** A draining node comes last in the choice of owners. It runs its tasks until it stops. */
   setDraining(isDraining: boolean): void {
     this.#host?.peers.setStage(isDraining ? "draining" : "ready");
   }
@@ -449,6 +449,7 @@ export class NodeRooms implements Watched, RequestListener {
     this.#rooms.get(topic)?.room.refused(ids);
   }
 
+  /** Opening reads the record, which sets the alarm for tasks and checks the members. A standby also needs the recent replies. */
   onAskedToOpen(topic: string): void {
     this.#openStored(topic)?.prepareToWrite();
   }

@@ -68,7 +68,7 @@ export interface RoomHead extends JobsAndMembers {
   readonly epoch: string;
   /** The epoch of the store at the last change of `epoch`. */
   readonly storeEpoch: string;
-  /** The version of the last commit that changed the state. */
+  /** The version of the last commit that changed the state or the members. */
   readonly revision: number;
   /** The version that the application has given to the shape of its state. */
   readonly stateVersion: number;
@@ -178,7 +178,7 @@ export interface Job {
 }
 
 interface Decoded {
-  /** Only for the codec, which writes back the fields of later releases. Undefined if this node has created the value. */
+  /** Only for the codec, which keeps unknown fields while the value is unchanged. Undefined if this node has created the value. */
   readonly stored?: StoredJob;
 }
 
@@ -204,7 +204,12 @@ export interface RoomMember extends Decoded {
   readonly isImported?: boolean | undefined;
 }
 
-/** What views can depend on. It is compared by identity, and stored as it is. */
+/**
+ * What views can depend on. It is compared by identity, and stored as it is.
+ *
+ * A new stored field belongs here, and must be optional: older nodes keep the unknown fields of this object, but drop those of the member.
+ * Applications see it through `visibleOf` and `Member`, and operators through `admin/describe.ts` and `admin/export-format.ts`.
+ */
 export interface MemberInfo {
   readonly user?: string;
   /** The assigns of the join with which the member has entered. */

@@ -6,7 +6,7 @@ import type { Random } from "../shared/random.js";
 
 /** The option `store` of an endpoint: where the cluster keeps what must outlive its nodes. */
 export interface Store {
-  /** For logs and errors: "memory", "files", "postgres", "redis" or "nats". */
+  /** For logs and errors, such as "postgres". "memory" is reserved: nodes assume that such a store is private, and its writes are free. */
   readonly name: string;
   /**
    * Connects to the part of the store that holds rooms. Called if a channel has state: once, and again after a start that has failed.
@@ -63,7 +63,8 @@ export interface RoomStoreHost {
  * lock between two requests.
  *
  * Every read MUST see all writes that were answered before it began, whichever node made them. A call that rejects, or never settles,
- * has an unknown outcome. After an outage the store MUST connect again by itself.
+ * has an unknown outcome. An error whose `code` is `store_refused` says that the store works, and has refused only this request.
+ * After an outage the store MUST connect again by itself.
  *
  * `roomStoreCases` of `simurgh/testing` tests these rules.
  */

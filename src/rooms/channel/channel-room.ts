@@ -18,8 +18,8 @@ import { RoomEntry } from "./room-entry.js";
 import { WaitingPushes } from "./waiting-pushes.js";
 
 /**
- * `store unavailable` for an action that cannot have committed ahead of the client's earlier actions with this reply. Clients of 0.4 retry
- * the earlier actions only if they get it.
+ * The reply to actions that waited behind one that got `store unavailable`. `in_order` promises that they have not committed ahead of it.
+ * Clients of 0.4 retry the earlier action only with this promise.
  */
 const UNAVAILABLE_IN_ORDER = new Refusal(failures.unavailable.response.reason, { in_order: true });
 

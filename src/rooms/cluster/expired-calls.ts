@@ -38,7 +38,7 @@ export class ExpiredCalls {
     return knownSinceMs < this.#pauses.resumedAtMs + WAKING_MS;
   }
 
-  /** Whether a push has waited for too long, as behind a slow handler. A client retries no push while its channel lives. */
+  /** Whether a push has waited for too long, as behind a slow handler. While its channel lives, a client retries no unanswered push. */
   isTooOld(arrivedAtMs: number, isLate: boolean, hasClient: boolean): boolean {
     if (hasClient && !isLate) return false;
     return this.now() - arrivedAtMs > (isLate ? WAIT_MS_MAX : DEDUPLICATION_WINDOW_MS);

@@ -180,7 +180,7 @@ class Attempt {
     this.#batcher.end();
   }
 
-  /** Ends the attempt without a failure. The task starts again at once, on any node. */
+  /** Ends the attempt without a failure. The task starts again on its successor, or else on any node. */
   release(why = "the node stops"): void {
     if (this.#isOver) return;
 
