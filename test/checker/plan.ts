@@ -2,7 +2,7 @@ import { Prng } from "../support/prng.js";
 import { releasesWithMembers, releasesWithStores } from "../support/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
-import { deploy } from "./faults/deploy.js";
+import { deploy, deployBack } from "./faults/deploy.js";
 import { canary, rollback, upgrade } from "./faults/migration.js";
 import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/nodes.js";
 import { freezeOwner, split } from "./faults/rooms.js";
@@ -117,7 +117,7 @@ function chooseFaults(
   choices: Choices,
 ): readonly Fault[] {
   // The nodes of an earlier release have its bugs, which other faults would find.
-  if (choices.deployFrom !== undefined) return [deploy];
+  if (choices.deployFrom !== undefined) return [deploy, deployBack];
 
   const hasSetup = ({ needs, needsServer }: Fault) =>
     needs === undefined ||
