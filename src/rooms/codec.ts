@@ -26,6 +26,7 @@ import {
   type RoomHead,
   type RoomMember,
   type RoomRecord,
+  type TaskJob,
 } from "./record.js";
 import { deepFreeze } from "./state/plain-json.js";
 
@@ -37,7 +38,7 @@ const FINAL_TASKS_NAME = "phx_last";
 const NEVER_MS = 100_000_000_000_000;
 
 /** A timer or task, unless `member`, `givenUpAtMs` or `last` is set. Existing stores have these field names, so they must stay. */
-export interface StoredJob extends Job {
+export interface StoredJob extends TaskJob {
   /** Set for a member. `key` is its id, and `dueAtMs` the time of its leave. */
   readonly member?: MemberInfo;
   readonly isImported?: boolean | undefined;

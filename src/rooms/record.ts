@@ -149,10 +149,13 @@ export function positionOf({ storedOrder }: JobsAndMembers, entry: object): numb
 }
 
 /**
- * A timer or a task. Its name and key identify it. The record does not say which of the two a job is: the channel's definition does, and
- * a node may know neither. A job is stored as it is, so the names of its fields must stay.
+ * A timer or a task. They share one list, because the record does not say which of the two a job is: the channel's definition does, and a
+ * node may know neither. A job is stored as it is, so the names of its fields must stay.
  */
-export interface Job {
+export type Job = TimerJob | TaskJob;
+
+/** Its name and key identify a job. */
+interface JobBase {
   readonly name: string;
   readonly key: string;
   /** When a node should run it. For a task that is running, this is the end of its lease. */
@@ -163,9 +166,16 @@ export interface Job {
   readonly failedAttempts?: number | undefined;
   /** Why the latest failed attempt has failed. Only operators read it. */
   readonly lastError?: string | undefined;
+}
 
-  // Only tasks have the rest.
+/** A timer runs within one commit, so no node ever holds it. */
+export interface TimerJob extends JobBase {
+  readonly lease?: never;
+  readonly heir?: never;
+}
 
+/** A task runs between commits, on the node that holds its lease. */
+export interface TaskJob extends JobBase {
   /** The running attempt. Only this attempt may commit. */
   readonly lease?: Lease;
   /** The latest attempts, in a row, during which the node has died or frozen. Undefined: none. */

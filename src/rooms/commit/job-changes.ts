@@ -15,7 +15,7 @@ import {
 } from "../jobs/attempts.js";
 import { failedJob } from "../jobs/failed-jobs.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
-import type { FailedJob, Job } from "../record.js";
+import type { FailedJob, Job, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import type { WorkingCopy } from "./working-copy.js";
@@ -34,7 +34,7 @@ export interface JobWriter {
   readonly freeTasks: number;
   /** When a job is due. That is earlier than the job says if the process that runs it is lost. */
   dueAtMsOf(job: Job): number;
-  isSuccessorFor(job: Job): boolean;
+  isSuccessorFor(job: TaskJob): boolean;
   /** The node that should continue a task which this one releases. Undefined: any. */
   chooseSuccessor(): string | undefined;
   hasOlderCode(process: string): boolean;
@@ -68,13 +68,13 @@ export class JobChanges {
     return endedTopicOf(topic) ?? topic;
   }
 
-  #jobWithLease(lease: string): Job | undefined {
+  #taskWithLease(lease: string): TaskJob | undefined {
     for (const job of this.#room.jobs.values()) if (job.lease?.id === lease) return job;
     return undefined;
   }
 
   updateByTask({ lease, signal, change, needsCopy }: TaskUpdate): Reply {
-    const job = this.#jobWithLease(lease);
+    const job = this.#taskWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
     const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
@@ -92,7 +92,7 @@ export class JobChanges {
   }
 
   endTask({ lease, outcome, error }: Pick<TaskEnd, "lease" | "outcome" | "error">): void {
-    const job = this.#jobWithLease(lease);
+    const job = this.#taskWithLease(lease);
     if (job === undefined) return;
 
     this.#room.jobs.delete(idOf(job));
@@ -101,7 +101,7 @@ export class JobChanges {
     if (outcome === "released") this.#releaseTask(job, this.#writer.chooseSuccessor());
   }
 
-  #releaseTask(job: Job, successor: string | undefined): void {
+  #releaseTask(job: TaskJob, successor: string | undefined): void {
     const dueAtMs = this.#nowMs + (successor === undefined ? 0 : RESERVATION_MS);
     this.#room.jobs.set(idOf(job), { ...waitingJob(job, dueAtMs), heir: successor });
   }
@@ -205,7 +205,7 @@ export class JobChanges {
   }
 
   /** The node of an attempt has died or frozen. That may be the fault of the task, which must not bring down one node after another. */
-  #recoverTask(job: Job): void {
+  #recoverTask(job: TaskJob): void {
     const { logger, random } = this.#context;
     const { name, key } = job;
     const lostAttempts = (job.lostAttempts ?? 0) + 1;
@@ -229,7 +229,7 @@ export class JobChanges {
     else this.#setTask(waiting);
   }
 
-  #takeTask(job: Job): void {
+  #takeTask(job: TaskJob): void {
     const { ids } = this.#context;
     const lease = { id: ids.next(), holder: ids.process };
 
@@ -237,12 +237,12 @@ export class JobChanges {
     this.#lease({ ...job, attempts: job.attempts + 1, lease, heir: undefined });
   }
 
-  #lease(job: Job): void {
+  #lease(job: TaskJob): void {
     this.hasLeases = true;
     this.#setTask({ ...job, dueAtMs: this.#nowMs + ROOM_LEASE_MS });
   }
 
-  #setTask(job: Job): void {
+  #setTask(job: TaskJob): void {
     this.steps++;
     this.#room.jobs.set(idOf(job), job);
   }

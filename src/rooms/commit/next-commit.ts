@@ -6,7 +6,7 @@ import { LARGE_FROM_LENGTH, SLICE_MS } from "../../shared/pacer.js";
 import { isPromise, type MaybePromise, onRejection, Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
 import { epochAfter, inStoreEpoch, isAlive } from "../instances.js";
-import { idOf } from "../jobs/attempts.js";
+import { idOf, isTimer } from "../jobs/attempts.js";
 import { keptUntilMs } from "../jobs/failed-jobs.js";
 import { membersOf, visibleOf } from "../members/members.js";
 import type { ActionCall, Operation } from "../operations.js";
@@ -21,6 +21,7 @@ import {
   type RoomMember,
   type RoomRecord,
   type StoredReply,
+  type TimerJob,
 } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Change } from "../state/changes.js";
@@ -173,11 +174,10 @@ export class NextCommit {
         continue;
       }
 
-      // A timer that this release does not know is left for one that does.
-      const callback = this.#writer.definition.timers.get(job.name);
       // An earlier timer may have cancelled or moved this one.
       const isStillSet = jobs.get(idOf(job)) === job;
-      if (callback !== undefined && isStillSet) this.#fire(job, (room) => callback(room, job.key));
+      // A timer that this release does not know is left for one that does.
+      if (isStillSet && isTimer(job, this.#writer.definition)) this.#fire(job);
     }
 
     this.#turn = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
@@ -260,7 +260,10 @@ export class NextCommit {
     };
   }
 
-  #fire(job: Job, callback: (room: UntypedRoom) => unknown): void {
+  #fire(job: TimerJob): void {
+    const timer = this.#writer.definition.timers.get(job.name);
+    const callback = (room: UntypedRoom): unknown => timer?.(room, job.key);
+
     this.#steps++;
     if (job.attempts === 0 && this.#next.nowMs - job.dueAtMs > LATE_MS) this.#lateTimers++;
 

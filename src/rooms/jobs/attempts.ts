@@ -1,4 +1,5 @@
-import type { Job } from "../record.js";
+import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Job, TaskJob, TimerJob } from "../record.js";
 
 /** The length of a process's lease. If the process does not renew it, its tasks start again elsewhere. */
 export const PROCESS_LEASE_MS = 5_000;
@@ -7,7 +8,7 @@ export const PROCESS_LEASE_MS = 5_000;
 export const ROOM_LEASE_MS = 60_000;
 
 /** When a task's lease should be renewed. */
-export function renewalAtMs({ dueAtMs }: Job): number {
+export function renewalAtMs({ dueAtMs }: TaskJob): number {
   return dueAtMs - ROOM_LEASE_MS / 2;
 }
 
@@ -58,4 +59,9 @@ export function waitingJob(
 /** Identifies a job within its room. */
 export function idOf({ name, key }: Pick<Job, "name" | "key">): string {
   return `${name.length} ${name}${key}`;
+}
+
+/** False also for a timer that this release does not know. */
+export function isTimer(job: Job, { timers }: RoomDefinition): job is TimerJob {
+  return timers.has(job.name);
 }

@@ -4,7 +4,7 @@ import type { Reply } from "../../shared/result.js";
 import { reportCrash, summaryOf } from "../commit/crashes.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
-import type { Job, RoomRecord } from "../record.js";
+import type { RoomRecord, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
 import { HeldStates } from "./held-states.js";
@@ -57,7 +57,7 @@ export class Tasks {
     const { taskBudget } = this.#context;
     this.#heldStates.follow(record?.state ?? null);
 
-    const own = new Map<string, Job>();
+    const own = new Map<string, TaskJob>();
     if (record !== undefined && !isNewerThanCode(record, this.#host.definition)) {
       for (const job of record.jobs) {
         if (job.lease?.holder === this.#context.ids.process) own.set(job.lease.id, job);
@@ -100,7 +100,7 @@ class Attempt {
   readonly #host: TaskHost;
   readonly #context: RoomContext;
   readonly #lease: string;
-  readonly #job: Job;
+  readonly #job: TaskJob;
   readonly #controller = new AbortController();
   /** Updates are committed in order, so this one settles last. */
   #lastUpdate: Promise<void> | undefined = undefined;
@@ -108,7 +108,7 @@ class Attempt {
   readonly #needsCopies: boolean;
   readonly #batcher: UpdateBatcher;
 
-  constructor(host: TaskHost, context: RoomContext, lease: string, job: Job, state: TaskState) {
+  constructor(host: TaskHost, context: RoomContext, lease: string, job: TaskJob, state: TaskState) {
     this.#host = host;
     this.#context = context;
     this.#lease = lease;
