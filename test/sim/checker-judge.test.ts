@@ -199,9 +199,9 @@ describe("the plans of the checker", () => {
     expect(new Set(chosen)).toEqual(new Set(["chat", "outbox", "rooms"]));
   });
 
-  it("have no other fault in a deploy from an earlier release", () => {
+  it("have only the deploy and its rollback when they begin with an earlier release", () => {
     const { choices } = readCommand(["--from", "0.4.0"]);
-    expect(planOf(1, choices).faults.map(({ name }) => name)).toEqual(["deploy"]);
+    expect(planOf(1, choices).faults.map(({ name }) => name)).toEqual(["deploy", "deploy-back"]);
   });
 
   it.each([
