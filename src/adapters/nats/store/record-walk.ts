@@ -11,7 +11,7 @@ import type { Scanned, ScanRequest } from "./subject-scan.js";
 /** A hash of the epoch, the next sequence, and the last one of the walk. */
 const PLACE = /^([0-9a-f]{12})\.([1-9]\d{0,14})\.(\d{1,15})$/;
 
-/** How many scans may come no closer to the end of the stream before the walk skips the rest. */
+/** How many scans may come no closer to the end of the stream before the list fails. */
 const VAIN_SCANS_MAX = 20;
 
 type Scan = (request: ScanRequest) => Promise<Scanned & { readonly epoch: string }>;
