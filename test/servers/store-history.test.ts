@@ -2,7 +2,7 @@ import { natsStore } from "simurgh/nats";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Broker, startRedis } from "../support/brokers.js";
+import { type Broker, durableRedis, startRedis } from "../support/brokers.js";
 import { startJetStream } from "../support/jetstream.js";
 import { psql, startPostgres, urlOf } from "../support/postgres.js";
 import { newPrefix } from "../support/room-stores.js";
@@ -21,7 +21,7 @@ describe.skipIf(redisServer.missing)("the history in the store Redis", () => {
   let server: Broker;
 
   beforeAll(async () => {
-    server = await startRedis(redisServer, ["--appendonly", "yes"]);
+    server = await startRedis(redisServer, durableRedis);
   });
   afterAll(() => server.end());
 

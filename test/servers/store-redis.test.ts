@@ -3,7 +3,7 @@ import { createClient } from "redis";
 import { redis, redisStore } from "simurgh/redis";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Broker, startRedis } from "../support/brokers.js";
+import { type Broker, durableRedis, startRedis } from "../support/brokers.js";
 import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startRedisCluster } from "../support/redis-cluster.js";
 import { Relay } from "../support/relay.js";
@@ -23,7 +23,7 @@ async function start(config: readonly string[] = []): Promise<Broker> {
 }
 
 describe.skipIf(redisServer.missing)("the room store in Redis", () => {
-  const synced = ["--appendonly", "yes", "--appendfsync", "always", "--dir", "."];
+  const synced = [...durableRedis, "--dir", "."];
   let shared: Broker;
 
   beforeAll(async () => {

@@ -130,7 +130,13 @@ export function startNats(server: Server, config = "", files: Files = {}): Promi
   });
 }
 
-/** Starts a Redis server; `config` has further arguments. It stores no data on disk. */
+/**
+ * The settings that rooms need. With the default, `everysec`, Redis keeps answered writes in memory while a slow sync
+ * runs, so a kill or a copy of its files loses them.
+ */
+export const durableRedis = ["--appendonly", "yes", "--appendfsync", "always"];
+
+/** Starts a Redis server; `config` has further arguments. By default, it stores no data on disk. */
 export function startRedis(server: Server, config: readonly string[] = []): Promise<Broker> {
   const quiet = ["--save", "", "--appendonly", "no", "--bind", "127.0.0.1"];
   return startBroker({

@@ -10,7 +10,7 @@ import { natsStore } from "simurgh/nats";
 import { postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { onTestFinished } from "vitest";
-import { type Broker, startNats, startRedis } from "./brokers.js";
+import { type Broker, durableRedis, startNats, startRedis } from "./brokers.js";
 import { freePort } from "./http.js";
 import { askJetStream, backUpStreams } from "./jetstream.js";
 import { pgDump, psql, startPostgres } from "./postgres.js";
@@ -160,7 +160,7 @@ async function faultsOf(server: Broker): Promise<Pick<FaultyServer, "lock" | "st
 }
 
 async function startRedisServer(): Promise<FaultyServer> {
-  const server = await startRedis(requireServer("redis-server"), ["--appendonly", "yes"]);
+  const server = await startRedis(requireServer("redis-server"), durableRedis);
   const faults = await faultsOf(server);
   const url = `redis://${faults.relay.address}`;
 
