@@ -14,7 +14,7 @@ export interface BatchedChannel extends AttachedChannel {
   callInBatch(call: Call, push: Message): MaybePromise<HandlerResult>;
   /** Sends the reply. Throws if that cannot be encoded. */
   answer(call: Call, result: HandlerResult): void;
-  /** Frees the payload of a push. The returned task sends the reply when it is the push's turn. */
+  /** Frees the payload of a push. The returned task sends the reply when the mailbox reaches the push. */
   refusalOf(push: Message, reply: Reply): ChannelTask;
   /** Ends the channel, because too many messages wait. */
   overflow(): void;

@@ -13,7 +13,7 @@ export class HeldFrames extends Fifo<HeldFrame> {
   /** Approximate size in characters or bytes. */
   bytes = 0;
   /** Set while the first frame waits for the pacer. It settles when that frame is handled. */
-  turn: Promise<void> | undefined = undefined;
+  firstHandled: Promise<void> | undefined = undefined;
 
   override push(held: HeldFrame): void {
     super.push(held);

@@ -42,7 +42,7 @@ export interface SessionStart extends SocketInfo {
 
 /**
  * The connection of one client. It decodes messages and passes them to its channels. It holds all later messages while a join waits,
- * a large frame waits for its turn, or a channel works off a burst of actions.
+ * a large frame waits for the pacer, or a channel works off a burst of actions.
  *
  * A session ends in two steps. First it has `ended`: nothing is read or written any more. Then it has finished: its channels are ended.
  * In between, it handles the messages that it still holds.
@@ -121,10 +121,10 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.#handle(frame, this.rateLimiter.charge(frame.length, this.#frameAtMs));
   }
 
-  /** A frame above a rate does not wait for the frames before it. But its refusal has to parse it, so a large one needs a turn, too. */
+  /** A frame above a rate does not wait for the frames before it. But its refusal has to parse it, so a large one needs the pacer, too. */
   #handle(frame: string | Uint8Array, exceeded?: RateExceeded): void {
     const isNext = this.#pending === undefined && this.#held === undefined;
-    if ((isNext || exceeded !== undefined) && !this.#needsTurn(frame)) {
+    if ((isNext || exceeded !== undefined) && !this.#needsPacer(frame)) {
       this.#handleNow(frame, exceeded);
       return;
     }
@@ -133,7 +133,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     if (isNext) this.#releaseHeld();
   }
 
-  #needsTurn(frame: string | Uint8Array): boolean {
+  #needsPacer(frame: string | Uint8Array): boolean {
     if (!isLarge(frame) || this.#sink.hasBackpressure !== true) return false;
     return !this.mount.pacer.isFree || needsSteps(this.vsn, frame);
   }
@@ -296,9 +296,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount.counters.channels--;
   }
 
-  /** Settles when the current join is answered, or a large frame has had its turn; undefined if neither is under way. */
+  /** Settles when the current join is answered, or a large frame has been handled; undefined if neither is under way. */
   get handling(): Promise<void> | undefined {
-    return this.#pending?.answered ?? this.#held?.turn;
+    return this.#pending?.answered ?? this.#held?.firstHandled;
   }
 
   #join(message: Message, replaced: JoinedChannel | undefined, frame: string | Uint8Array): void {
@@ -353,7 +353,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
       const first = this.#held.peek();
 
       if (first === undefined) this.#held = undefined;
-      else if (this.#needsTurn(first.frame)) this.#handleFirstLater(this.#held, first);
+      else if (this.#needsPacer(first.frame)) this.#handleFirstLater(this.#held, first);
       else this.#handleFirst();
     }
 
@@ -378,10 +378,10 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
       ? pacer.runSteps(this.#handleFirstInSteps())
       : pacer.later(() => this.#handleFirst());
 
-    held.turn = handled
+    held.firstHandled = handled
       .catch((cause) => this.#closeAfterError(cause))
       .then(() => {
-        held.turn = undefined;
+        held.firstHandled = undefined;
         release();
       });
   }

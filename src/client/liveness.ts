@@ -2,7 +2,7 @@ import { after, type Cancel } from "./timer.js";
 
 /**
  * Milliseconds between two ticks. Deadlines count ticks instead of time: after a page was blocked or throttled, the messages that have
- * arrived meanwhile must get their turn.
+ * arrived meanwhile must be handled first.
  */
 const tickMs = 2_000;
 /** Ticks between two heartbeats. Proxies close connections that are idle for 30 seconds. */

@@ -129,7 +129,7 @@ export class Committer {
     }
 
     this.loadReplies();
-    if (this.replies.status !== "complete" || !(await policy.awaitTurn(this.queue))) return false;
+    if (this.replies.status !== "complete" || !(await policy.waitToWrite(this.queue))) return false;
 
     this.#hasDueWork = false;
     if (!format.isKnown) await format.refresh();
@@ -255,7 +255,7 @@ export class Committer {
     const entry = await policy.watch(storage.write(base, record, proposal.commit));
     if (entry !== undefined) return { record, entry };
 
-    // Without an operation in the queue, this node would end its turn before the alarm asks again.
+    // Without an operation in the queue, this node would withdraw its claim before the alarm asks again.
     this.#hasDueWork ||= proposal.hasLeases;
     context.counters.conflicts_total++;
     return undefined;
@@ -288,7 +288,7 @@ export class Committer {
         entry,
       );
       if (!peers.isAlone) link.publish(record, commit, changes);
-      policy.endTurn();
+      policy.withdrawClaim();
       historySender.send(record.outbox);
     });
     if (base !== undefined && isLarge(base) && !isLarge(record)) await storage.removeSnapshots(record);

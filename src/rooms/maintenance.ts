@@ -6,7 +6,7 @@ import { SingleFlight } from "../shared/single-flight.js";
 import { dueAtOf } from "./codec.js";
 import { Alarm } from "./jobs/alarm.js";
 import { ROOM_LEASE_MS } from "./jobs/attempts.js";
-import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, turnAtMs } from "./jobs/due-work.js";
+import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, staggeredAtMs } from "./jobs/due-work.js";
 import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomHost } from "./room-host.js";
@@ -231,9 +231,9 @@ export class RoomMaintenance {
     const { ownAtMs, sharedAtMs } = dueWorkOf(record, room.writer);
     const horizonMs = horizonMsOf(this.#host.context);
 
-    const ownTurnAtMs =
-      sharedAtMs > horizonMs ? sharedAtMs : turnAtMs(this.#host, room.requirements(), sharedAtMs);
-    const atMs = Math.min(ownAtMs, ownTurnAtMs);
+    const sharedHereAtMs =
+      sharedAtMs > horizonMs ? sharedAtMs : staggeredAtMs(this.#host, room.requirements(), sharedAtMs);
+    const atMs = Math.min(ownAtMs, sharedHereAtMs);
     this.#alarm.set(atMs > horizonMs ? undefined : atMs);
   }
 }

@@ -17,7 +17,7 @@ import { RequestLink, type RequestListener } from "./cluster/wire.js";
 import { GroupCommit } from "./commit/group-commit.js";
 import { DueWorkMonitor } from "./due-work-monitor.js";
 import { failures } from "./failures.js";
-import { horizonMsOf, SEARCHING_NODES, TICK_MS, turnAtMs } from "./jobs/due-work.js";
+import { horizonMsOf, SEARCHING_NODES, staggeredAtMs, TICK_MS } from "./jobs/due-work.js";
 import { StoreWatch, type Watched } from "./jobs/store-watch.js";
 import type { RoomMemory } from "./limits/memory.js";
 import { RoomMaintenance } from "./maintenance.js";
@@ -473,7 +473,7 @@ export class NodeRooms implements Watched, RequestListener {
     return this.#check(
       topic,
       dueAtMs,
-      (host, requirements) => turnAtMs(host, requirements, dueAtMs) <= horizonMs,
+      (host, requirements) => staggeredAtMs(host, requirements, dueAtMs) <= horizonMs,
     );
   }
 
@@ -483,11 +483,11 @@ export class NodeRooms implements Watched, RequestListener {
     );
   }
 
-  /** Opens a room that the store lists, if it is this node's turn. Returns false if the node is too busy for that. */
+  /** Opens a room that the store lists, if this node should look at it now. Returns false if the node is too busy for that. */
   #check(
     topic: string,
     dueAtMs: number,
-    isOwnTurn: (host: RoomHost, requirements: Requirements) => boolean,
+    shouldOpen: (host: RoomHost, requirements: Requirements) => boolean,
   ): boolean {
     const route = this.routes.findStored(topic);
     const host = this.#host;
@@ -495,7 +495,7 @@ export class NodeRooms implements Watched, RequestListener {
 
     // The list does not tell whether the room is migrated.
     const { pattern, definition } = route;
-    if (!isOwnTurn(host, { topic, pattern, stateVersion: definition.stateVersion })) return true;
+    if (!shouldOpen(host, { topic, pattern, stateVersion: definition.stateVersion })) return true;
     if (this.#busyRooms >= BUSY_ROOMS_MAX) return false;
 
     this.#openAt(topic, route, host).compareDueTime(dueAtMs);

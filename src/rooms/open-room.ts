@@ -208,7 +208,7 @@ export class OpenRoom {
         if (replica.needsRead) await this.#read();
         if (replica.hasNotices) await replica.followNotices();
         if (committer.hasWork && replica.isCurrent && this.#loop === "running") await committer.commit();
-        if (!committer.hasWork) this.#policy.endTurn();
+        if (!committer.hasWork) this.#policy.withdrawClaim();
       } catch (cause) {
         await this.#recoverFrom(cause);
       }

@@ -11,7 +11,7 @@ export const CHANGES_FORMAT = 2;
 /** How long the retries of a push are deduplicated. */
 export const DEDUPLICATION_WINDOW_MS = 120_000;
 
-/** How long stores keep commits. The rest is for a retry that waits for its turn, and for clocks that differ. */
+/** How long stores keep commits. The rest is for a retry that waits in a queue, and for clocks that differ. */
 export const LOG_MS = DEDUPLICATION_WINDOW_MS + 30_000;
 
 /** All that a room is after one commit. It is immutable. `codec.ts` converts it to what the store holds. */

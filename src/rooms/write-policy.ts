@@ -6,10 +6,10 @@ import { awaitsTimer } from "./cluster/secondary-writes.js";
 import type { OperationQueue } from "./commit/operation-queue.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
-import { WriteTurns } from "./storage/write-turns.js";
+import { WriteBreaks } from "./storage/write-breaks.js";
 
-/** While another node has its turn, a room looks for news at this interval. */
-const TURN_POLL_MS = 5;
+/** While it waits for a node that has claimed the next write, a room looks for news at this interval. */
+const CLAIM_POLL_MS = 5;
 
 interface PolicyRoom {
   readonly definition: RoomDefinition;
@@ -26,7 +26,7 @@ export class WritePolicy {
   readonly #room: PolicyRoom;
   readonly #host: RoomHost;
   readonly #claims: Claims;
-  readonly #turns = new WriteTurns();
+  readonly #breaks = new WriteBreaks();
 
   constructor(room: PolicyRoom, host: RoomHost, publishClaim: (claim: Claim) => void) {
     this.#room = room;
@@ -53,16 +53,16 @@ export class WritePolicy {
   }
 
   /** Waits for a good moment to write. Resolves with false if another node goes first: the caller then follows its commit, and asks again. */
-  async awaitTurn(queue: OperationQueue): Promise<boolean> {
+  async waitToWrite(queue: OperationQueue): Promise<boolean> {
     const { context, groupCommit, peers } = this.#host;
     const { clock } = context;
 
     if (this.#claims.mustWait(clock.monotonic())) {
-      await pause(clock, TURN_POLL_MS);
+      await pause(clock, CLAIM_POLL_MS);
       return false;
     }
 
-    const breakMs = this.#turns.breakBefore(clock.monotonic());
+    const breakMs = this.#breaks.breakBefore(clock.monotonic());
     if (breakMs > 0) await pause(clock, breakMs);
 
     // Other clients may have sent operations, too, which then share the commit.
@@ -85,7 +85,7 @@ export class WritePolicy {
 
     const endedAtMs = context.clock.monotonic();
     if (written === undefined) this.#claims.lost(endedAtMs - beganAtMs);
-    else this.#turns.wrote(beganAtMs, endedAtMs);
+    else this.#breaks.wrote(beganAtMs, endedAtMs);
     return written;
   }
 
@@ -94,7 +94,7 @@ export class WritePolicy {
   }
 
   /** This node has published its commit, or has nothing left to write. */
-  endTurn(): void {
+  withdrawClaim(): void {
     this.#claims.withdraw();
   }
 }

@@ -14,7 +14,7 @@ const tally = channel()
   .action("add", (room) => ({ count: ++room.state.count }));
 
 it("if all nodes write at once, the commits form one chain with each action in it once", async () => {
-  vi.spyOn(WritePolicy.prototype, "awaitTurn").mockResolvedValue(true);
+  vi.spyOn(WritePolicy.prototype, "waitToWrite").mockResolvedValue(true);
   const nodes = [];
   const parents: (string | undefined)[] = [];
   const tags: string[] = [];

@@ -276,7 +276,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
     this.#flusher.budget.add(hasReplaced ? frames.byteLength : frames.byteLength + FRAME_OVERHEAD_BYTES);
   }
 
-  /** Writes the backlog if the client has caught up. All of it: otherwise a key that changes often would never get its turn. */
+  /** Writes the backlog if the client has caught up. All of it: otherwise a key that changes often would never be written. */
   #resume(): void {
     if (!this.#isBlocked && this.#backlog !== undefined && this.#lag?.isBehind !== true) {
       this.#releaseBacklog();

@@ -13,7 +13,7 @@ type Copy = Pick<StreamCopy, "nextOffset" | "receive">;
  */
 export class NoticeOrder {
   readonly #clock: Clock;
-  /** The entries that came before their turn, by offset. */
+  /** The entries that arrived ahead of an earlier one, by offset. */
   readonly #early = new Map<number, { readonly entry: StreamEntry; readonly cancelWait: Cancel }>();
 
   constructor(clock: Clock) {

@@ -11,7 +11,7 @@ import { DamagedRoom, parseStored } from "../storage/damaged-room.js";
 import type { AdminHost } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
 
-/** How long a commit competes with those of the nodes. A busy writer takes a break twice a second: see `WriteTurns`. */
+/** How long a commit competes with those of the nodes. A busy writer takes a break twice a second: see `WriteBreaks`. */
 const CONFLICTS_MS_MAX = 30_000;
 
 /** A record in either format. Its snapshot is not read, so a room that has lost it can be repaired. */

@@ -128,7 +128,7 @@ export class RoomEntry {
     await room.clients.prepareToAdd();
     if (this.#outcome.kind !== "alive") return undefined;
 
-    // The room may have ended while the join waited for its turn.
+    // The room may have ended while the join waited for the pacer.
     return (await this.#findOutcome(room)) ?? this.#sendOutcome(channel, room, pushes);
   }
 

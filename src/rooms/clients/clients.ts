@@ -148,7 +148,7 @@ export class Clients {
     for (const [id, status] of replies) if (status === "ok") this.#watchers.get(id)?.();
   }
 
-  /** Sends the state of a record. A client that reads slowly, or whose turn comes late, skips it for a newer one. */
+  /** Sends the state of a record. A client that reads slowly, or that is far back in the queue, skips it for a newer one. */
   show(record: RoomRecord, knownDiff?: KnownDiff): void {
     const known = this.#payloads?.record;
     const isOpen = record.status === "open";
@@ -164,8 +164,8 @@ export class Clients {
     for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = continues && !shown.hasGap && mayShow(this.#payloads, client);
-      const needsTurn = this.size > 1 || client.isBehind;
-      if (maySkip && needsTurn) this.#behind.add(client);
+      const shouldQueue = this.size > 1 || client.isBehind;
+      if (maySkip && shouldQueue) this.#behind.add(client);
       else this.#update(client, shown);
     }
     this.catchUp();

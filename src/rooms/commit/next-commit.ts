@@ -111,8 +111,11 @@ export class NextCommit {
   #lateTimers = 0;
   /** Monotonic, like the two times below. */
   readonly #beganAtMs: number;
-  /** The timers have one turn, and the operations another. So timers that are always due do not shut the clients out. */
-  #turn: { readonly beganAtMs: number; readonly firstStep: number };
+  /**
+   * The timers run in one phase and the operations in another, each with its own limits.
+   * So timers that are always due do not shut the clients out.
+   */
+  #phase: { readonly beganAtMs: number; readonly firstStep: number };
   /** When the oldest timer was due that is left for the next commit. */
   #unfiredSinceMs = Number.POSITIVE_INFINITY;
 
@@ -121,7 +124,7 @@ export class NextCommit {
     this.#context = context;
     this.#base = base;
     this.#beganAtMs = context.clock.monotonic();
-    this.#turn = { beganAtMs: this.#beganAtMs, firstStep: 0 };
+    this.#phase = { beganAtMs: this.#beganAtMs, firstStep: 0 };
 
     this.#next = {
       topic: writer.topic,
@@ -147,7 +150,7 @@ export class NextCommit {
   get #isFull(): boolean {
     const { status, outputBytes, removed } = this.#room;
     const isLarge = outputBytes > this.#room.outputBytesMax;
-    const steps = this.#steps - this.#turn.firstStep;
+    const steps = this.#steps - this.#phase.firstStep;
     const isSlow = steps > 0 && this.#isSliceOver();
     // Clients get all broadcasts of the commit that closes their channels, so later actions must not share it.
     const closesChannels = status === "ending" || removed.length > 0;
@@ -155,7 +158,7 @@ export class NextCommit {
   }
 
   #isSliceOver(): boolean {
-    return this.#context.clock.monotonic() - this.#turn.beganAtMs >= SLICE_MS;
+    return this.#context.clock.monotonic() - this.#phase.beganAtMs >= SLICE_MS;
   }
 
   fireDueTimers(): void {
@@ -180,7 +183,7 @@ export class NextCommit {
       if (isStillSet && isTimer(job, this.#writer.definition)) this.#fire(job);
     }
 
-    this.#turn = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
+    this.#phase = { beganAtMs: this.#context.clock.monotonic(), firstStep: this.#steps };
   }
 
   /** The earliest first. */

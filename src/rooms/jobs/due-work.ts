@@ -15,10 +15,10 @@ export const TICK_MS = 500;
 export const LOOK_AHEAD_MS = 2 * TICK_MS;
 
 /** How long each node leaves due work to the node before it in the ranking. */
-const TURN_MS = 1_000;
+const STAGGER_MS = 1_000;
 
-/** Nodes further back in the ranking wait no longer than this many turns. */
-const TURNS_MAX = 5;
+/** Nodes further back in the ranking wait no longer than the node with this rank. */
+const STAGGER_RANK_MAX = 5;
 
 /** So many nodes, in the order of the owners, look for what a lost process has left in a room. The first one may be that process. */
 export const SEARCHING_NODES = 3;
@@ -71,19 +71,19 @@ export function leaveAndFinalTaskTimes(record: RoomRecord, definition: RoomDefin
 }
 
 /** When this node should do work that is due in a room. The owner goes first, and the others follow one by one. */
-export function turnAtMs(host: RoomHost, requirements: Requirements, dueAtMs: number): number {
+export function staggeredAtMs(host: RoomHost, requirements: Requirements, dueAtMs: number): number {
   const { clusterLease, peers, pubsub, storeHealth } = host;
   if (clusterLease.isSecondaryFor(requirements.pattern)) return Number.POSITIVE_INFINITY;
 
-  const turns = Math.min(peers.rank(requirements).indexOf(pubsub.nodeName), TURNS_MAX);
-  if (turns === 0) return dueAtMs;
+  const rank = Math.min(peers.rank(requirements).indexOf(pubsub.nodeName), STAGGER_RANK_MAX);
+  if (rank === 0) return dueAtMs;
 
   const { upSinceMs } = storeHealth;
-  const lacksCode = turns < 0;
+  const lacksCode = rank < 0;
   if (lacksCode || upSinceMs === undefined) return Number.POSITIVE_INFINITY;
 
-  // The turns begin again when the node starts or the store returns. Otherwise all nodes would rush at all overdue rooms.
-  return Math.max(dueAtMs, upSinceMs) + turns * TURN_MS;
+  // The staggered delays begin again when the node starts or the store returns. Otherwise all nodes would rush at all overdue rooms.
+  return Math.max(dueAtMs, upSinceMs) + rank * STAGGER_MS;
 }
 
 /** The name of an overdue timer, task or leave for which this node has no code. */

@@ -10,7 +10,7 @@ import { readRoomsWithMembers } from "./rooms-with-members.js";
 const BATCH = 100;
 
 /** How long each node leaves the last sweep to the node before it. */
-const TURN_MS = 10_000;
+const STAGGER_MS = 10_000;
 
 /** How long a lost process is remembered if no node has the code for the members of its rooms, as after a rollback. */
 const KEPT_MS = 7 * 86_400_000;
@@ -63,8 +63,8 @@ export class LostProcesses {
 
   async #proceed(process: string, progress: Progress): Promise<void> {
     const { context, storeHealth } = this.#host;
-    const turns = this.#pattern === undefined ? 0 : this.#turnFor(process, this.#pattern);
-    const lastAtMs = progress.lostAtMs + ROOM_LEASE_MS + turns * TURN_MS;
+    const rank = this.#pattern === undefined ? 0 : this.#rankFor(process, this.#pattern);
+    const lastAtMs = progress.lostAtMs + ROOM_LEASE_MS + rank * STAGGER_MS;
     const isLast = context.clock.now() >= lastAtMs;
 
     progress.nextSweepAtMs = Number.POSITIVE_INFINITY;
@@ -90,7 +90,7 @@ export class LostProcesses {
     const topics = listed.filter((topic) => {
       const route = this.#routes.find(topic);
       if (route?.definition.members === undefined) return false;
-      return isLast || this.#turnFor(topic, route.pattern) < SEARCHING_NODES;
+      return isLast || this.#rankFor(topic, route.pattern) < SEARCHING_NODES;
     });
     if (!(await this.#disconnect(process, topics))) return false;
 
@@ -116,7 +116,7 @@ export class LostProcesses {
   }
 
   /** How many nodes come before this one. */
-  #turnFor(topic: string, pattern: string): number {
+  #rankFor(topic: string, pattern: string): number {
     const { peers, pubsub } = this.#host;
     const stateVersion =
       this.#routes.all.find((route) => route.pattern === pattern)?.definition.stateVersion ?? 0;

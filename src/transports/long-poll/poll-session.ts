@@ -23,7 +23,7 @@ export class PollSession implements Sink {
   readonly bytesReceived = 0;
   /** Messages always arrive complete. */
   readonly incompleteBytes = 0;
-  /** A post is answered when its messages have had their turn. */
+  /** A post is answered when its messages have been handled. */
   readonly hasBackpressure = true;
   ended = false;
 

@@ -22,7 +22,7 @@ export class Pool {
   readonly members: Member[] = [];
   readonly #slowStartMs: number;
   readonly #onState: (member: Member) => void;
-  #turn = 0;
+  #firstIndex = 0;
 
   /**
    * A server that is new, or that was down, reaches its weight after `slowStartMs`. `onState` is called when the state
@@ -54,9 +54,9 @@ export class Pool {
   pick(tried: ReadonlySet<Member>): Member | undefined {
     const nowMs = performance.now();
     // The order differs each time, for members with the same load.
-    this.#turn = (this.#turn + 1) % Math.max(1, this.members.length);
+    this.#firstIndex = (this.#firstIndex + 1) % Math.max(1, this.members.length);
 
-    const [best] = [...this.members.slice(this.#turn), ...this.members.slice(0, this.#turn)]
+    const [best] = [...this.members.slice(this.#firstIndex), ...this.members.slice(0, this.#firstIndex)]
       .filter((member) => !tried.has(member) && member.server.weight > 0 && this.#isAvailable(member))
       .map((member) => ({ member, load: this.#loadOf(member, nowMs) }))
       .sort((one, other) => one.load - other.load);

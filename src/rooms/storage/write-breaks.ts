@@ -1,5 +1,5 @@
 /** How long a node writes before it takes a break. */
-const TURN_MS = 500;
+const WRITING_MS = 500;
 
 /** The break lasts as long as this many writes, which is enough for another node to read the room and write it. */
 const BREAK_WRITES = 8;
@@ -11,20 +11,20 @@ const BREAK_MS_MAX = 100;
  *
  * Without breaks, an action on the other side waits for seconds: see `test/rooms/faults.test.ts`.
  */
-export class WriteTurns {
-  #turnBeganAtMs = 0;
+export class WriteBreaks {
+  #writingSinceMs = 0;
   #lastEndedAtMs = Number.NEGATIVE_INFINITY;
   #breakMs = 0;
 
   /** How long to wait before the next write. */
   breakBefore(nowMs: number): number {
-    const isTurnOver = nowMs - this.#turnBeganAtMs >= TURN_MS;
-    return isTurnOver ? Math.max(this.#lastEndedAtMs + this.#breakMs - nowMs, 0) : 0;
+    const isBreakDue = nowMs - this.#writingSinceMs >= WRITING_MS;
+    return isBreakDue ? Math.max(this.#lastEndedAtMs + this.#breakMs - nowMs, 0) : 0;
   }
 
   wrote(beganAtMs: number, endedAtMs: number): void {
     const hadBreak = beganAtMs - this.#lastEndedAtMs >= this.#breakMs;
-    if (hadBreak) this.#turnBeganAtMs = beganAtMs;
+    if (hadBreak) this.#writingSinceMs = beganAtMs;
 
     this.#lastEndedAtMs = endedAtMs;
     this.#breakMs = Math.min((endedAtMs - beganAtMs) * BREAK_WRITES, BREAK_MS_MAX);
