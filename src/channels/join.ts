@@ -5,7 +5,7 @@ import { andThen, isPromise, type MaybePromise, type Reply } from "../shared/res
 import { reportCrash } from "./channel-calls.js";
 import type { Subscriber } from "./delivery/pubsub.js";
 import { Refusal } from "./delivery/refusal.js";
-import { CLOSED, sendEndNotice } from "./end-notice.js";
+import { CLOSED, sendEndMessage } from "./end-message.js";
 import type { Frame } from "./frame.js";
 import type { Route } from "./host.js";
 import { joinableRoute, joinFault } from "./joinable-topics.js";
@@ -261,7 +261,7 @@ export class Join implements Subscriber {
 
     mount.counters[isAdmitted ? "joins_total" : "refused_joins_total"]++;
     writer.send(frame);
-    if (this.#replaced !== undefined) sendEndNotice(this.#replaced, CLOSED);
+    if (this.#replaced !== undefined) sendEndMessage(this.#replaced, CLOSED);
     if (isAdmitted) this.#channel?.admit();
   }
 }

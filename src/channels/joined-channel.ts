@@ -38,7 +38,7 @@ import type { LatestKeys } from "./delivery/latest-keys.js";
 import { Refusal } from "./delivery/refusal.js";
 import type { SessionWriter } from "./delivery/session-writer.js";
 import type { TopicFeed } from "./delivery/topic-feed.js";
-import { type EndNotice, endNoticeOf, sendEndNotice } from "./end-notice.js";
+import { type EndMessage, endMessageOf, sendEndMessage } from "./end-message.js";
 import { HandlerContext } from "./handler-context.js";
 import { HistoryAccess } from "./history-access.js";
 import type { Route, SessionHost } from "./host.js";
@@ -546,11 +546,11 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   // The end.
 
   /** Ends the channel: it gets no more messages or broadcasts. `terminate` follows when no callback runs or waits. */
-  end(reason: TerminateReason, notice = endNoticeOf(reason)): void {
+  end(reason: TerminateReason, endMessage = endMessageOf(reason)): void {
     if (!this.alive) return;
 
     this.#endReason = reason;
-    if (this.#state === "joined") this.#endJoined(notice);
+    if (this.#state === "joined") this.#endJoined(endMessage);
     else this.#endJoining();
   }
 
@@ -558,10 +558,10 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     payload: object,
     reason: TerminateReason = { kind: "stopped", reason: "normal" },
   ): void {
-    const notice: EndNotice = { event: phx.close, json: JSON.stringify(payload) };
+    const endMessage: EndMessage = { event: phx.close, json: JSON.stringify(payload) };
 
     this.session.mount.feeds.leave(this);
-    this.post(() => this.end(reason, notice));
+    this.post(() => this.end(reason, endMessage));
   }
 
   /** The client gets no reply `ok` to its join. */
@@ -573,33 +573,33 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     if (this.#state === "draining") this.mailbox.start();
   }
 
-  /** `notice` is undefined if the client is gone. The messages that it has sent before are still handled then. */
-  #endJoined(notice: EndNotice | undefined): void {
-    this.#transition(notice === undefined ? "lose" : "stop");
-    if (notice !== undefined) this.#dropWaiting();
+  /** `endMessage` is undefined if the client is gone. The messages that it has sent before are still handled then. */
+  #endJoined(endMessage: EndMessage | undefined): void {
+    this.#transition(endMessage === undefined ? "lose" : "stop");
+    if (endMessage !== undefined) this.#dropWaiting();
 
     this.route.metrics.channels--;
     this.session.mount.feeds.leave(this);
     this.session.removeChannel(this);
 
     // As in Phoenix, the pushes of `terminate` follow phx_close, and precede phx_error. A callback that is still running delays
-    // `terminate` until `onIdle`, but not the notice.
-    if (notice?.event === phx.close) sendEndNotice(this, notice);
+    // `terminate` until `onIdle`, but not the end message.
+    if (endMessage?.event === phx.close) sendEndMessage(this, endMessage);
     const isIdle = this.#call === undefined && this.mailbox.length === 0;
     const terminated = isIdle ? this.#terminate() : undefined;
-    if (notice?.event === phx.error) this.#sendAfter(terminated, notice);
+    if (endMessage?.event === phx.error) this.#sendAfter(terminated, endMessage);
 
     this.#endAttachments();
   }
 
-  #sendAfter(terminated: MaybePromise<void>, notice: EndNotice): void {
+  #sendAfter(terminated: MaybePromise<void>, endMessage: EndMessage): void {
     if (!isPromise(terminated)) {
-      sendEndNotice(this, notice);
+      sendEndMessage(this, endMessage);
       return;
     }
 
     const { clock } = this.session.mount;
-    void settlesWithin(clock, TERMINATE_MS, terminated).then(() => sendEndNotice(this, notice));
+    void settlesWithin(clock, TERMINATE_MS, terminated).then(() => sendEndMessage(this, endMessage));
   }
 
   /** A leave, a stop or a crash. If the channel has ended before, this reason replaces the earlier one, and nothing else is handled. */

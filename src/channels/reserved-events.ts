@@ -11,7 +11,7 @@ import { roomEvents } from "./protocol/room.js";
 export const DISCONNECT_EVENT = "disconnect";
 
 /** Tells phoenix.js whether it has missed messages. */
-const HISTORY_NOTICE = "history";
+const HISTORY_EVENT = "history";
 
 const PRESENCE_EVENTS: readonly string[] = Object.values(presenceEvents);
 
@@ -20,7 +20,7 @@ const PROTOCOL_EVENTS: readonly string[] = [phx.close, phx.error, phx.reply, "ph
 
 /** Whether clients take an event for a message of the server, although its name does not begin with `phx_`. */
 export function isServerEvent(pubsub: SessionHost["pubsub"], topic: string, event: string): boolean {
-  if (event === HISTORY_NOTICE) return pubsub.history?.has(topic) === true;
+  if (event === HISTORY_EVENT) return pubsub.history?.has(topic) === true;
   if (event === roomEvents.state || event === roomEvents.diff) return pubsub.names.isRoom(topic);
   return PRESENCE_EVENTS.includes(event);
 }

@@ -64,10 +64,10 @@ export interface ClientChannel<Types = unknown> {
   ): () => void;
   /**
    * Calls `listener` before the messages that `since` asks for, and after each rejoin, until the returned function is called. If the
-   * handle has joined without `since`, it is called only when messages are missing. With `since` and without such a listener, the notice
-   * arrives as the event `history`.
+   * handle has joined without `since`, it is called only when messages are missing. With `since` and without such a listener, the
+   * `HistoryEvent` goes to the listeners of the event `history`.
    */
-  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  onHistory(listener: (event: HistoryEvent) => void): () => void;
   /**
    * Calls `listener` with the current state, if this handle has one, and with each new one, until the returned function is called. If
    * the client may have missed something, the event `room_gap` follows the state.
@@ -108,7 +108,7 @@ export function createChannel(socket: Socket, topic: string) {
     leave: () => handle.leave(),
     push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),
-    onHistory: (listener: (notice: HistoryEvent) => void) => handle.onHistory(listener),
+    onHistory: (listener: (event: HistoryEvent) => void) => handle.onHistory(listener),
     onState: (listener: (state: unknown) => void) => handle.onState(listener),
     onStatus: handle.statusListeners.add,
   };

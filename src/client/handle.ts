@@ -1,6 +1,6 @@
 import type { Json } from "../shared/json.js";
 import { ChannelError } from "./errors.js";
-import { noticeEvent } from "./history.js";
+import { fallbackEvent } from "./history.js";
 import { add, Listeners, safely } from "./listeners.js";
 import type { RoomPushOptions } from "./options.js";
 import { Presences } from "./presence.js";
@@ -32,11 +32,11 @@ export class Handle implements Subscriber {
   readonly #socket: Socket;
   readonly #name: string;
   readonly #listeners = new Set<readonly [event: string, listener: Listener]>();
-  readonly #historyListeners = new Set<readonly [listener: (notice: HistoryEvent) => void]>();
+  readonly #historyListeners = new Set<readonly [listener: (event: HistoryEvent) => void]>();
   readonly #stateListeners = new Set<readonly [listener: Listener]>();
   /** The topic that the handle joined last. It may have ended. Undefined before the first join. */
   #topic: Topic | undefined;
-  /** Whether the console has said that the application has an event with the name of the notice. That outlasts a leave. */
+  /** Whether the console has said that the application has an event named `history`. That outlasts a leave. */
   #hasWarned = false;
   /** What the status listeners know. */
   #announced: readonly unknown[] = ["closed", undefined, undefined];
@@ -150,7 +150,7 @@ export class Handle implements Subscriber {
     return add(this.#listeners, [event, listener]);
   }
 
-  onHistory(listener: (notice: HistoryEvent) => void): () => void {
+  onHistory(listener: (event: HistoryEvent) => void): () => void {
     return add(this.#historyListeners, [listener]);
   }
 
@@ -171,28 +171,28 @@ export class Handle implements Subscriber {
   }
 
   deliver(event: string, payload: unknown): void {
-    if (event === noticeEvent) this.#warnOfTakenName();
+    if (event === fallbackEvent) this.#warnOfTakenName();
     this.#emit(event, payload);
   }
 
-  get listensForNotices(): boolean {
+  get hasHistoryListener(): boolean {
     return this.#historyListeners.size > 0;
   }
 
-  deliverNotice(notice: HistoryEvent, isNameTaken: boolean): void {
+  deliverHistoryEvent(history: HistoryEvent, isNameTaken: boolean): void {
     if (this.#historyListeners.size > 0) {
-      for (const [listener] of [...this.#historyListeners]) safely(() => listener(notice));
+      for (const [listener] of [...this.#historyListeners]) safely(() => listener(history));
     } else if (isNameTaken || this.#hasWarned) {
       this.#warnOfTakenName();
     } else {
-      this.#emit(noticeEvent, notice);
+      this.#emit(fallbackEvent, history);
     }
   }
 
-  /** The page may expect its notices at the listener that gets the application's event. */
+  /** The page may expect a `HistoryEvent` at the listener that gets the application's event. */
   #warnOfTakenName(): void {
     if (this.#hasWarned || this.since === undefined || this.#historyListeners.size > 0) return;
-    if (![...this.#listeners].some(([event]) => event === noticeEvent)) return;
+    if (![...this.#listeners].some(([event]) => event === fallbackEvent)) return;
 
     this.#hasWarned = true;
     console.warn(

@@ -14,15 +14,15 @@ interface HistoryTopic {
 }
 
 /** Precedes the messages of the past. Its ref is the position at which they start. */
-interface Notice extends HistoryEvent {
+interface HistoryPayload extends HistoryEvent {
   /** The ref of the request that it answers. Undefined: it answers the join. */
   readonly for?: string;
-  /** The application has an event of its own with the name `noticeEvent`. */
+  /** The application has an event of its own with the name `fallbackEvent`. */
   readonly name_taken?: boolean;
 }
 
-/** Without a listener of `onHistory`, a notice arrives as this event, unless the application has such an event itself. */
-export const noticeEvent = "history";
+/** Without a listener of `onHistory`, a `HistoryEvent` arrives under this name, unless the application has such an event itself. */
+export const fallbackEvent = "history";
 
 /** How far one subscriber is. Only a live one receives the topic's kept events. */
 type Progress =
@@ -52,11 +52,11 @@ export class TopicHistory {
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
   #earlierLeft = 0;
   #replay: Replay | undefined;
-  /** The `since` of the latest join, until the server's notice comes. */
+  /** The `since` of the latest join, until the server's history event comes. */
   #joinedSince: string | undefined;
   /** Whether events may be missing, because the first join was lost before the server told a position. */
   #hasGap = false;
-  /** Whether the application has its own event `noticeEvent`: the server has said so, or has sent one. */
+  /** Whether the application has its own event `fallbackEvent`: the server has said so, or has sent one. */
   #isNameTaken = false;
 
   constructor(topic: HistoryTopic, position: string | undefined) {
@@ -72,7 +72,7 @@ export class TopicHistory {
     }
 
     this.#subscribers.set(subscriber, { kind: "live" });
-    // The notice of the join has passed.
+    // The history event of the join has passed.
     if (this.position !== undefined) this.#notify(subscriber, { recovered: true, count: 0 });
   }
 
@@ -127,14 +127,14 @@ export class TopicHistory {
     const { historyEvent, positionEvent } = this.#topic.features;
 
     if (position && event === historyEvent) {
-      const notice = payload as Notice; // As servers send it.
-      if (notice.name_taken) this.#isNameTaken = true;
-      if (notice.for) this.#beginReplay(position, notice, notice.for);
-      else this.#beginResume(position, notice);
+      const history = payload as HistoryPayload; // As servers send it.
+      if (history.name_taken) this.#isNameTaken = true;
+      if (history.for) this.#beginReplay(position, history, history.for);
+      else this.#beginResume(position, history);
       return;
     }
 
-    if (event === noticeEvent) this.#isNameTaken = true;
+    if (event === fallbackEvent) this.#isNameTaken = true;
 
     if (position && event === positionEvent) {
       this.#receivePosition(position);
@@ -168,8 +168,8 @@ export class TopicHistory {
     return undefined;
   }
 
-  /** The notice that follows the reply to a join. */
-  #beginResume(position: string, { recovered, count }: Notice): void {
+  /** The history event that follows the reply to a join. */
+  #beginResume(position: string, { recovered, count }: HistoryPayload): void {
     const earlierCount = this.position === undefined ? count : 0;
     const isComplete = recovered && !this.#hasGap;
 
@@ -222,7 +222,7 @@ export class TopicHistory {
     if (this.#earlierLeft > 0) this.#earlierLeft--;
   }
 
-  #beginReplay(position: string, { recovered, count }: Notice, ref: string): void {
+  #beginReplay(position: string, { recovered, count }: HistoryPayload, ref: string): void {
     const subscriber = this.#requesterOf(ref);
     this.#replay = { subscriber, remaining: count, awaitsPosition: false };
     if (subscriber === undefined) return;
@@ -244,10 +244,10 @@ export class TopicHistory {
     subscriber.deliver(event, payload);
   }
 
-  #notify(subscriber: Subscriber, notice: HistoryEvent): void {
-    // The client resumes every topic. So whoever listens for notices hears of a gap, also without `since`.
-    const isWanted = subscriber.since !== undefined || (!notice.recovered && subscriber.listensForNotices);
-    if (isWanted) subscriber.deliverNotice(notice, this.#isNameTaken);
+  #notify(subscriber: Subscriber, event: HistoryEvent): void {
+    // The client resumes every topic. So a listener of `onHistory` hears of a gap, also without `since`.
+    const isWanted = subscriber.since !== undefined || (!event.recovered && subscriber.hasHistoryListener);
+    if (isWanted) subscriber.deliverHistoryEvent(event, this.#isNameTaken);
   }
 }
 

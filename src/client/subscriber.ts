@@ -4,15 +4,15 @@ export type Params = Readonly<Record<string, unknown>>;
 
 /** A handle from `client.channel()`, as its topic sees it. All handles of a topic share one join. */
 export interface Subscriber {
-  /** Where the handle starts in a topic with history. Undefined: with the next message, and without notices. */
+  /** Where the handle starts in a topic with history. Undefined: with the next message, and without a `HistoryEvent`. */
   since: string | undefined;
   /** Where the handle continues if it is behind its topic, or after the topic was refused. Undefined: at `since`. */
   position: string | undefined;
   /** Whether it has a listener of `onHistory`. */
-  readonly listensForNotices: boolean;
+  readonly hasHistoryListener: boolean;
   deliver(event: string, payload: unknown): void;
   /** Announces messages of the past. `isNameTaken`: the application is known to have an event `history` of its own. */
-  deliverNotice(notice: HistoryEvent, isNameTaken: boolean): void;
+  deliverHistoryEvent(event: HistoryEvent, isNameTaken: boolean): void;
   /** The status, the reply or the error has changed. */
   changed(): void;
   /** The room of the topic has a new state. */

@@ -102,7 +102,7 @@ interface WithHistory {
 }
 
 /** An event `history` of the application has its own type. */
-type WithNotice<Events> = "history" extends keyof Events
+type WithHistoryEvent<Events> = "history" extends keyof Events
   ? Events
   : Events & { readonly history: HistoryEvent };
 
@@ -124,7 +124,9 @@ type EventsOf<Channel> = Channel extends WithRoom
   : Member<Channel, "sends">;
 
 /** The events that the server sends, with their payloads. */
-export type Sends<Channel> = Channel extends WithHistory ? WithNotice<EventsOf<Channel>> : EventsOf<Channel>;
+export type Sends<Channel> = Channel extends WithHistory
+  ? WithHistoryEvent<EventsOf<Channel>>
+  : EventsOf<Channel>;
 /** The events that clients push. */
 export type Pushes<Channel> = Member<Channel, "pushes">;
 

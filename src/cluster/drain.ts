@@ -16,7 +16,7 @@ const IDLE_MAX = 0.65;
 /** Clients count as returning if the new connections are this share of the closed ones, and at least this number. */
 const RETURNING_SHARE = 0.4;
 const RETURNING_MIN = 10;
-/** The time limit for closing the rest, if clients return. With the notice and the handlers, a node then ends within 10 s. */
+/** The time limit for closing the rest, if clients return. With `noticeMs` and the handlers, a node then ends within 10 s. */
 const RETURNING_TIMEOUT_MS = 2_000;
 
 interface DrainContext {
@@ -94,7 +94,7 @@ export class Drain {
   #closeBatch(): void {
     const { clock } = this.#context;
     const open = this.#openConnections();
-    this.#noticeReturningClients(open.length);
+    this.#detectReturningClients(open.length);
 
     const leftMs = this.#deadlineMs - clock.monotonic();
     const countForDeadline = leftMs <= 0 ? open.length : Math.ceil((open.length * batchMs) / leftMs);
@@ -127,7 +127,7 @@ export class Drain {
     this.#finish();
   }
 
-  #noticeReturningClients(open: number): void {
+  #detectReturningClients(open: number): void {
     this.#openAtFirst ??= open;
     const closed = this.#closedTotal;
     const opened = open - (this.#openAtFirst - closed);

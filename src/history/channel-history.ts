@@ -202,7 +202,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   }
 
   /**
-   * Whether a client with a name must not pass its notices on as the event `history`, because the application has such an event. The
+   * Whether a client with a name must not pass `phx_history` on as the event `history`, because the application has such an event. The
    * server knows that of events which are kept or intercepted. All other events are declared only in types.
    */
   #hasOwnHistoryEvent({ topic, session }: AttachedChannel): boolean {

@@ -57,7 +57,7 @@ export interface ChannelBinding<Types> extends Binding<BoundChannel<Types>>, Cha
    * Calls `listener` before the messages that the param `since` asks for, and after each rejoin, until the returned function is
    * called. `recovered: false` means that messages are missing. Keeps the topic joined, like `on`.
    */
-  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  onHistory(listener: (event: HistoryEvent) => void): () => void;
   /**
    * The payloads of the latest events with this name, at most `max` (default 1000). In a topic with history, the list begins with
    * the messages that the param `since` asks for, and has no gaps after a lost connection.
@@ -75,7 +75,7 @@ export interface ChannelMethods {
   push(event: string, payload?: unknown, options?: object): Promise<unknown>;
   rejoin(params?: object): Promise<unknown>;
   on(event: string, listener: (payload: unknown) => void): () => void;
-  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  onHistory(listener: (event: HistoryEvent) => void): () => void;
   eventList(event: string, max?: number): Binding<readonly unknown[]>;
   presence(): Binding<readonly unknown[]>;
 }

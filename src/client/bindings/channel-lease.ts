@@ -26,7 +26,7 @@ export interface UntypedChannel {
   leave(): void;
   push(event: string, payload?: unknown, options?: object): Promise<unknown>;
   on(event: string, listener: (payload: unknown) => void): () => void;
-  onHistory(listener: (notice: HistoryEvent) => void): () => void;
+  onHistory(listener: (event: HistoryEvent) => void): () => void;
   onState(listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
 }

@@ -51,10 +51,10 @@ export function useEvent<Types, Event extends EventName<Types>>(
  */
 export function useHistoryNotice(
   { methods }: Pick<BoundChannel<unknown>, "methods">,
-  listener: (notice: HistoryEvent) => void,
+  listener: (event: HistoryEvent) => void,
 ): void {
   const latestListener = useLatest(listener);
-  useEffect(() => methods.onHistory((notice) => latestListener.current(notice)), [methods, latestListener]);
+  useEffect(() => methods.onHistory((event) => latestListener.current(event)), [methods, latestListener]);
 }
 
 /**

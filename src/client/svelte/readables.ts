@@ -67,7 +67,7 @@ export function useEvent<Types, Event extends EventName<Types>>(
  */
 export function useHistoryNotice(
   channel: Pick<BoundChannel<unknown>, "current">,
-  listener: (notice: HistoryEvent) => void,
+  listener: (event: HistoryEvent) => void,
 ): void {
   whileMounted(channel.current, (binding) => binding.onHistory(listener));
 }

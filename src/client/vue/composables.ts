@@ -84,7 +84,7 @@ export function useEvent<Types, Event extends EventName<Types>>(
  */
 export function useHistoryNotice(
   channel: Pick<BoundChannel<unknown>, "getBinding">,
-  listener: (notice: HistoryEvent) => void,
+  listener: (event: HistoryEvent) => void,
 ): void {
   whileMounted(channel.getBinding, (binding) => binding.onHistory(listener));
 }

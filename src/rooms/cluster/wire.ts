@@ -89,8 +89,8 @@ export class CommitLink implements Subscriber {
     this.#send("replies", { replies });
   }
 
-  #send(event: string, notice?: Notice | SentClaim | SentReplies): void {
-    this.#pubsub.broadcast(this.#topic, event, notice ?? {}, this);
+  #send(event: string, payload?: Notice | SentClaim | SentReplies): void {
+    this.#pubsub.broadcast(this.#topic, event, payload ?? {}, this);
   }
 
   receive(broadcast: Broadcast): void {
@@ -105,11 +105,11 @@ export class CommitLink implements Subscriber {
     }
 
     // Only nodes can publish on this topic. A later format of notices gets another event.
-    const notice = broadcast.payload as unknown as Notice & SentClaim & SentReplies;
+    const payload = broadcast.payload as unknown as Notice & SentClaim & SentReplies;
 
-    if (event === "changes") this.#listener.onNotice(notice);
-    else if (event === "claim") this.#listener.onClaim(notice.from, notice);
-    else if (event === "replies") this.#listener.onReplies(notice.replies);
+    if (event === "changes") this.#listener.onNotice(payload);
+    else if (event === "claim") this.#listener.onClaim(payload.from, payload);
+    else if (event === "replies") this.#listener.onReplies(payload.replies);
     else this.#listener.onNotice({});
   }
 

@@ -147,13 +147,13 @@ class Attempt {
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
-      if (this.#noticeNeedForCopies(cause)) this.release("the task starts again");
+      if (this.#detectNeedForCopies(cause)) this.release("the task starts again");
       else this.#fail(cause);
     }
   }
 
   /** Returns true if the task has thrown because its state is frozen, or because it has kept a draft. Its next attempts get copies. */
-  #noticeNeedForCopies(cause: unknown): boolean {
+  #detectNeedForCopies(cause: unknown): boolean {
     const { logger, taskBudget } = this.#context;
     const callback = this.#host.definition.tasks.get(this.#job.name);
     if (callback === undefined || this.#needsCopies) return false;
@@ -217,7 +217,7 @@ class Attempt {
           return change(room);
         } catch (cause) {
           // `edit` deals with a clone that fails within the update.
-          if (!isFailedClone(cause)) this.#noticeNeedForCopies(cause);
+          if (!isFailedClone(cause)) this.#detectNeedForCopies(cause);
           throw cause;
         }
       },

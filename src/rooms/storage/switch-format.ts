@@ -11,7 +11,7 @@ import { FORMAT_AGE_MS_MAX, type RoomFormat, readFormat, writeFormat } from "./s
 import { SNAPSHOTS_DUE_AT_MS, topicOfSlot } from "./system-keys.js";
 
 /** The longest time until each running node has read the setting. */
-const NOTICE_MS = FORMAT_AGE_MS_MAX + 1_000;
+const PROPAGATION_MS = FORMAT_AGE_MS_MAX + 1_000;
 
 const PAGE = 100;
 
@@ -34,7 +34,7 @@ export async function switchFormat(
     if (attempt === CONFLICTS_MAX) throw refusal("nodes keep changing the setting: run the command again");
   }
 
-  await pause(context.clock, NOTICE_MS);
+  await pause(context.clock, PROPAGATION_MS);
   return roomFormat === 1 ? rewriteLargeRooms(store, context) : 0;
 }
 

@@ -4,17 +4,17 @@ import type { SessionWriter } from "./delivery/session-writer.js";
 import { phx, type Ref } from "./protocol/message.js";
 
 /** The message that tells a client about the end of its channel. After `phx_error` it joins again, after `phx_close` it does not. */
-export interface EndNotice {
+export interface EndMessage {
   readonly event: typeof phx.close | typeof phx.error;
   readonly json: string;
 }
 
-export const CLOSED: EndNotice = { event: phx.close, json: "{}" };
-const PERMISSION_LOST: EndNotice = { event: phx.close, json: '{"reason":"permission lost"}' };
-const FAILED: EndNotice = { event: phx.error, json: '{"reason":"channel_crash"}' };
+export const CLOSED: EndMessage = { event: phx.close, json: "{}" };
+const PERMISSION_LOST: EndMessage = { event: phx.close, json: '{"reason":"permission lost"}' };
+const FAILED: EndMessage = { event: phx.error, json: '{"reason":"channel_crash"}' };
 
 /** Undefined if the channel has no client to tell. After a second join of the topic, that join sends {@link CLOSED}. */
-export function endNoticeOf(reason: TerminateReason): EndNotice | undefined {
+export function endMessageOf(reason: TerminateReason): EndMessage | undefined {
   switch (reason.kind) {
     case "left":
       return CLOSED;
@@ -37,11 +37,11 @@ interface EndedChannel extends Address {
   readonly writer: SessionWriter;
 }
 
-export function sendEndNotice(
+export function sendEndMessage(
   { topic, joinRef, sentJoinRef, writer }: EndedChannel,
-  notice: EndNotice,
+  message: EndMessage,
 ): void {
   // Clients with version 1 that send no join_ref use the ref of the join. A null ref would end their next channel on the topic.
   const ref = writer.vsn === "1.0.0" ? joinRef : sentJoinRef;
-  writer.send(encodeText(writer.vsn, { topic, joinRef: ref }, ref, notice.event, notice.json));
+  writer.send(encodeText(writer.vsn, { topic, joinRef: ref }, ref, message.event, message.json));
 }
