@@ -12,7 +12,7 @@ import {
   type MeshOptions,
   parsePeer,
 } from "../../src/adapters/mesh/options.js";
-import { Outbox, Turn } from "../../src/adapters/mesh/outbox.js";
+import { SendQueue, Turn } from "../../src/adapters/mesh/send-queue.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { formatHostPort } from "../../src/cluster/node-address.js";
 import { backoffMs } from "../../src/shared/backoff.js";
@@ -20,20 +20,20 @@ import { SimurghError } from "../../src/shared/errors.js";
 import { testSecret } from "../support/pubsub-engines.js";
 import { rawHello } from "../support/raw-peer.js";
 
-it("the outbox of a link writes all waiting frames, in order, when the link drains", () => {
+it("the send queue of a link writes all waiting frames, in order, when the link drains", () => {
   const written: number[] = [];
   const write = (bytes: Uint8Array) => {
     written.push(...bytes);
     return false;
   };
   const link = { remote: "", queuedBytes: 0, write, end() {}, destroy() {} };
-  const outbox = new Outbox(new Turn((flush) => flush()), link, 1_000, createCounters());
+  const sendQueue = new SendQueue(new Turn((flush) => flush()), link, 1_000, createCounters());
   for (const n of [1, 2, 3]) {
-    outbox.add(Uint8Array.of(n));
-    outbox.flush();
+    sendQueue.add(Uint8Array.of(n));
+    sendQueue.flush();
   }
   expect(written).toEqual([1]);
-  outbox.onDrain();
+  sendQueue.onDrain();
   expect(written).toEqual([1, 2, 3]);
 });
 

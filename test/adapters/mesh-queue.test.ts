@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createCounters } from "../../src/adapters/mesh/counters.js";
 import { encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
-import { Outbox, Turn } from "../../src/adapters/mesh/outbox.js";
+import { SendQueue, Turn } from "../../src/adapters/mesh/send-queue.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { startNode } from "../support/mesh-node.js";
 import { dialLinked, type RawFrame, type RawPeer } from "../support/raw-peer.js";
@@ -100,13 +100,13 @@ describe("a mesh peer that does not read", () => {
       flush = run;
     });
     const link = { remote: "", queuedBytes: 0, write: () => false, end() {}, destroy() {} };
-    const outbox = new Outbox(turn, link, mebibyte, createCounters());
+    const sendQueue = new SendQueue(turn, link, mebibyte, createCounters());
     for (let i = 0; i < 5_000; i++) {
-      outbox.add(new Uint8Array(100));
+      sendQueue.add(new Uint8Array(100));
       flush();
     }
     const copied = concat.mock.results.reduce((sum, { value }) => sum + value.length, 0);
-    expect(copied / outbox.queuedBytes).toBeLessThan(20);
+    expect(copied / sendQueue.queuedBytes).toBeLessThan(20);
   });
 
   it("receives heartbeats after the queued messages", async () => {

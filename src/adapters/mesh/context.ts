@@ -5,7 +5,7 @@ import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { Counters } from "./counters.js";
 import { InterestSync, RemoteInterest } from "./interest-sync.js";
 import type { MeshSettings } from "./options.js";
-import { Turn } from "./outbox.js";
+import { Turn } from "./send-queue.js";
 
 /** State that the parts of a running mesh node share. */
 export type MeshContext = ReturnType<typeof createContext>;

@@ -2,7 +2,7 @@ import type { Clock } from "../../shared/clock.js";
 import { readRecord } from "../../shared/json.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import type { Counters } from "./counters.js";
-import type { Outbox, Turn } from "./outbox.js";
+import type { SendQueue, Turn } from "./send-queue.js";
 import { encodeFrame, kinds, topicBytesMax } from "./wire.js";
 
 /** Largest number of characters in the topics of a frame. A longer list continues in the next frame. */
@@ -51,7 +51,7 @@ export function decodeInterest(body: Buffer): InterestChange | undefined {
 /** The link to a node that receives messages. */
 export interface InterestedPeer {
   readonly peerName: string;
-  readonly outbox: Outbox;
+  readonly sendQueue: SendQueue;
   readonly topics: Set<string>;
   /** Largest frame that the peer accepts. */
   readonly frameBytesMax: number;

@@ -157,7 +157,7 @@ class Mesh implements MeshAdapter {
       peers_known: this.peers().length,
       topics_local: this.#topics.size,
       topics_remote: context?.remote.topics.size ?? 0,
-      queued_bytes: links.reduce((sum, { outbox }) => sum + outbox.queuedBytes, 0),
+      queued_bytes: links.reduce((sum, { sendQueue }) => sum + sendQueue.queuedBytes, 0),
       ...this.#discovery.stats(),
     };
   }

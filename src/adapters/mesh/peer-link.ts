@@ -9,7 +9,7 @@ import { FrameReader } from "./frame-reader.js";
 import { decodeRefusal, Handshake, type Hello, type Refusal } from "./handshake.js";
 import { decodeInterest, type InterestedPeer } from "./interest-sync.js";
 import { logFault, logRefusal } from "./link-log.js";
-import { Outbox } from "./outbox.js";
+import { SendQueue } from "./send-queue.js";
 import { encodeFrame, handshakeFrameBytesMax, kinds, wireVersion } from "./wire.js";
 
 /** A peer without a health port may be silent for this many times `heartbeatTimeoutMs`, because it may be busy. */
@@ -49,7 +49,7 @@ export interface LinkOwner {
 
 /** One connection with another node, from its handshake until it is closed. */
 export class PeerLink implements LinkHandler, InterestedPeer {
-  readonly outbox: Outbox;
+  readonly sendQueue: SendQueue;
   readonly topics = new Set<string>();
   /** The peer that was dialled. Undefined for an incoming connection. */
   readonly target: Target | undefined;
@@ -91,7 +91,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
       this.#onGone = resolve;
     });
 
-    this.outbox = new Outbox(context.turn, link, settings.limits.queueBytesMax, counters);
+    this.sendQueue = new SendQueue(context.turn, link, settings.limits.queueBytesMax, counters);
     this.#reader = new FrameReader(handshakeFrameBytesMax, (buffer, start, end) =>
       this.#onFrame(buffer, start, end),
     );
@@ -177,7 +177,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     }
 
     // Messages are dropped at the limit, but not control frames. If these fill the queue again, the peer does not read.
-    if (this.outbox.queuedBytes > 2 * settings.limits.queueBytesMax && this.outbox.isStalled()) {
+    if (this.sendQueue.queuedBytes > 2 * settings.limits.queueBytesMax && this.sendQueue.isStalled()) {
       this.close("queue overflow");
       return;
     }
@@ -240,7 +240,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
   /** Both nodes have sent their last frames on the relayed link. Handles those that have waited for them. */
   #endRelayed(relayed: PeerLink): void {
-    relayed.outbox.flush(true);
+    relayed.sendQueue.flush(true);
     relayed.#finish("moved");
 
     const held = this.#heldFrames ?? [];
@@ -250,7 +250,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
   /** Queues a control frame. It is sent at the end of the turn, after earlier messages. */
   sendFrame(frame: Uint8Array): void {
-    if (this.phase === "open") this.outbox.add(frame);
+    if (this.phase === "open") this.sendQueue.add(frame);
   }
 
   refuse(refusal: Refusal): void {
@@ -267,7 +267,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     }
 
     this.sendFrame(encodeFrame(kinds.leave));
-    this.outbox.flush(true);
+    this.sendQueue.flush(true);
     this.#finish(reason);
   }
 
@@ -287,7 +287,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   }
 
   onDrain(): void {
-    this.outbox.onDrain();
+    this.sendQueue.onDrain();
   }
 
   onClose(reason: string): void {
@@ -458,8 +458,8 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
   /** Frames of the handshake are sent at once, not at the end of the turn. */
   #sendNow(frame: Buffer): void {
-    this.outbox.add(frame);
-    this.outbox.flush(true);
+    this.sendQueue.add(frame);
+    this.sendQueue.flush(true);
   }
 
   /** Closes the connection after the last frame was sent, or after `lingerMs`. */
@@ -475,7 +475,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
     this.phase = "closed";
     this.#cancelTimeout();
-    this.outbox.drop();
+    this.sendQueue.drop();
 
     // A link that was continued has given everything to its successor, which cannot go on without the last frames.
     if (this.#successor !== undefined) {

@@ -35,7 +35,7 @@ function drop({ counters, log }: MeshContext, link: InterestedPeer, size: number
     return;
   }
 
-  const fields = { node, queued_bytes: link.outbox.queuedBytes };
+  const fields = { node, queued_bytes: link.sendQueue.queuedBytes };
   log.warn("mesh queue full, messages to this node are dropped", fields, `queue ${node}`);
 }
 
@@ -74,13 +74,13 @@ function sendTo(
   frame.writeUInt32BE(frame.length - lengthBytes);
 
   for (const link of peers) {
-    if (!link.outbox.hasRoom(frame.length) || frame.length - lengthBytes > link.frameBytesMax) {
+    if (!link.sendQueue.hasRoom(frame.length) || frame.length - lengthBytes > link.frameBytesMax) {
       drop(context, link, frame.length);
       continue;
     }
 
     counters.messages_out += 1;
     counters.message_bytes_out += data.length;
-    link.outbox.add(frame);
+    link.sendQueue.add(frame);
   }
 }

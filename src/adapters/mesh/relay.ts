@@ -118,7 +118,7 @@ export class Relays {
       remote: `${remote} via ${carrier.peerName}`,
       relay: key,
       get queuedBytes() {
-        return carrier.outbox.queuedBytes;
+        return carrier.sendQueue.queuedBytes;
       },
       write: (bytes) => {
         for (let at = 0; at < bytes.length; at += pieceBytesMax) {
@@ -175,7 +175,7 @@ export class Relays {
       onData: (sender, body) => {
         const receiver = otherThan(sender);
         // A stream without some of its bytes is of no use.
-        if (receiver.outbox.queuedBytes > queuedBytesMax) closeAt(receiver, sender);
+        if (receiver.sendQueue.queuedBytes > queuedBytesMax) closeAt(receiver, sender);
         else receiver.sendFrame(encodeFrame(kinds.relay, body));
       },
       onClosed: (sender) => closeAt(otherThan(sender)),

@@ -6,7 +6,7 @@ const chunkBytesMax = 65_536;
 
 /** One turn of the event loop. At its end, each peer gets the frames of the turn in one write. */
 export class Turn {
-  #dirty: Outbox[] = [];
+  #dirty: SendQueue[] = [];
   #ending: (() => void)[] = [];
   #scheduled = false;
   #joined: { readonly frames: readonly Uint8Array[]; readonly chunk: Uint8Array } | undefined;
@@ -17,9 +17,9 @@ export class Turn {
     this.#defer = defer;
   }
 
-  /** Records that an outbox has data to send in this turn. */
-  markDirty(outbox: Outbox): void {
-    this.#dirty.push(outbox);
+  /** Records that a send queue has data to send in this turn. */
+  markDirty(sendQueue: SendQueue): void {
+    this.#dirty.push(sendQueue);
     this.#schedule();
   }
 
@@ -49,14 +49,14 @@ export class Turn {
     this.#defer(() => {
       this.#scheduled = false;
       for (const callback of this.#ending.splice(0)) callback();
-      for (const outbox of this.#dirty.splice(0)) outbox.flush();
+      for (const sendQueue of this.#dirty.splice(0)) sendQueue.flush();
       this.#joined = undefined;
     });
   }
 }
 
 /** The data to send to one peer, in order. */
-export class Outbox {
+export class SendQueue {
   readonly #turn: Turn;
   readonly #link: Link;
   readonly #counters: Counters;
