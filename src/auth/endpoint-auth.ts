@@ -59,7 +59,7 @@ export class EndpointAuth implements Subscriber {
   readonly #context: EndpointAuthContext;
   readonly #cancels: Cancel[] = [];
   #state: "idle" | "started" | "stopped" = "idle";
-  /** Tasks that will run soon. */
+  /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
   #lastPullMs = Number.NEGATIVE_INFINITY;
 
@@ -194,14 +194,14 @@ export class EndpointAuth implements Subscriber {
     if (changed) this.#schedule(SWEEP_GAP_MS, this.#sweep);
   }
 
-  /** Runs a task once, however often it is scheduled until then. */
-  #schedule(delayMs: number, task: () => void): void {
-    if (this.#scheduled.has(task)) return;
+  /** Runs a callback once, however often it is scheduled until then. */
+  #schedule(delayMs: number, callback: () => void): void {
+    if (this.#scheduled.has(callback)) return;
 
-    this.#scheduled.add(task);
+    this.#scheduled.add(callback);
     this.#context.clock.after(delayMs, () => {
-      this.#scheduled.delete(task);
-      if (this.#state !== "stopped") task();
+      this.#scheduled.delete(callback);
+      if (this.#state !== "stopped") callback();
     });
   }
 

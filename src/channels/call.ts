@@ -64,4 +64,4 @@ export interface Crash {
 }
 
 /** What waits in the mailbox of a channel: a message of the client, or another call of the application. */
-export type ChannelTask = Message | (() => MaybePromise<HandlerResult>);
+export type MailboxItem = Message | (() => MaybePromise<HandlerResult>);

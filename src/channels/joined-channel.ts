@@ -20,7 +20,7 @@ import {
   findAttachment,
   NO_ATTACHMENTS,
 } from "./attachment.js";
-import { Call, type ChannelTask, firstFailure, pushIdOf, type ReplyCondition } from "./call.js";
+import { Call, firstFailure, type MailboxItem, pushIdOf, type ReplyCondition } from "./call.js";
 import {
   callHandler,
   callJoin,
@@ -43,7 +43,7 @@ import { HandlerContext } from "./handler-context.js";
 import { HistoryAccess } from "./history-access.js";
 import type { Route, SessionHost } from "./host.js";
 import {
-  acceptsTasks,
+  acceptsItems,
   awaitsDecision,
   awaitsTerminate,
   type ChannelEvent,
@@ -76,7 +76,7 @@ export interface ChannelSession extends AttachedSession {
  * One client in one topic, from its join to `terminate`. It moves through the states of `life-cycle.ts`, and runs the callbacks of the
  * application through a {@link Mailbox}, so that they never overlap. An error in a callback ends only this channel.
  */
-export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOwner<ChannelTask> {
+export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOwner<MailboxItem> {
   readonly topic: string;
   /** The join_ref of pushes and replies: that of the join, or its ref if it had none. */
   readonly joinRef: Ref;
@@ -86,7 +86,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   readonly writer: SessionWriter;
   readonly route: Route;
   readonly context: HandlerContext;
-  readonly mailbox = new Mailbox<ChannelTask>(this);
+  readonly mailbox = new Mailbox<MailboxItem>(this);
 
   format: FrameFormat;
   feed: TopicFeed | undefined = undefined;
@@ -257,25 +257,25 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   }
 
   #dropWaiting(): void {
-    for (const task of this.mailbox.clear()) this.#release(task);
+    for (const item of this.mailbox.clear()) this.#release(item);
   }
 
-  #release(task: ChannelTask | undefined): void {
-    if (typeof task === "object") this.session.mount.guards.messages.release(task);
+  #release(item: MailboxItem | undefined): void {
+    if (typeof item === "object") this.session.mount.guards.messages.release(item);
   }
 
-  post(task: ChannelTask): void {
+  post(item: MailboxItem): void {
     const { inboxMax } = this.session.mount.limits;
-    // During the join, one task above the limit stays in the mailbox. It tells `admit` of the overflow.
-    if (!acceptsTasks(this.#state) || this.mailbox.length > inboxMax) return;
+    // During the join, one item above the limit stays in the mailbox. It tells `admit` of the overflow.
+    if (!acceptsItems(this.#state) || this.mailbox.length > inboxMax) return;
 
-    this.mailbox.post(task);
+    this.mailbox.post(item);
     if (this.mailbox.length > inboxMax && this.#state === "joined") this.overflow();
     if (this.#call !== undefined) this.#runner?.onQueued(this);
   }
 
-  postFirst(task: ChannelTask): void {
-    if (acceptsTasks(this.#state)) this.mailbox.postFirst(task);
+  postFirst(item: MailboxItem): void {
+    if (acceptsItems(this.#state)) this.mailbox.postFirst(item);
   }
 
   overflow(limit = "inboxMax"): void {
@@ -284,29 +284,29 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   }
 
   /** For the mailbox. A synchronous callback creates no promise. */
-  runTask(task: ChannelTask): Promise<void> | undefined {
-    const isMessage = typeof task !== "function";
-    if (isMessage && task.event === phx.leave) {
-      this.writer.reply(this, task.ref, OK);
+  runItem(item: MailboxItem): Promise<void> | undefined {
+    const isMessage = typeof item !== "function";
+    if (isMessage && item.event === phx.leave) {
+      this.writer.reply(this, item.ref, OK);
       this.#endBetweenCallbacks({ kind: "left" });
       return undefined;
     }
 
-    if (isMessage && !this.#admitInOrder(task)) return undefined;
+    if (isMessage && !this.#admitInOrder(item)) return undefined;
 
-    const runner = this.isAction(task) ? this.#runner : undefined;
+    const runner = this.isAction(item) ? this.#runner : undefined;
     if (isMessage && runner !== undefined)
-      return countWaiting(this.session.mount, this.#runBatch(runner, task));
+      return countWaiting(this.session.mount, this.#runBatch(runner, item));
 
-    if (isMessage) this.#runner?.releasePush(task);
+    if (isMessage) this.#runner?.releasePush(item);
 
-    const call = new Call(isMessage ? task : undefined);
+    const call = new Call(isMessage ? item : undefined);
     this.#call = call;
     try {
       // This key depends on the payload, which the handler may change.
       if (call.pushId !== undefined && isAnonymous(this.client)) call.pushKey = this.pushKey;
 
-      const returned = isMessage ? callHandler(this, task) : callOther(this, task);
+      const returned = isMessage ? callHandler(this, item) : callOther(this, item);
       const isDelayedStop = returned instanceof Stop && call.conditions !== undefined;
       if (isPromise(returned) || isDelayedStop) return this.#completeLater(call, returned);
 
@@ -315,7 +315,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
       this.#crash(call, cause);
     }
 
-    this.#release(task);
+    this.#release(item);
     return undefined;
   }
 
@@ -401,8 +401,8 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     return this.callbacks.room === undefined ? undefined : this.attachment(ActionRunner);
   }
 
-  isAction(task: ChannelTask): task is Message {
-    return typeof task !== "function" && this.callbacks.room?.actions.get(task.event)?.isPublic === true;
+  isAction(item: MailboxItem): item is Message {
+    return typeof item !== "function" && this.callbacks.room?.actions.get(item.event)?.isPublic === true;
   }
 
   async #runBatch(runner: ActionRunner, first: Message): Promise<void> {
@@ -424,7 +424,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     }
   }
 
-  refusalOf(push: Message, reply: Reply): ChannelTask {
+  refusalOf(push: Message, reply: Reply): MailboxItem {
     const call = new Call({ ...push, payload: null });
     this.#runner?.releasePush(push);
 
@@ -456,7 +456,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     this.#reply(ref, reply, this.#openConditions);
   }
 
-  /** Only the reply waits for the conditions. The mailbox continues with the next task. */
+  /** Only the reply waits for the conditions. The mailbox continues with the next item. */
   #reply(ref: Ref, reply: Reply, conditions: Iterable<ReplyCondition> | undefined): void {
     // Encoded now, so that an error ends the channel like any other error of the callback.
     const frame = this.writer.encodeReply(this, ref, reply);
@@ -502,7 +502,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
         return;
       }
 
-      // The channel may end while the task waits. Its client could not receive the broadcast then.
+      // The channel may end while the item waits. Its client could not receive the broadcast then.
       const handler = this.callbacks.intercepts.get(broadcast.event);
       this.post(() => (this.alive ? handler?.(this.context, broadcast.payload) : undefined));
     });

@@ -71,8 +71,8 @@ export function isAlive(state: ChannelState): boolean {
   return state === "joined" || isJoining(state);
 }
 
-/** Whether the mailbox takes new tasks. An abandoned `join` can still call `afterJoin`. */
-export function acceptsTasks(state: ChannelState): boolean {
+/** Whether the mailbox takes new items. An abandoned `join` can still call `afterJoin`. */
+export function acceptsItems(state: ChannelState): boolean {
   return isAlive(state) || state === "abandoned";
 }
 

@@ -1,59 +1,59 @@
 import { setImmediate } from "node:timers";
 import { Fifo } from "../shared/fifo.js";
 
-/** Maximum tasks that a mailbox runs in one turn of the event loop. */
-const TASKS_PER_TURN = 1_000;
+/** Maximum items that a mailbox runs in one turn of the event loop. */
+const ITEMS_PER_TURN = 1_000;
 
-export interface MailboxOwner<Task> {
-  /** Runs a task. If it returns a promise, the next task waits for it. MUST NOT throw or reject. */
-  runTask(task: Task): Promise<void> | undefined;
-  /** No task runs or waits any more. */
+export interface MailboxOwner<Item> {
+  /** Runs an item. If it returns a promise, the next item waits for it. MUST NOT throw or reject. */
+  runItem(item: Item): Promise<void> | undefined;
+  /** No item runs or waits any more. */
   onIdle(): void;
 }
 
 /**
- * Runs tasks one at a time, in the order of their arrival. A task that finds the mailbox idle runs at once, without a queue or a
- * promise. A new mailbox only collects tasks, until `start`.
+ * Runs items one at a time, in the order of their arrival. An item that finds the mailbox idle runs at once, without a queue or a
+ * promise. A new mailbox only collects items, until `start`.
  */
-export class Mailbox<Task extends object> {
-  readonly #owner: MailboxOwner<Task>;
+export class Mailbox<Item extends object> {
+  readonly #owner: MailboxOwner<Item>;
   #state: "collecting" | "idle" | "busy" = "collecting";
-  /** Undefined while no task waits, to save memory. */
-  #waiting: Fifo<Task> | undefined = undefined;
+  /** Undefined while no item waits, to save memory. */
+  #waiting: Fifo<Item> | undefined = undefined;
 
-  constructor(owner: MailboxOwner<Task>) {
+  constructor(owner: MailboxOwner<Item>) {
     this.#owner = owner;
   }
 
-  /** The number of tasks that wait. The running one does not count. */
+  /** The number of items that wait. The running one does not count. */
   get length(): number {
     return this.#waiting?.length ?? 0;
   }
 
-  post(task: Task): void {
+  post(item: Item): void {
     if (this.#state === "idle") {
-      this.#runFrom(task);
+      this.#runFrom(item);
       return;
     }
 
     this.#waiting ??= new Fifo();
-    this.#waiting.push(task);
+    this.#waiting.push(item);
   }
 
-  /** Puts a task before the collected ones. Only before `start`. */
-  postFirst(task: Task): void {
+  /** Puts an item before the collected ones. Only before `start`. */
+  postFirst(item: Item): void {
     const collected = this.#waiting ?? [];
     this.#waiting = new Fifo();
-    for (const next of [task, ...collected]) this.#waiting.push(next);
+    for (const next of [item, ...collected]) this.#waiting.push(next);
   }
 
-  /** Runs the collected tasks, and all later ones. Call it once. */
+  /** Runs the collected items, and all later ones. Call it once. */
   start(): void {
     this.#runWaiting();
   }
 
-  /** Removes the next task if it matches. The running task does its work. */
-  takeIf<Taken extends Task>(matches: (task: Task) => task is Taken): Taken | undefined {
+  /** Removes the next item if it matches. The running item does its work. */
+  takeIf<Taken extends Item>(matches: (item: Item) => item is Taken): Taken | undefined {
     const next = this.#waiting?.peek();
     if (next === undefined || !matches(next)) return undefined;
 
@@ -61,15 +61,15 @@ export class Mailbox<Task extends object> {
     return next;
   }
 
-  /** Replaces each task that waits, in its place. */
-  replaceWaiting(replace: (task: Task) => Task): void {
+  /** Replaces each item that waits, in its place. */
+  replaceWaiting(replace: (item: Item) => Item): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = new Fifo();
-    for (const task of waiting) this.#waiting.push(replace(task));
+    for (const item of waiting) this.#waiting.push(replace(item));
   }
 
-  /** Drops the tasks that wait, and returns them. The running one completes. */
-  clear(): Iterable<Task> {
+  /** Drops the items that wait, and returns them. The running one completes. */
+  clear(): Iterable<Item> {
     const dropped = this.#waiting ?? [];
     this.#waiting = undefined;
     return dropped;
@@ -79,20 +79,20 @@ export class Mailbox<Task extends object> {
     this.#runFrom(this.#waiting?.shift());
   }
 
-  #runFrom(first: Task | undefined): void {
+  #runFrom(first: Item | undefined): void {
     this.#state = "busy";
 
     let count = 0;
-    for (let task = first; task !== undefined; task = this.#waiting?.shift()) {
-      const running = this.#owner.runTask(task);
+    for (let item = first; item !== undefined; item = this.#waiting?.shift()) {
+      const running = this.#owner.runItem(item);
       if (running !== undefined) {
         void running.then(() => this.#runWaiting());
         return;
       }
 
-      // A task that always posts another one would block the event loop.
+      // An item that always posts another one would block the event loop.
       count++;
-      if (count >= TASKS_PER_TURN && this.length > 0) {
+      if (count >= ITEMS_PER_TURN && this.length > 0) {
         setImmediate(() => this.#runWaiting());
         return;
       }

@@ -44,7 +44,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   #limit: string | undefined = undefined;
   /** Whether this channel has opened its topic in the history. */
   #isOpen = false;
-  /** Tasks in the mailbox that deliver broadcasts of the history. */
+  /** Items in the mailbox that deliver broadcasts of the history. */
   #queuedDeliveries = 0;
 
   constructor(history: NodeHistory, route: Pick<Route, "callbacks" | "metrics">) {
@@ -91,7 +91,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     if (this.#resume === undefined) return;
 
     const missed = this.#announceMissed(channel, this.#resume, undefined);
-    if (this.#hasIntercepts) channel.postFirst(this.#deliveryTask(channel, missed));
+    if (this.#hasIntercepts) channel.postFirst(this.#deliveryItem(channel, missed));
     else void this.#deliver(channel, missed.values());
   }
 
@@ -234,12 +234,12 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   /** A broadcast waits for the earlier ones, so that the position of the client never skips one. */
   intercept(channel: AttachedChannel, broadcast: Broadcast): void {
     const mustWait = this.#queuedDeliveries > 0 || this.#route.callbacks.intercepts.has(broadcast.event);
-    if (mustWait) channel.post(this.#deliveryTask(channel, [broadcast]));
+    if (mustWait) channel.post(this.#deliveryItem(channel, [broadcast]));
     else if (channel.alive) channel.writer.sendBroadcast(broadcast, channel.format);
   }
 
-  /** A task for the mailbox, which the caller MUST post. */
-  #deliveryTask(
+  /** An item for the mailbox, which the caller MUST post. */
+  #deliveryItem(
     channel: AttachedChannel,
     broadcasts: readonly Broadcast[],
   ): () => MaybePromise<HandlerResult> {

@@ -7,7 +7,7 @@ import type { HandlerResult, MaybePromise, Reply } from "../../shared/result.js"
 /** Maximum pushes in one batch. A commit has no room for more. */
 const ACTIONS_MAX = 200;
 
-/** From this share of `inboxMax`, a running batch holds its client back. The rest is left for the server's own tasks. */
+/** From this share of `inboxMax`, a running batch holds its client back. The rest is left for the server's own items. */
 const HOLD_BACK_FROM_SHARE = 0.9;
 
 type Results = Map<Call, MaybePromise<HandlerResult>>;
@@ -96,7 +96,7 @@ export class ActionBatcher {
       }
 
       const takesMore = mailbox.length > 0 && results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
-      push = takesMore ? mailbox.takeIf((task) => channel.isAction(task)) : undefined;
+      push = takesMore ? mailbox.takeIf((item) => channel.isAction(item)) : undefined;
     }
     return undefined;
   }
@@ -114,5 +114,5 @@ async function answerInOrder(channel: BatchedChannel, results: Results): Promise
 }
 
 function refuseWaitingActions(channel: BatchedChannel, reply: Reply): void {
-  channel.mailbox.replaceWaiting((task) => (channel.isAction(task) ? channel.refusalOf(task, reply) : task));
+  channel.mailbox.replaceWaiting((item) => (channel.isAction(item) ? channel.refusalOf(item, reply) : item));
 }
