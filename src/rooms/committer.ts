@@ -3,7 +3,7 @@ import { pause } from "../shared/pause.js";
 import type { Advance } from "./clients/commit-fanout.js";
 import type { HistorySender } from "./clients/history-sender.js";
 import { SECONDARY_POLL_MS } from "./cluster/secondary-writes.js";
-import type { CommitLink } from "./cluster/wire.js";
+import type { CommitMessenger } from "./cluster/wire.js";
 import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
@@ -36,7 +36,7 @@ interface CommittedRoom {
 export interface CommitterParts {
   readonly replica: Replica;
   readonly storage: RoomStorage;
-  readonly link: CommitLink;
+  readonly messenger: CommitMessenger;
   readonly historySender: HistorySender;
   readonly policy: WritePolicy;
   /** Gives a reply to its caller, if that is on this node. */
@@ -222,7 +222,7 @@ export class Committer {
   #refuseJoins(replies: readonly StoredReply[]): void {
     this.firstState.forget();
     this.answerWithoutCommit(replies);
-    this.#parts.link.reply(replies);
+    this.#parts.messenger.reply(replies);
   }
 
   answerWithoutCommit(replies: readonly StoredReply[]): void {
@@ -268,7 +268,7 @@ export class Committer {
     proposal: Proposal,
     { record, entry }: Written,
   ): Promise<void> {
-    const { historySender, link, policy, replica, storage } = this.#parts;
+    const { historySender, messenger, policy, replica, storage } = this.#parts;
     const { context, peers, pubsub } = this.#host;
     const { counters, memory, pacer } = context;
     const { commit, changes } = proposal;
@@ -287,7 +287,7 @@ export class Committer {
         { record, commits: [commit], hasGap: false, diff: { from: base?.state, changes } },
         entry,
       );
-      if (!peers.isAlone) link.publish(record, commit, changes);
+      if (!peers.isAlone) messenger.publish(record, commit, changes);
       policy.withdrawClaim();
       historySender.send(record.outbox);
     });

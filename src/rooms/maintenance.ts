@@ -202,12 +202,12 @@ export class RoomMaintenance {
     const { room } = this;
     if (room.countReplies() < STANDBY_FROM_REPLIES) return;
 
-    const { peers, pubsub, requestLink } = this.#host;
+    const { peers, pubsub, requestMessenger } = this.#host;
     const [owner, standby] = peers.rank(room.requirements());
     if (owner !== pubsub.nodeName) return;
 
     this.markUsed();
-    if (standby !== undefined) requestLink.askToOpen(standby, room.topic);
+    if (standby !== undefined) requestMessenger.askToOpen(standby, room.topic);
   }
 
   /** The store lists a handed-over task only when any node may take it, so its successor needs a message. */
@@ -215,7 +215,7 @@ export class RoomMaintenance {
     const { topic, record } = this.room;
     const successors = new Set(record?.jobs.flatMap(({ heir }) => heir ?? []));
 
-    for (const successor of successors) this.#host.requestLink.askToOpen(successor, topic);
+    for (const successor of successors) this.#host.requestMessenger.askToOpen(successor, topic);
   }
 
   /** Sets the alarm only for work that is due soon. A later tick sets the alarm for the rest. */

@@ -13,7 +13,7 @@ import { ClientLimits } from "./channel/client-limits.js";
 import { ExpiredCalls } from "./cluster/expired-calls.js";
 import { Peers, type Requirements } from "./cluster/peers.js";
 import { Uptime } from "./cluster/uptime.js";
-import { RequestLink, type RequestListener } from "./cluster/wire.js";
+import { type RequestListener, RequestMessenger } from "./cluster/wire.js";
 import { GroupCommit } from "./commit/group-commit.js";
 import { DueWorkMonitor } from "./due-work-monitor.js";
 import { failures } from "./failures.js";
@@ -136,7 +136,7 @@ export class NodeRooms implements Watched, RequestListener {
       this.routes.all,
       uptime,
     );
-    const requestLink = new RequestLink(pubsub, context.logger, this);
+    const requestMessenger = new RequestMessenger(pubsub, context.logger, this);
 
     const format = new StoreFormat(store, context);
     const leases = new ProcessLeases(store, context);
@@ -160,7 +160,7 @@ export class NodeRooms implements Watched, RequestListener {
       uptime,
       pubsub,
       peers,
-      requestLink,
+      requestMessenger,
       isStopping,
       runDueWork: (room: string) => this.#openStored(room)?.runDueWork(),
     };
@@ -171,7 +171,7 @@ export class NodeRooms implements Watched, RequestListener {
     await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
     this.expiredCalls.now();
 
-    await requestLink.open();
+    await requestMessenger.open();
     await peers.start();
     await keepClusterLease(host);
     for (const begin of this.#earlyFollowers) begin();
@@ -213,7 +213,7 @@ export class NodeRooms implements Watched, RequestListener {
     this.#host = undefined;
     this.#dueWorkMonitor = undefined;
     host.peers.close();
-    host.requestLink.close();
+    host.requestMessenger.close();
     host.storeHealth.close();
     for (const room of this.#rooms.values()) room.close();
     this.#rooms.clear();

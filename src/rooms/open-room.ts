@@ -7,7 +7,7 @@ import { type Advance, CommitFanout } from "./clients/commit-fanout.js";
 import { HistorySender } from "./clients/history-sender.js";
 import { Calls } from "./cluster/calls.js";
 import type { Requirements } from "./cluster/peers.js";
-import { type BareNotice, CommitLink, type Notice } from "./cluster/wire.js";
+import { type BareNotice, CommitMessenger, type Notice } from "./cluster/wire.js";
 import type { Writer } from "./commit/next-commit.js";
 import { Committer, RETRY_MS } from "./committer.js";
 import { failures } from "./failures.js";
@@ -45,7 +45,7 @@ export class OpenRoom {
   readonly #replica: Replica;
   readonly #committer: Committer;
   readonly #policy: WritePolicy;
-  readonly #link: CommitLink;
+  readonly #messenger: CommitMessenger;
   readonly #fanout: CommitFanout;
   readonly #historySender: HistorySender;
   #loop: "idle" | "running" | "closed" = "idle";
@@ -71,18 +71,18 @@ export class OpenRoom {
       onAdvance: (advance, entry) => this.#deliver(advance, entry),
       onFirstRead: () => this.#routeAgainIfNeeded(),
     });
-    this.#policy = new WritePolicy(this, host, (claim) => this.#link.claim(claim));
-    this.#link = new CommitLink(pubsub, topic, {
+    this.#policy = new WritePolicy(this, host, (claim) => this.#messenger.claim(claim));
+    this.#messenger = new CommitMessenger(pubsub, topic, {
       onNotice: (notice) => this.#hear(notice),
       onClaim: (node, claim) => this.#policy.hearClaim(node, claim),
       onReplies: (replies) => this.#committer.answerWithoutCommit(replies),
     });
-    this.#router = new Router(this, this.#replica, this.#link, host);
+    this.#router = new Router(this, this.#replica, this.#messenger, host);
     this.#calls = new Calls(context, (operations, silence) => this.#router.send(operations, silence));
     this.#committer = new Committer(this, host, {
       replica: this.#replica,
       storage,
-      link: this.#link,
+      messenger: this.#messenger,
       historySender: this.#historySender,
       policy: this.#policy,
       answer: (reply) => this.#calls.answer(reply),
@@ -148,7 +148,7 @@ export class OpenRoom {
     if (this.#loop === "closed") return failures.unavailable;
 
     // No commit after the read may be missed.
-    await this.#link.subscribed;
+    await this.#messenger.subscribed;
     const read = this.#replica.readers.wait();
     this.#start();
 
@@ -328,7 +328,7 @@ export class OpenRoom {
   close(): void {
     this.#loop = "closed";
     this.#replica.close();
-    this.#link.close();
+    this.#messenger.close();
     this.#committer.close();
 
     // First the replies that the store has, then failures for the other calls.

@@ -2,7 +2,7 @@ import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { Peers } from "./cluster/peers.js";
 import type { Uptime } from "./cluster/uptime.js";
-import type { RequestLink } from "./cluster/wire.js";
+import type { RequestMessenger } from "./cluster/wire.js";
 import type { GroupCommit } from "./commit/group-commit.js";
 import type { RoomsWithMembers } from "./members/rooms-with-members.js";
 import type { RoomContext } from "./room-context.js";
@@ -27,7 +27,7 @@ export interface RoomHost {
   readonly uptime: Uptime;
   readonly pubsub: PubSub<NodeHistory>;
   readonly peers: Peers;
-  readonly requestLink: RequestLink;
+  readonly requestMessenger: RequestMessenger;
   isStopping(): boolean;
   /** Opens another room on this node, and commits what is due in it. */
   runDueWork(room: string): void;

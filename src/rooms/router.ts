@@ -2,7 +2,7 @@ import type { RoomDefinition } from "../channels/room-definition.js";
 import type { Reply } from "../shared/result.js";
 import type { Silence } from "./cluster/calls.js";
 import { capabilitiesFor, type Requirements } from "./cluster/peers.js";
-import type { CommitLink } from "./cluster/wire.js";
+import type { CommitMessenger } from "./cluster/wire.js";
 import { failures } from "./failures.js";
 import { isForwardable, type Operation } from "./operations.js";
 import type { Replica } from "./replica.js";
@@ -19,19 +19,19 @@ interface RoutedRoom {
 export class Router {
   readonly #room: RoutedRoom;
   readonly #replica: Replica;
-  readonly #link: CommitLink;
+  readonly #messenger: CommitMessenger;
   readonly #host: RoomHost;
 
-  constructor(room: RoutedRoom, replica: Replica, link: CommitLink, host: RoomHost) {
+  constructor(room: RoutedRoom, replica: Replica, messenger: CommitMessenger, host: RoomHost) {
     this.#room = room;
     this.#replica = replica;
-    this.#link = link;
+    this.#messenger = messenger;
     this.#host = host;
   }
 
   /** Returns the name of the node that gets the operations, or their reply if none takes them. */
   send(operations: readonly Operation[], silence: Silence | undefined): string | Reply {
-    const { peers, requestLink, pubsub } = this.#host;
+    const { peers, requestMessenger, pubsub } = this.#host;
     const submitHere = () => (this.#room.submit(operations) ? pubsub.nodeName : failures.busy);
     if (!operations.every(isForwardable)) return submitHere();
 
@@ -40,9 +40,9 @@ export class Router {
     if (owner === pubsub.nodeName) return submitHere();
 
     // The reply comes with a commit, which this node must not miss.
-    const send = (): void => requestLink.send(owner, this.#room.topic, operations);
-    if (this.#replica.hasBeenRead && this.#link.isSubscribed) send();
-    else void Promise.all([this.#replica.readers.first, this.#link.subscribed]).then(send);
+    const send = (): void => requestMessenger.send(owner, this.#room.topic, operations);
+    if (this.#replica.hasBeenRead && this.#messenger.isSubscribed) send();
+    else void Promise.all([this.#replica.readers.first, this.#messenger.subscribed]).then(send);
     return owner;
   }
 

@@ -65,7 +65,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   readonly #owner: LinkOwner;
   readonly #link: Link;
   /** The direct link that continues this relayed one. */
-  #successor: PeerLink | undefined;
+  #replacement: PeerLink | undefined;
   /** The peer has sent its last frame on this relayed link. */
   #hasPeerMoved = false;
   /** Frames that wait for the last ones of the relayed link. */
@@ -224,7 +224,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     const { interest, remote, logger } = this.#context;
     relayed.sendFrame(encodeFrame(kinds.moved));
     relayed.phase = "moved";
-    relayed.#successor = this;
+    relayed.#replacement = this;
     this.#heldFrames = [];
 
     interest.movePeer(relayed, this);
@@ -302,7 +302,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     if (kind === kinds.moved) this.#onPeerMoved();
     else if (this.#heldFrames !== undefined) this.#holdFrame(kind, buffer, start, end);
     // The last frames of a relayed link belong to the link that continues it.
-    else (this.#successor ?? this).#handle(kind, buffer, start, end);
+    else (this.#replacement ?? this).#handle(kind, buffer, start, end);
 
     // The frame may have closed the connection.
     return this.phase !== "closed";
@@ -311,7 +311,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   /** The peer's last frame on this relayed link can arrive before this node has opened the direct one. */
   #onPeerMoved(): void {
     this.#hasPeerMoved = true;
-    if (this.#successor !== undefined) this.#successor.#endRelayed(this);
+    if (this.#replacement !== undefined) this.#replacement.#endRelayed(this);
   }
 
   #holdFrame(kind: number, buffer: Buffer, start: number, end: number): void {
@@ -477,9 +477,9 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     this.#cancelTimeout();
     this.sendQueue.drop();
 
-    // A link that was continued has given everything to its successor, which cannot go on without the last frames.
-    if (this.#successor !== undefined) {
-      if (!this.#hasPeerMoved) this.#successor.close("frames lost");
+    // A link that was continued has given everything to its replacement, which cannot go on without the last frames.
+    if (this.#replacement !== undefined) {
+      if (!this.#hasPeerMoved) this.#replacement.close("frames lost");
       return;
     }
 

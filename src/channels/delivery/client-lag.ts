@@ -25,7 +25,7 @@ interface Ping {
 }
 
 /** What the pings go through. */
-interface Link {
+interface PingTarget {
   readonly sink: Pick<Sink, "ping">;
   /** Bytes of all messages that the sink has been given. */
   readonly writtenBytes: number;
@@ -42,7 +42,7 @@ interface Link {
 export class ClientLag {
   /** Whether each write may be followed by a ping. Otherwise only `pingIfDue` starts one, which is enough for the metrics. */
   isWatched = false;
-  readonly #link: Link;
+  readonly #target: PingTarget;
   #ping: Ping | undefined = undefined;
   #lastPingId = 0;
   #lastPingAtMs = Number.NEGATIVE_INFINITY;
@@ -54,8 +54,8 @@ export class ClientLag {
   /** What the last pong took, if the present ping had to follow it at once. Otherwise 0. */
   #carriedLagMs = 0;
 
-  constructor(link: Link) {
-    this.#link = link;
+  constructor(target: PingTarget) {
+    this.#target = target;
   }
 
   /** The id of the ping that waits for its pong. */
@@ -66,7 +66,7 @@ export class ClientLag {
   /** The client is at least this far behind. */
   get lagMs(): number {
     if (this.#ping === undefined) return 0;
-    return Math.max(this.#carriedLagMs, this.#link.nowMs() - this.#ping.sentAtMs);
+    return Math.max(this.#carriedLagMs, this.#target.nowMs() - this.#ping.sentAtMs);
   }
 
   /** If true, a pong is on its way. Never true before the first pong: a client that answers no pings must not wait for one. */
@@ -74,11 +74,11 @@ export class ClientLag {
     if (this.#ping === undefined || this.#roundTripMs === undefined) return false;
     if (this.#unconfirmedBytes >= this.#windowBytes) return true;
 
-    return this.#link.nowMs() - this.#ping.sentAtMs > this.#roundTripMs + LATE_MS;
+    return this.#target.nowMs() - this.#ping.sentAtMs > this.#roundTripMs + LATE_MS;
   }
 
   get #unconfirmedBytes(): number {
-    return this.#link.writtenBytes - this.#confirmedBytes;
+    return this.#target.writtenBytes - this.#confirmedBytes;
   }
 
   /** The first ping goes out at once, to find the round trip before a queue forms. */
@@ -93,7 +93,7 @@ export class ClientLag {
     const bytes = this.#unconfirmedBytes;
     const isDue =
       bytes >= PING_BYTES * this.#spacing &&
-      this.#link.nowMs() - this.#lastPingAtMs >= PING_PERIOD_MS * this.#spacing;
+      this.#target.nowMs() - this.#lastPingAtMs >= PING_PERIOD_MS * this.#spacing;
     if (isDue || bytes >= this.#windowBytes) this.#sendPing();
   }
 
@@ -102,7 +102,7 @@ export class ClientLag {
     const ping = this.#ping;
     if (ping?.id !== id) return false;
 
-    const tookMs = this.#link.nowMs() - ping.sentAtMs;
+    const tookMs = this.#target.nowMs() - ping.sentAtMs;
     this.#roundTripMs = Math.min(this.#roundTripMs ?? ROUND_TRIP_MS_MAX, tookMs);
     const isLate = tookMs > this.#roundTripMs + LATE_MS;
 
@@ -119,9 +119,9 @@ export class ClientLag {
   }
 
   #sendPing(): void {
-    const { sink, writtenBytes } = this.#link;
+    const { sink, writtenBytes } = this.#target;
     this.#lastPingId = (this.#lastPingId + 1) % PING_IDS;
-    this.#lastPingAtMs = this.#link.nowMs();
+    this.#lastPingAtMs = this.#target.nowMs();
 
     this.#ping = { id: this.#lastPingId, sentAtMs: this.#lastPingAtMs, writtenBytes };
     sink.ping(this.#lastPingId);

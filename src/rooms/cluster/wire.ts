@@ -50,7 +50,7 @@ type SentClaim = Claim & { readonly from: string };
 type SentReplies = { readonly replies: readonly StoredReply[] };
 
 /** The commits of one room, between the nodes that have it open. */
-export class CommitLink implements Subscriber {
+export class CommitMessenger implements Subscriber {
   /** Settles when the other nodes know that this one listens. */
   readonly subscribed: Promise<void> | undefined;
   isSubscribed: boolean;
@@ -145,7 +145,7 @@ interface RequestPayload {
 }
 
 /** What nodes ask of one other node: to commit operations, or to stand by. */
-export class RequestLink implements Subscriber {
+export class RequestMessenger implements Subscriber {
   readonly #pubsub: PubSub;
   readonly #logger: Logger;
   readonly #listener: RequestListener;

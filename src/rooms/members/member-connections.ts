@@ -149,7 +149,7 @@ export class MemberConnections {
 
   /** A store that has gone back in time can name a process that no longer has members in the room, or has stopped long ago. */
   async #checkOtherProcesses(record: RoomRecord): Promise<void> {
-    const { requestLink, leases, peers, storeHealth } = this.#host;
+    const { requestMessenger, leases, peers, storeHealth } = this.#host;
     const processes = new Set(membersOf(record).flatMap(({ info }) => info.processes));
     const mayHaveGoneBack = record.epoch !== instanceIdOf(record.epoch);
 
@@ -159,7 +159,7 @@ export class MemberConnections {
     try {
       for (const process of processes) {
         const node = peers.nodeOf(process);
-        if (node !== undefined && mayHaveGoneBack) requestLink.askToOpen(node, this.#room.topic);
+        if (node !== undefined && mayHaveGoneBack) requestMessenger.askToOpen(node, this.#room.topic);
 
         const isGone = node === undefined && (await leases.read(process)) === undefined;
         if (isGone && !(await this.disconnectProcess(process))) this.#checkedEpoch = undefined;
