@@ -52,6 +52,8 @@ export class NodeStatuses implements Subscriber {
   #wrongPeriods = 0;
   /** Number of periods since the last own status. */
   #periods = 0;
+  /** When this node has started, or its engine has last connected. Monotonic. */
+  #listensSinceMs = Number.POSITIVE_INFINITY;
   #cancelSoon: Cancel | undefined = undefined;
   balancer: string | undefined = undefined;
 
@@ -66,7 +68,10 @@ export class NodeStatuses implements Subscriber {
 
   start(): void {
     const { pubsub, clock, clusterClock, periodMs } = this.#context;
+    this.#listensSinceMs = clock.monotonic();
+
     const unwatch = pubsub.watch((event) => {
+      if (event.type === "engine_up") this.#listensSinceMs = clock.monotonic();
       if (event.type === "node_down") this.#forget(event.node);
       if (event.type === "node_up") this.#publishSoon();
     });
@@ -95,6 +100,11 @@ export class NodeStatuses implements Subscriber {
   /** The longest that it takes, from the start of this node, to hear a running node. */
   get heardWithinMs(): number {
     return Math.min(1.25 * this.#context.periodMs, ANSWER_MS_MAX);
+  }
+
+  /** Whether a running node may be missing, because this one has only just started or reconnected. */
+  get awaitsOthers(): boolean {
+    return this.#context.clock.monotonic() < this.#listensSinceMs + this.heardWithinMs;
   }
 
   /** Returns the known nodes, sorted by name. Unreachable nodes stay in the list for some periods. */

@@ -11,7 +11,7 @@ import { ClusterClock } from "../cluster/cluster-clock.js";
 import { Drain } from "../cluster/drain.js";
 import { sizingPolicy } from "../cluster/fleet-metrics.js";
 import type { HealthPort } from "../cluster/health.js";
-import { KeyConflict } from "../cluster/key-conflict.js";
+import { logKeyConflicts, mayRefuseTokens } from "../cluster/key-conflict.js";
 import { NodeStatuses, type OwnStatus } from "../cluster/node-statuses.js";
 import { nodesWithoutStore } from "../cluster/nodes-without-store.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
@@ -148,7 +148,7 @@ export class EndpointCore {
   readonly #drainOptions: Required<DrainOptions>;
   /** Statuses of the nodes in the fleet; undefined for a single node. */
   readonly statuses: NodeStatuses | undefined;
-  readonly #keyConflict: KeyConflict | undefined;
+  readonly #usesMadeUpKey: EndpointCoreOptions["usesMadeUpKey"];
   readonly #rebalancer: Rebalancer;
   /** The policy behind `simurgh_fleet_nodes_wanted`. */
   readonly sizing: AutoscalePolicy;
@@ -252,9 +252,10 @@ export class EndpointCore {
 
     this.#polls = new PollRouter(context);
 
-    const { fleet, usesMadeUpKey } = options;
+    const { fleet } = options;
+    this.#usesMadeUpKey = options.usesMadeUpKey;
     const startedAtMs = clock.now();
-    const madeUpKey = () => (usesMadeUpKey?.() ? { madeUpKeySinceMs: startedAtMs } : {});
+    const madeUpKey = () => (this.#usesMadeUpKey?.() ? { madeUpKeySinceMs: startedAtMs } : {});
     this.statuses =
       fleet &&
       new NodeStatuses({
@@ -264,8 +265,6 @@ export class EndpointCore {
         measure: () => ({ ...this.#measure(fleet.processLoad), ...madeUpKey() }),
         storesHistory: () => pubsub.history?.isInStore === true,
       });
-    this.#keyConflict =
-      usesMadeUpKey && this.statuses && new KeyConflict({ ...context, statuses: this.statuses });
     this.#rebalancer = new Rebalancer({
       ...context,
       isOn: fleet?.rebalance,
@@ -340,7 +339,8 @@ export class EndpointCore {
 
   /** Whether the node accepts new connections, regardless of the PubSub engine. */
   get readyLocally(): boolean {
-    return this.#state === "ready" && this.#keyConflict?.preventsReadiness !== true && !this.rooms?.isFenced;
+    if (this.#state !== "ready" || this.rooms?.isFenced) return false;
+    return this.statuses === undefined || !mayRefuseTokens(this.statuses);
   }
 
   /**
@@ -399,7 +399,8 @@ export class EndpointCore {
     this.#state = "ready";
     this.#started = true;
     this.statuses?.start();
-    if (this.#keyConflict !== undefined) this.#cancels.push(this.#keyConflict.start());
+    if (this.statuses !== undefined && this.#usesMadeUpKey !== undefined)
+      this.#cancels.push(logKeyConflicts(this.statuses, this.clock, this.logger));
     this.#cancels.push(this.#rebalancer.start());
   }
 
