@@ -45,6 +45,20 @@ describe("a canary with a new version of the state", () => {
     await expectRollbackToWork(canary, old[0]);
   });
 
+  it("writes no room while an old node is linked, but silent for longer than its status is kept", async () => {
+    const old = await cluster().start(release(1));
+    const canary = await cluster().start(release(2));
+
+    const thaw = old.freeze();
+    await pass(40_000);
+    const replies = await settled(runAll(canary));
+    thaw();
+    await pass(3_000);
+
+    expect(replies).toEqual(allOf({ reason: "store unavailable" }));
+    await expectRollbackToWork(canary, old);
+  });
+
   it("fires no timer while an old node is too busy to announce itself", async () => {
     const old = await cluster().start(release(1));
     await settled(runAll(old));

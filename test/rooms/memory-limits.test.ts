@@ -1,6 +1,8 @@
 import { channel, error } from "simurgh";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { z } from "zod";
+import { decodeV2 } from "../../src/channels/protocol/json.js";
+import { WaitingPushes } from "../../src/rooms/channel/waiting-pushes.js";
 import { RoomMemory } from "../../src/rooms/limits/memory.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { MemoryLogger } from "../support/node.js";
@@ -275,6 +277,16 @@ describe("pushes that wait behind an action", () => {
 
     void burst(ada);
     expect(await outcomeOf(bob, "add")).toBe("ok");
+  });
+
+  it("count even if each is small, and the only one of its channel", () => {
+    const memory = new RoomMemory(2_000, new FakeClock(), new MemoryLogger());
+    const frame = '["1","2","room:1","add",{}]';
+
+    for (let channels = 0; channels < 10; channels++)
+      new WaitingPushes(memory).add(decodeV2(frame), frame, 0);
+
+    expect(memory.takesPushes()).toBe(false);
   });
 
   it("give their memory back if their channel ends first", async () => {
