@@ -18,8 +18,8 @@ interface Comparison extends ClockReading {
  * The wall clock of this node, corrected if it is far from that of the server. JetStream runs no scripts, so nodes decide what has
  * expired. One wrong clock would otherwise drop messages, or hide timers, for all nodes.
  *
- * `StoreClock` of the rooms cannot serve: history and `simurgh rooms` have none, it needs a request each second, and it fails while the
- * server cannot tell its time, when a full stream must stay readable.
+ * `StoreClock` of the rooms cannot serve, because it prefers to be late. A slow first answer leaves it behind until the next request, and
+ * it misses a suspension while the server cannot tell its time. Messages with such an old time would expire early.
  */
 export class CheckedTime {
   readonly #clock: Clock;
