@@ -27,7 +27,7 @@ interface Hold {
 /**
  * The memory of the parsed joins and pushes of a node that wait, or whose handlers do.
  *
- * Rooms count their actions in `WaitingPushes`, which cannot serve here: it measures every push, forgets a push when its turn comes, and
+ * Rooms count their pushes in `WaitingPushes`, which cannot serve here: it measures every push, forgets a push when it begins to run, and
  * has no account for each connection.
  */
 export class MessageMemory {

@@ -3,7 +3,7 @@ import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../../limits/message-me
 import type { RoomMemory } from "../limits/memory.js";
 
 /**
- * The pushes of one channel that wait for their turn, as while earlier actions wait for the store.
+ * The pushes of one channel that have not begun to run, for example because earlier actions wait for the store.
  *
  * `MessageMemory` cannot serve: it skips most small messages, but each push here needs its time of arrival, and counts against
  * `rooms.memoryBytesMax`.
