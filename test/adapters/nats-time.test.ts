@@ -57,6 +57,16 @@ describe("the time of the store in NATS", () => {
     expect(await later).toBe(server.nowMs);
   });
 
+  it("is not set back by a suspension of the machine during the answer", async () => {
+    const { node, server, time } = start();
+    server.onAnswer = () => {
+      server.nowMs += HOUR_MS;
+      node.wallMs += HOUR_MS;
+    };
+
+    expect(await time.now()).toBe(server.nowMs);
+  });
+
   it("includes a suspension of the machine, even if the server cannot tell its time afterwards", async () => {
     const { node, server, time } = start();
     await time.now();

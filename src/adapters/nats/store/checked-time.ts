@@ -51,15 +51,18 @@ export class CheckedTime {
   }
 
   async #compare(): Promise<void> {
-    const askedAtMs = this.#clock.monotonic();
+    const askedAt = readClocks(this.#clock);
     const serverMs = await this.#server.now().catch((cause: unknown) => {
       // A full stream of version 2.9 cannot tell its time, but must stay readable. The next call asks again.
       if (errorClassOf(cause) !== "refused") throw cause;
       return undefined;
     });
 
-    const { wallMs, monotonicMs } = readClocks(this.#clock);
-    const wasSuspended = monotonicMs - askedAtMs > TOLERANCE_MS;
+    const answeredAt = readClocks(this.#clock);
+    const { wallMs, monotonicMs } = answeredAt;
+    // On some systems, the monotonic clock stands still during a suspension.
+    const wasSuspended =
+      monotonicMs - askedAt.monotonicMs + jumpMsBetween(askedAt, answeredAt) > TOLERANCE_MS;
     if (serverMs === undefined || wasSuspended) return;
 
     const isRight = Math.abs(serverMs - wallMs) <= TOLERANCE_MS;
