@@ -15,7 +15,6 @@ import {
   Stop,
   toReply,
 } from "../shared/result.js";
-import { checkBlocking } from "./blocking.js";
 import type { TerminateReason } from "./channel-types.js";
 import type { Payload } from "./delivery/broadcast.js";
 import { Refusal } from "./delivery/refusal.js";
@@ -38,9 +37,9 @@ interface Callee {
 
 /** Calls `join`, and returns the reply that its result stands for. Throws or rejects if `join` does, or its result is invalid. */
 export function callJoin({ topic, route, context, session }: Callee, params: unknown): MaybePromise<Reply> {
-  const startedMs = session.mount.clock.monotonic();
+  const startedMs = session.mount.blocking.start();
   const returned = route.callbacks.join?.handle(context, params);
-  checkBlocking(session.mount, route, phx.join, startedMs);
+  session.mount.blocking.check(route, phx.join, startedMs);
 
   return andThen<HandlerResult, Reply>(returned, (result) => {
     if (result instanceof Stop || result instanceof Refuse) {
@@ -58,7 +57,7 @@ export function callJoin({ topic, route, context, session }: Callee, params: unk
 export function callHandler(channel: Callee, { event, payload }: Message): MaybePromise<HandlerResult> {
   const { topic, route, session } = channel;
   const times = route.metrics.timesOf(event);
-  const startedMs = session.mount.clock.monotonic();
+  const startedMs = session.mount.blocking.start();
   const measuredSinceMs = times?.start(startedMs) ?? 0;
 
   let result: MaybePromise<HandlerResult>;
@@ -73,7 +72,7 @@ export function callHandler(channel: Callee, { event, payload }: Message): Maybe
     return result;
   } finally {
     times?.end(measuredSinceMs, result);
-    checkBlocking(session.mount, route, event, startedMs);
+    session.mount.blocking.check(route, event, startedMs);
   }
 }
 
@@ -82,9 +81,9 @@ export function callOther(
   { route, session }: Callee,
   callback: () => MaybePromise<HandlerResult>,
 ): MaybePromise<HandlerResult> {
-  const startedMs = session.mount.clock.monotonic();
+  const startedMs = session.mount.blocking.start();
   const result = callback();
-  checkBlocking(session.mount, route, OTHER_CALLBACKS, startedMs);
+  session.mount.blocking.check(route, OTHER_CALLBACKS, startedMs);
   return result;
 }
 

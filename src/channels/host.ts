@@ -7,6 +7,7 @@ import type { Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import type { ChannelAttachment } from "./attachment.js";
+import type { BlockingWatch } from "./blocking.js";
 import type { RouteTarget } from "./channel-definition.js";
 import type { Connection } from "./connection.js";
 import type { Flusher } from "./delivery/flusher.js";
@@ -45,6 +46,7 @@ export interface SessionHost {
   readonly pubsub: PubSub;
   readonly flusher: Flusher;
   readonly pacer: Pacer;
+  readonly blocking: BlockingWatch;
   readonly guards: NodeGuards;
   readonly counters: Counters;
   readonly metrics: NodeMetrics;

@@ -1,4 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
+import { BlockingWatch } from "../channels/blocking.js";
 import { channel } from "../channels/channel-definition.js";
 import type { BroadcastEvent } from "../channels/delivery/broadcast.js";
 import { Flusher } from "../channels/delivery/flusher.js";
@@ -19,6 +20,7 @@ import { error, type Sendable } from "../shared/result.js";
 import { type Mount, mountSocket } from "../sockets/mount.js";
 import { refuse, socket } from "../sockets/socket-definition.js";
 import { systemClock } from "../system/clock.js";
+import { coreWaitMs } from "../system/core-wait.js";
 import { systemLoad } from "../system/process-load.js";
 import { Follower, type FollowRequest } from "./follower.js";
 import { nodeReporter } from "./node-details.js";
@@ -93,6 +95,7 @@ export class Dashboard {
       metrics,
       flusher,
       pacer: new Pacer(systemClock),
+      blocking: new BlockingWatch(systemClock, logger, coreWaitMs),
       clock: systemClock,
     };
 

@@ -1,5 +1,6 @@
 import type { Revocation } from "../auth/auth-options.js";
 import { EndpointAuth } from "../auth/endpoint-auth.js";
+import { BlockingWatch } from "../channels/blocking.js";
 import type { Connection } from "../channels/connection.js";
 import type { BroadcastEvent } from "../channels/delivery/broadcast.js";
 import { Flusher } from "../channels/delivery/flusher.js";
@@ -116,6 +117,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly presence?: readonly object[] | undefined;
   /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
   readonly memoryBytes?: number | undefined;
+  /** How long the process has waited for a core so far. Undefined: unknown. */
+  readonly coreWaitMs?: (() => number) | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -240,6 +243,7 @@ export class EndpointCore {
       rooms,
       flusher,
       pacer,
+      blocking: new BlockingWatch(clock, logger, options.coreWaitMs),
       counters,
       metrics,
       guards,

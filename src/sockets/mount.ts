@@ -1,6 +1,7 @@
 import type { EndpointAuth } from "../auth/endpoint-auth.js";
 import { mountAuth } from "../auth/mount-auth.js";
 import type { AttachedSession, ChannelAttachment } from "../channels/attachment.js";
+import type { BlockingWatch } from "../channels/blocking.js";
 import { packageBrand, type RouteTarget } from "../channels/channel-definition.js";
 import type { Connection } from "../channels/connection.js";
 import type { Flusher } from "../channels/delivery/flusher.js";
@@ -39,6 +40,7 @@ export interface NodeParts {
   readonly rooms?: NodeRooms | undefined;
   readonly flusher: Flusher;
   readonly pacer: Pacer;
+  readonly blocking: BlockingWatch;
   readonly counters: Counters;
   readonly metrics: NodeMetrics;
   readonly guards: NodeGuards;
