@@ -7,9 +7,9 @@ import { type ProbeAnswer, type ProbeFailure, startTimeout } from "../../src/sys
 import { statusOf } from "../support/balancer/status.js";
 import { turn } from "../support/node.js";
 
-/** A server with a process that counts its connections and kills. */
+/** A server with a process that counts its connections. */
 function serverOf(name: string) {
-  const process = { connections: 0, kills: 0, takeOver: async () => true, kill: () => void process.kills++ };
+  const process = { connections: 0, takeOver: async () => true, kill: () => {} };
   return { name, address: { host: "127.0.0.1", port: 1 }, weight: 100, process };
 }
 
@@ -27,12 +27,11 @@ function connect(pool: Pool, count: number): number[] {
 
 const poolOf = (count: number, slowStartMs = 0) => {
   const servers = Array.from({ length: count }, (_, index) => serverOf(`n${index + 1}`));
-  const changes: string[] = [];
-  const pool = new Pool(slowStartMs, ({ server, health }) => changes.push(`${server.name} ${health}`));
+  const pool = new Pool(slowStartMs, () => {});
   for (const server of servers) pool.add(server).sinceMs = Number.NEGATIVE_INFINITY;
   const [first] = pool.members;
   assert(first !== undefined, "the pool has a server");
-  return { pool, first, changes, servers };
+  return { pool, first };
 };
 
 const ready = { status: 200, headers: {} };
@@ -67,22 +66,6 @@ describe("a server of the load balancer", () => {
     const { pool, first } = poolOf(1);
     for (const check of checks) pool.report(first, results[check] ?? ready);
     expect(statusOf(first).state).toBe(state);
-  });
-
-  test("that does not respond is killed as soon as another server is up", () => {
-    const { pool, first, servers, changes } = poolOf(2);
-    const [, second] = pool.members;
-    assert(second !== undefined, "the pool has two servers");
-    const kills = () => servers.map(({ process }) => process.kills);
-    pool.report(second, "refused");
-    for (let at = 0; at < 3; at++) pool.report(first, "failed");
-    expect(kills(), "no other server is up").toEqual([0, 0]);
-    pool.report(second, ready);
-    pool.report(first, "failed");
-    expect(kills()).toEqual([1, 0]);
-    pool.report(second, notReady);
-    expect(kills()).toEqual([1, 0]);
-    expect(changes).toEqual(["n2 down", "n1 down", "n2 up", "n2 draining"]);
   });
 });
 

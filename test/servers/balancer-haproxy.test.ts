@@ -10,6 +10,7 @@ import { withHaproxyStatus } from "../support/balancer/haproxy-status.js";
 import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
 import { ask } from "../support/http.js";
 import { requireServer } from "../support/servers.js";
+import { until } from "../support/wait.js";
 
 const haproxy = requireServer("haproxy");
 const folders: string[] = [];
@@ -23,7 +24,7 @@ const privateFolder = async () => {
 };
 
 describe.skipIf(haproxy.missing)("the HAProxy balancer", () => {
-  const { setUp } = balancerCases(async (address: Address) => {
+  const { setUp, openMany } = balancerCases(async (address: Address) => {
     const folder = await privateFolder();
     const options = { listen: [address], logger: silentLogger, binary: haproxy.path, folder, slowStartMs: 0 };
     return withHaproxyStatus(new HaproxyBalancer({ ...options, connectionsMax: 500 }), folder);
@@ -39,6 +40,18 @@ describe.skipIf(haproxy.missing)("the HAProxy balancer", () => {
     }
     const answer = await ask(port, "/work");
     expect(answer).toMatchObject({ status: 200, body: "answered" });
+  });
+
+  test("closes the clients of a server that does not answer health checks", async () => {
+    const { port, n1, reaches } = await setUp(2);
+    const sockets = await openMany(port, 4);
+    n1.readyStatus = undefined;
+    await reaches(n1.name, "down");
+    await until(
+      () => sockets.filter((socket) => socket.readyState === socket.CLOSED).length === 2,
+      "its clients are closed",
+    );
+    await until(() => n1.sockets === 0, "the server has no WebSockets");
   });
 
   test("closes the polls of a server that is down, but no other request", async () => {

@@ -128,15 +128,14 @@ export function upCases(balancer: "embedded" | "haproxy"): void {
     expect(clients.map((client) => client.isClosed)).toEqual([true, false, false]);
   });
 
-  test("closes the clients of a frozen node, and keeps the others", async () => {
+  test("replaces a frozen node, and keeps the clients of the others", async () => {
     const fleet = await start();
     const clients = await joinAll(fleet.port);
     const frozen = (await fleet.nodes())[1]?.pid ?? 0;
     process.kill(frozen, "SIGSTOP");
     await until(() => clients[1]?.isClosed, "the client of the node is closed");
     expect(clients.map((client) => client.isClosed)).toEqual([false, true, false]);
-    // The embedded load balancer has killed it.
-    if (balancer !== "embedded") process.kill(frozen, "SIGCONT");
+    await untilGone([frozen]);
     await until(async () => (await fleet.nodes()).every(({ ready }) => ready), "three nodes are ready");
   });
 

@@ -10,6 +10,7 @@ import { freePorts, loopback } from "../support/ports.js";
 import { isOwnMessage, type NodeMessage } from "./messages.js";
 import { NodeClients } from "./node-clients.js";
 import { askNode, type NodeOutput, type NodePlan, sendCommand, spawnNode } from "./node-process.js";
+import { Watchdog } from "./watchdog.js";
 
 export interface NodeEvents extends NodeOutput {
   log(line: string): void;
@@ -36,7 +37,7 @@ const clientsMoveMs = 2_000;
 const portTries = 3;
 const cleanExit = "exit code 0";
 
-/** One node of the fleet. Restarts its process when that dies. */
+/** One node of the fleet. Restarts its process when that dies or hangs. */
 export class FleetNode {
   readonly clients = new NodeClients();
   readonly #plan: NodePlan;
@@ -58,6 +59,7 @@ export class FleetNode {
   /** Extends the time for the start, if the process waits for its store. */
   #storeWaitMs = 0;
   #stopMsMax = stopMsMax;
+  #watchdog: Watchdog | undefined;
   #restart: NodeJS.Timeout | undefined;
   #onReady: (() => void)[] = [];
 
@@ -73,6 +75,11 @@ export class FleetNode {
   /** `starting` also between a crash and the restart. */
   get stage(): NodeStage {
     return this.#end === undefined ? this.#stage : "draining";
+  }
+
+  /** Whether it accepts clients and answers health checks. */
+  get isServing(): boolean {
+    return this.stage === "ready" && this.#watchdog?.isAnswering === true;
   }
 
   /** Its address for the other nodes. Undefined while it neither starts nor runs. */
@@ -221,6 +228,7 @@ export class FleetNode {
       const exit = (reason: string) => {
         if (this.#child !== child) return;
         this.#child = undefined;
+        this.#watchdog?.stop();
         this.clients.setProcess(undefined);
         resolve(reason);
         this.#onExit(reason, performance.now() - startedMs);
@@ -257,6 +265,7 @@ export class FleetNode {
         this.#stopMsMax = stopMsMax + extraStopMs;
         this.clients.setProcess(this.#child);
         this.listening = { address: { host: loopback, port }, healthPort };
+        this.#watch(healthPort ?? port);
         this.#events.log(`ready at http://${loopback}:${port}`);
         this.#setStage("ready");
         return;
@@ -271,6 +280,15 @@ export class FleetNode {
       default:
         message satisfies never;
     }
+  }
+
+  #watch(port: number): void {
+    const onHung = (): void => {
+      this.#failure = "killed, because it did not answer health checks";
+      this.kill();
+    };
+    const othersServe = (): boolean => this.#events.othersServe();
+    this.#watchdog = new Watchdog({ host: loopback, port }, { othersServe, onHung });
   }
 
   #setStage(stage: NodeStage): void {

@@ -118,7 +118,7 @@ export class Fleet {
       changed: () => void this.#balance(),
       spawned: (peer) => this.#introduce(name, peer),
       exited: () => this.#forget(name),
-      othersServe: () => this.#nodes.some((other) => other.name !== name && other.stage === "ready"),
+      othersServe: () => this.#nodes.some((other) => other.name !== name && other.isServing),
     });
     this.#nodes.push(node);
 

@@ -90,16 +90,13 @@ export function healthCases({ make, toFree, setUp, open, openMany }: BalancerFix
     expect(backends.reduce((sum, backend) => sum + backend.requests, 0)).toBe(1);
   });
 
-  test("closes the clients of a server that does not answer health checks", async () => {
+  test("sends no new connections to a server that does not answer health checks", async () => {
     const { port, n1, reaches } = await setUp(2);
-    const sockets = await openMany(port, 4);
     n1.readyStatus = undefined;
     await reaches(n1.name, "down");
-    await until(
-      () => sockets.filter((socket) => socket.readyState === socket.CLOSED).length === 2,
-      "its clients are closed",
-    );
-    await until(() => n1.sockets === 0, "the server has no WebSockets");
+
+    await openMany(port, 4);
+    expect(n1.sockets).toBe(0);
   });
 
   test("sends health checks to the health port", async () => {
@@ -108,9 +105,8 @@ export function healthCases({ make, toFree, setUp, open, openMany }: BalancerFix
     toFree.push(...[n1, health, other].map((backend) => () => backend.die()));
     n1.readyStatus = undefined;
     const servers = [{ ...n1.server, healthPort: health.port }];
-    const { port, balancer, reaches, state } = await startBalancer(make, [n1], servers);
+    const { balancer, reaches, state } = await startBalancer(make, [n1], servers);
     toFree.push(() => balancer.stop());
-    const socket = await open(port);
     await balancer.set(other.server);
     await reaches(other.name, "up");
     const before = health.checks;
@@ -118,7 +114,6 @@ export function healthCases({ make, toFree, setUp, open, openMany }: BalancerFix
     expect(await state(n1.name)).toBe("up");
     health.readyStatus = undefined;
     await reaches(n1.name, "down");
-    await until(() => socket.readyState === socket.CLOSED, "the client of n1 is closed");
     const next = await startBackend("next");
     toFree.push(() => next.die());
     await balancer.set({ ...n1.server, healthPort: next.port });

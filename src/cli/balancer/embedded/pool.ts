@@ -86,9 +86,6 @@ export class Pool {
     member.isUnlinked = status !== 200 && headers[SERVING_HEADER] === "yes";
     if (status > 0) this.#setHealth(member, status === 200 ? "up" : "draining");
     else if (answer === "refused" || isFrozen) this.#setHealth(member, "down");
-
-    // Its clients notice it only when the process ends.
-    if (isFrozen && this.members.some(({ health }) => health === "up")) member.server.process.kill();
   }
 
   #setHealth(member: Member, health: ServerState): void {
