@@ -15,6 +15,7 @@ import { benchPostgres } from "./postgres.js";
 import { benchPresence } from "./presence.js";
 import { benchProfile } from "./profile.js";
 import { benchRooms } from "./rooms.js";
+import { benchSaturation } from "./saturation.js";
 import { benchSize } from "./size.js";
 
 /** The benchmarks by name. The argument `write` puts the results into docs/performance.md. */
@@ -74,6 +75,10 @@ const benches: Readonly<
   rooms: {
     what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, guarded, lists, a store, a number of rooms",
     run: benchRooms,
+  },
+  saturation: {
+    what: "how soon nodes with turns of 25 ms admit clients; arguments: none, haproxy, embedded, burst, flood, kill",
+    run: benchSaturation,
   },
   size: {
     what: "the cost of many nodes, topics and clients; arguments: nodes, topics, clients, the largest number of nodes, a number of clients",
