@@ -23,6 +23,7 @@ import type { Logger } from "../shared/logger.js";
 import { andThen } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { clusterId } from "../system/cluster-id.js";
+import { coreWaitMs } from "../system/core-wait.js";
 import { guardLogger, lineLogger, silentLogger } from "../system/logger.js";
 import { isMadeUpKeyInUse } from "../system/made-up-key.js";
 import { MIB, usableMemoryBytes } from "../system/memory.js";
@@ -98,6 +99,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     storeWait: host?.storeWait,
     usesMadeUpKey: host && isMadeUpKeyInUse,
     memoryBytes: usableMemoryBytes(),
+    coreWaitMs,
     clock: systemClock,
     random: systemRandom,
     logger,
@@ -231,7 +233,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     // An Express application has the methods of a server, but never emits its events.
     if (!(server instanceof NetServer))
       throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
-    new NodeHttp(server, this, this.#app, false);
+    new NodeHttp(server, this, this.#app);
     onSlowClose(server, () => this.#warnAboutClose());
 
     // The server keeps its listeners, so there is no second attempt.

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers";
 import type { NodeLimits } from "../options/node-limits.js";
 import type { Clock } from "../shared/clock.js";
 import type { MaybePromise } from "../shared/result.js";
+import { AdmissionQueue } from "./admission-queue.js";
 import type { LimitReports } from "./limit-reports.js";
 import { turnWatch } from "./work-queue.js";
 
@@ -9,7 +10,7 @@ import { turnWatch } from "./work-queue.js";
 const UNWATCHED_MS = 100;
 
 /**
- * Limits how many operations run at the same time. The others wait, first in, first out. In each turn of the event loop
+ * Limits how many operations run at the same time. The others wait in an `AdmissionQueue`. In each turn of the event loop
  * new operations begin for 2 ms, so that the messages of connected clients are handled in between.
  */
 export class PermitQueue {
@@ -19,8 +20,8 @@ export class PermitQueue {
   readonly #clock: Clock;
   readonly #isTurnOver: () => boolean;
   readonly #reports: LimitReports;
-  /** Settles the promises of waiting callers, in order. */
-  readonly #waiting = new Set<(granted: boolean) => void>();
+  /** Settles the promises of waiting callers. */
+  readonly #waiting: AdmissionQueue<(granted: boolean) => void>;
   #inUse = 0;
   #isGranting = false;
   #isStopped = false;
@@ -32,6 +33,7 @@ export class PermitQueue {
     this.#clock = clock;
     this.#isTurnOver = turnWatch(clock);
     this.#reports = reports;
+    this.#waiting = new AdmissionQueue(clock);
   }
 
   get inUse(): number {
@@ -106,8 +108,8 @@ export class PermitQueue {
     this.#isGranting = true;
     while (this.#waiting.size > 0 && this.#inUse < this.#permitsMax) {
       await new Promise<void>(this.#isTurnOver() ? setImmediate : process.nextTick);
-      const [settleOldest] = this.#waiting;
-      if (settleOldest !== undefined && this.#tryAcquire()) settleOldest(true);
+      const settleNext = this.#waiting.peek();
+      if (settleNext !== undefined && this.#tryAcquire()) settleNext(true);
     }
     this.#isGranting = false;
   }

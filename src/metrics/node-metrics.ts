@@ -3,11 +3,11 @@ import type { Clock } from "../shared/clock.js";
 import { CountBy } from "./count-by.js";
 import { type Handlers, RouteMetrics } from "./route-metrics.js";
 
-const connectResults = ["ok", "refused", "token_refused", "overloaded", "crashed"] as const;
+const connectResults = ["ok", "refused", "token_refused", "overloaded", "abandoned", "crashed"] as const;
 
 /**
  * How a connection attempt ended. `refused`: by the application, or for its origin, subprotocol or version. `overloaded`: by
- * a limit of the node.
+ * a limit of the node. `abandoned`: the client has left before the answer.
  */
 export type ConnectResult = (typeof connectResults)[number];
 

@@ -57,8 +57,8 @@ function crashed({ logger, path }: Mount, cause: unknown): ConnectDecision {
   return { kind: "refused", answer: { status: 500 }, cause };
 }
 
-function counted(mount: Mount, { transport }: Handshake, decision: ConnectDecision): ConnectDecision {
-  if (decision.kind === "refused") countRefusal(mount, transport, resultOf(decision));
+function counted(mount: Mount, handshake: Handshake, decision: ConnectDecision): ConnectDecision {
+  if (decision.kind === "refused") countRefusal(mount, handshake.transport, resultOf(decision, handshake));
   return decision;
 }
 
@@ -71,8 +71,9 @@ export function countRefusal(
   metrics.connects[transport].add(result);
 }
 
-function resultOf({ token, answer: { status } }: RefusedConnect): ConnectResult {
+function resultOf({ token, answer: { status } }: RefusedConnect, handshake: Handshake): ConnectResult {
   if (token !== undefined) return "token_refused";
+  if (status === 503 && handshake.gone.aborted) return "abandoned";
   if (status === 429 || status === 503) return "overloaded";
   return status === 500 ? "crashed" : "refused";
 }

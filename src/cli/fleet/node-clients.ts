@@ -1,55 +1,101 @@
 import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
+import { AdmissionQueue } from "../../limits/admission-queue.js";
+import { systemClock } from "../../system/clock.js";
 import type { ServerProcess } from "../balancer/balancer.js";
-import { sendCommand } from "./node-process.js";
+import type { NodeCommand } from "./messages.js";
 
-/** The clients that the embedded load balancer passes to the current process of a node. */
+interface PendingClient {
+  readonly socket: Socket;
+  readonly settle: (isTaken: boolean) => void;
+}
+
+/**
+ * The clients that the embedded load balancer passes to the current process of a node. The process takes one in each turn of its event
+ * loop. The others wait here and not in the queue of Node.js, which would pass on the oldest ones first, long after they have given up.
+ */
 export class NodeClients implements ServerProcess {
   #child: ChildProcess | undefined;
   #lastId = 0;
   /** Open connections, as the process has reported them. */
   #open = 0;
-  /** The connections that the process has not taken over yet. */
-  readonly #pending = new Map<number, (isTaken: boolean) => void>();
+  readonly #waiting = new AdmissionQueue<PendingClient>(systemClock);
+  /** The connections that were sent, and that the process has not confirmed yet. By their id. */
+  readonly #sent = new Map<number, PendingClient>();
+  #isSending = false;
 
   /** Sets the current process. Undefined: it has exited. */
   setProcess(child: ChildProcess | undefined): void {
     this.#child = child;
     this.#open = 0;
-    for (const settle of this.#pending.values()) settle(false);
-    this.#pending.clear();
+    this.#isSending = false;
+
+    for (const client of [...this.#sent.values(), ...this.#waiting]) {
+      this.#waiting.delete(client);
+      client.settle(false);
+    }
+    this.#sent.clear();
   }
 
   get connections(): number {
-    return this.#open + this.#pending.size;
+    return this.#open + this.#sent.size + this.#waiting.size;
   }
 
-  async takeOver(client: Socket): Promise<boolean> {
-    const child = this.#child;
-    const id = ++this.#lastId;
-    if (child === undefined || !sendCommand(child, { type: "simurgh:client", id }, client)) return false;
+  async takeOver(socket: Socket): Promise<boolean> {
+    if (this.#child?.connected !== true) return false;
 
-    // The process gets no message if it has too many open files. Then the connection is closed after a timeout.
-    client.once("close", () => this.#settle(id));
-    const isTaken = await new Promise<boolean>((resolve) => this.#pending.set(id, resolve));
+    const isTaken = await new Promise<boolean>((settle) => {
+      const client = { socket, settle };
+      // After a timeout. For example, the process gets no message if it has too many open files.
+      socket.once("close", () => this.#forget(client));
+      this.#waiting.add(client);
+      this.#sendNext();
+    });
 
     // Closes the connection in this process only.
-    if (isTaken) client.destroy();
+    if (isTaken) socket.destroy();
     return isTaken;
+  }
+
+  #sendNext(): void {
+    const child = this.#child;
+    const client = this.#isSending ? undefined : this.#waiting.peek();
+    if (child === undefined || client === undefined) return;
+
+    const id = ++this.#lastId;
+    this.#waiting.delete(client);
+    this.#sent.set(id, client);
+    this.#isSending = true;
+
+    sendClient(child, id, client.socket, () => {
+      if (this.#child !== child) return;
+      this.#isSending = false;
+      this.#sendNext();
+    });
   }
 
   /** The process has taken over all connections up to the id `taken`. */
   report(open: number, taken: number): void {
     this.#open = open;
-    for (const id of this.#pending.keys()) if (id <= taken) this.#settle(id);
+    for (const [id, client] of this.#sent) if (id <= taken) this.#forget(client);
   }
 
-  #settle(id: number): void {
-    this.#pending.get(id)?.(true);
-    this.#pending.delete(id);
+  #forget(client: PendingClient): void {
+    this.#waiting.delete(client);
+    for (const [id, sent] of this.#sent) if (sent === client) this.#sent.delete(id);
+    client.settle(true);
   }
 
   kill(): void {
     this.#child?.kill("SIGKILL");
   }
+}
+
+/**
+ * Sends a connection, which also stays open in this process. Node.js writes it when the process has received the one before, and then calls
+ * `onWritten`. If the process has just exited, the event "exit" follows.
+ */
+function sendClient(child: ChildProcess, id: number, socket: Socket, onWritten: () => void): void {
+  const command: NodeCommand = { type: "simurgh:client", id };
+  child.send(command, socket, { keepOpen: true }, onWritten);
 }

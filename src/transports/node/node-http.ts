@@ -1,9 +1,11 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { setImmediate as endOfTurn } from "node:timers/promises";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { stackOf } from "../../shared/errors.js";
 import type { HttpAnswer } from "../../shared/http-answer.js";
 import { andThen, isPromise } from "../../shared/result.js";
+import { countRefusal } from "../../sockets/connect.js";
 import type { AcceptedConnect } from "../../sockets/connect-decision.js";
 import type { Mount } from "../../sockets/mount.js";
 import { answerAndClose, answerClientError, fail, guardListener, send } from "../http-responses.js";
@@ -15,6 +17,7 @@ import {
   NOT_ONE_HOST,
   refuseHandshake,
 } from "../http-routes.js";
+import type { AcceptBacklog } from "./accept-backlog.js";
 import { NodeRequest, UpgradeRequest } from "./node-request.js";
 import { addHandler } from "./shared-server.js";
 import { readWith, release } from "./socket-reader.js";
@@ -29,11 +32,14 @@ export class NodeHttp {
   readonly #app: RequestListener | undefined;
   /** Undefined on a server of the application. */
   readonly #waiting: WaitingConnections | undefined = undefined;
+  readonly #backlog: AcceptBacklog | undefined;
   readonly #transports = new Map<Mount, WsTransport>();
 
-  /** `isOwner`: the server belongs to the endpoint, and not to the application. */
-  constructor(server: Server, core: EndpointCore, app: RequestListener | undefined, isOwner: boolean) {
+  /** Only a server that belongs to the endpoint, and not to the application, comes with its `backlog`. */
+  constructor(server: Server, core: EndpointCore, app: RequestListener | undefined, backlog?: AcceptBacklog) {
+    const isOwner = backlog !== undefined;
     this.#core = core;
+    this.#backlog = backlog;
     this.#routes = new HttpRoutes(core, app !== undefined, isOwner);
     this.#app = app && guardListener(app, core.logger);
 
@@ -43,7 +49,7 @@ export class NodeHttp {
 
     if (isOwner) {
       server.on("clientError", answerClientError(server, core));
-      this.#waiting = new WaitingConnections(server, core, (socket, bytes) =>
+      this.#waiting = new WaitingConnections(server, core, backlog, (socket, bytes) =>
         this.#takeUpgrade(socket, bytes),
       );
     }
@@ -146,7 +152,9 @@ export class NodeHttp {
       }
     };
 
-    const decision = decide(this.#core, mount, handshake);
+    const decision = this.#backlog?.isLate
+      ? this.#decideUnlessGone(mount, handshake)
+      : decide(this.#core, mount, handshake);
     if (!isPromise(decision)) {
       open(decision);
       return;
@@ -156,6 +164,16 @@ export class NodeHttp {
     readWith(socket, handshake);
     socket.resume();
     void decision.then(open);
+  }
+
+  /** For a client that may have left while it waited. Node reads the end of a connection one turn after its data. */
+  async #decideUnlessGone(mount: Mount, handshake: UpgradeRequest): Promise<AcceptedConnect | HttpAnswer> {
+    await endOfTurn();
+    await endOfTurn();
+    if (!handshake.gone.aborted) return decide(this.#core, mount, handshake);
+
+    countRefusal(mount, "websocket", "abandoned");
+    return { status: 503 };
   }
 }
 

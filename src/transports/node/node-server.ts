@@ -4,6 +4,8 @@ import type { AddressInfo, Socket } from "node:net";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { bindFailed } from "../../shared/errors.js";
 import { type HttpServer, KEEP_ALIVE_TIMEOUT_MS, STOP_TIMEOUT_MS } from "../http-server.js";
+import { AcceptBacklog } from "./accept-backlog.js";
+import { ExtraListeners } from "./extra-listeners.js";
 import { NodeHttp } from "./node-http.js";
 
 /** Maximum number of connections that wait to be accepted. The system may have a lower limit. */
@@ -13,12 +15,16 @@ export class NodeServer implements HttpServer {
   readonly #server: Server;
   readonly #core: EndpointCore;
   readonly #http: NodeHttp;
-  /** Connections that another process has accepted. Node's server does not count these. */
+  readonly #backlog: AcceptBacklog;
+  readonly #extraListeners: ExtraListeners;
+  readonly #connectionsMax: number;
+  /** Connections that another process or an extra listener has accepted. Node's server does not count these. */
   readonly #takenOver = new Set<Socket>();
 
   /** `connectionsMax` depends on the limit of open files. */
   constructor(core: EndpointCore, app: RequestListener | undefined, connectionsMax: number) {
     this.#core = core;
+    this.#connectionsMax = connectionsMax;
 
     const { headersTimeoutMs, requestTimeoutMs, headerBytesMax } = core.guards.limits;
     this.#server = createServer({
@@ -38,7 +44,10 @@ export class NodeServer implements HttpServer {
       core.guards.reports.exceeded("open files", { connectionsMax, fix });
     });
 
-    this.#http = new NodeHttp(this.#server, core, app, true);
+    const adopt = (client: Socket): void => this.#adopt(client);
+    this.#extraListeners = new ExtraListeners(this.#server, LISTEN_BACKLOG, adopt, core.logger);
+    this.#backlog = new AcceptBacklog(core.logger, () => this.#extraListeners.keepOpen());
+    this.#http = new NodeHttp(this.#server, core, app, this.#backlog);
   }
 
   async listen(port: number, host: string | undefined): Promise<number> {
@@ -55,15 +64,25 @@ export class NodeServer implements HttpServer {
   }
 
   takeOver(client: Socket): void {
+    this.#backlog.expectBalancer();
+    this.#adopt(client);
+  }
+
+  #adopt(client: Socket): void {
     const server = this.#server;
-    if (this.#takenOver.size >= server.maxConnections) {
+    this.#takenOver.add(client);
+    client.once("close", () => {
+      this.#takenOver.delete(client);
+      this.#shareLimit();
+    });
+    this.#shareLimit();
+
+    server.getConnections((_error, accepted) => {
+      if (accepted + this.#takenOver.size <= this.#connectionsMax) return;
+      this.#takenOver.delete(client);
       client.destroy();
       server.emit("drop");
-      return;
-    }
-
-    this.#takenOver.add(client);
-    client.once("close", () => this.#takenOver.delete(client));
+    });
 
     // As for the connections that the server accepts.
     client.allowHalfOpen = true;
@@ -71,8 +90,15 @@ export class NodeServer implements HttpServer {
     server.emit("connection", client);
   }
 
+  /** Node's server may accept what the other connections leave. For Node 20, a limit of 0 is none. */
+  #shareLimit(): void {
+    this.#server.maxConnections = Math.max(1, this.#connectionsMax - this.#takenOver.size);
+  }
+
   async close(): Promise<void> {
     const server = this.#server;
+    this.#extraListeners.close();
+
     const deadline = setTimeout(() => {
       server.closeAllConnections();
       for (const client of this.#takenOver) client.destroy();

@@ -1,6 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
+import type { AcceptBacklog } from "./accept-backlog.js";
 import { type ReadSocket, readWith, release, type SocketReader } from "./socket-reader.js";
 
 /** How long a new connection may send nothing before it goes to Node's HTTP server, which has the time limits. */
@@ -16,6 +17,7 @@ const GRACE_MS = 1_000;
 export class WaitingConnections implements SocketReader {
   readonly #server: Server;
   readonly #core: Pick<EndpointCore, "guards" | "counters">;
+  readonly #backlog: AcceptBacklog;
   readonly #tryUpgrade: (socket: Socket, bytes: Buffer) => boolean;
   /** The oldest one first, with the time when it was added. */
   readonly #sockets = new Map<ReadSocket, number>();
@@ -25,10 +27,12 @@ export class WaitingConnections implements SocketReader {
   constructor(
     server: Server,
     core: Pick<EndpointCore, "guards" | "counters">,
+    backlog: AcceptBacklog,
     tryUpgrade: (socket: Socket, bytes: Buffer) => boolean,
   ) {
     this.#server = server;
     this.#core = core;
+    this.#backlog = backlog;
     this.#tryUpgrade = tryUpgrade;
 
     server.on("listening", () => {
@@ -43,6 +47,8 @@ export class WaitingConnections implements SocketReader {
   /** Returns false if the HTTP server shall get the connection now. */
   accept(socket: Socket): boolean {
     if (socket === this.#passing) return false;
+
+    this.#backlog.accepted();
     this.add(socket);
     readWith(socket, this);
     return true;
@@ -91,6 +97,7 @@ export class WaitingConnections implements SocketReader {
 
   #check(): void {
     const nowMs = performance.now();
+    this.#backlog.check();
     this.#passSilent(nowMs);
     this.#enforceLimit(nowMs);
   }

@@ -62,6 +62,8 @@ defaults
     timeout client-fin 5s
     timeout server-fin 5s
     option forwardfor
+    # A node sees when a client gives up during its handshake. HAProxy 2.6 needs this option in the frontend, too.
+    option abortonclose
     balance leastconn
     # 200: the node gets new connections. Another status (starting, draining): it keeps its connections and gets no new
     # ones. No answer: the check has failed.
@@ -91,6 +93,8 @@ ${listen.map((address) => `    bind ${formatHostPort(address)}${address.host ===
     default_backend web
 
 backend web
+    # A client that has closed only its own side still gets its response.
+    no option abortonclose
     # Without shutdown-sessions, which would also close a request that is about to be retried at another server.
     ${servers}
 

@@ -1,0 +1,56 @@
+import type { Clock } from "../shared/clock.js";
+
+/** A wait from which clients may give up before they are served. */
+const LONG_WAIT_MS = 2_000;
+
+/**
+ * Clients that wait to be served. It is first in, first out, until the oldest one has waited for long. Then the newest one comes first
+ * (adaptive LIFO). Otherwise, under lasting overload, all work would go to clients that have given up or are about to.
+ */
+export class AdmissionQueue<Client> {
+  readonly #clock: Pick<Clock, "monotonic">;
+  /** The oldest one first. */
+  readonly #sinceMs = new Map<Client, number>();
+  /** The newest one last, because a Map cannot be read from its end. It also has clients that were deleted. */
+  #stack: Client[] = [];
+
+  constructor(clock: Pick<Clock, "monotonic">) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#sinceMs.size;
+  }
+
+  [Symbol.iterator](): Iterator<Client> {
+    return this.#sinceMs.keys();
+  }
+
+  add(client: Client): void {
+    this.#sinceMs.set(client, this.#clock.monotonic());
+    this.#stack.push(client);
+  }
+
+  delete(client: Client): void {
+    this.#sinceMs.delete(client);
+    if (this.#stack.length > 2 * this.#sinceMs.size) this.#stack = [...this.#sinceMs.keys()];
+  }
+
+  /** The client to serve next. It stays in the queue. */
+  peek(): Client | undefined {
+    const [oldest] = this.#sinceMs;
+    if (oldest === undefined) return undefined;
+
+    const [client, sinceMs] = oldest;
+    return this.#clock.monotonic() - sinceMs < LONG_WAIT_MS ? client : this.#newest();
+  }
+
+  #newest(): Client | undefined {
+    let newest = this.#stack.at(-1);
+    while (newest !== undefined && !this.#sinceMs.has(newest)) {
+      this.#stack.pop();
+      newest = this.#stack.at(-1);
+    }
+    return newest;
+  }
+}

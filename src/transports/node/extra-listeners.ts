@@ -1,0 +1,67 @@
+import { createServer, type Server, type Socket } from "node:net";
+import type { Logger } from "../../shared/logger.js";
+import { canDuplicateHandles, duplicateHandle } from "../../system/duplicate-handle.js";
+
+/** With turns of 100 ms, so many listeners empty the system's default queue in less than 7 s. */
+const LISTENERS = 64;
+
+/** How long they stay open after the last slow turn with waiting clients. */
+const OPEN_MS = 10_000;
+
+/**
+ * Further listeners for the port of a server, while it is saturated. Node accepts one connection for each listener in a turn of the event
+ * loop. They do not stay open, because each connection wakes all of them.
+ */
+export class ExtraListeners {
+  readonly #server: Server;
+  readonly #backlog: number;
+  readonly #onClient: (client: Socket) => void;
+  readonly #logger: Logger;
+  /** Undefined while they are closed. */
+  #open: { readonly closing: AbortController; readonly timer: NodeJS.Timeout } | undefined = undefined;
+
+  constructor(server: Server, backlog: number, onClient: (client: Socket) => void, logger: Logger) {
+    this.#server = server;
+    this.#backlog = backlog;
+    this.#onClient = onClient;
+    this.#logger = logger;
+  }
+
+  /** Opens them, or keeps them open for longer. */
+  keepOpen(): void {
+    if (this.#open !== undefined) this.#open.timer.refresh();
+    else if (this.#server.listening && canDuplicateHandles()) this.#openAll();
+  }
+
+  close(): void {
+    clearTimeout(this.#open?.timer);
+    this.#open?.closing.abort();
+    this.#open = undefined;
+  }
+
+  #openAll(): void {
+    const closing = new AbortController();
+    const { signal } = closing;
+    this.#open = { closing, timer: setTimeout(() => this.close(), OPEN_MS) };
+
+    const listeners: Server[] = [];
+    const onError = (cause: unknown): void =>
+      this.#logger.warn("cannot accept connections faster", { error: String(cause) });
+    const onHandle = (handle: object): void => {
+      const listener = createServer(this.#onClient).on("error", onError).listen(handle, this.#backlog);
+      if (signal.aborted) listener.close();
+      else listeners.push(listener);
+    };
+
+    try {
+      const stopCopying = duplicateHandle(this.#server, { count: LISTENERS, onHandle, onError });
+      signal.addEventListener("abort", () => {
+        stopCopying();
+        for (const listener of listeners) listener.close();
+      });
+    } catch (cause) {
+      // For example, the permission model of Node.js forbids child processes.
+      onError(cause);
+    }
+  }
+}
