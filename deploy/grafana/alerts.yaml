@@ -2,6 +2,28 @@
 groups:
   - name: simurgh
     rules:
+      - alert: SimurghFleetDown
+        expr: absent(simurgh_ready == 1)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node is ready, or Prometheus reaches none"
+      - alert: SimurghNodeDown
+        # First the nodes of `simurgh up`. Then targets that were ready in their last scrape of the past day, and so had not drained.
+        expr: >-
+          simurgh_node_up == 0
+          or (up == 0 and on (job, instance) last_over_time(simurgh_ready[1d]) == 1)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} returns no metrics: it has died, hangs or cannot be reached"
+          description: "If you have stopped the node for good, remove it from the targets of Prometheus."
+      - alert: SimurghNodesNotScraped
+        expr: max(simurgh_fleet_nodes) - count(simurgh_ready) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} nodes run, but Prometheus has no metrics of them"
       - alert: SimurghEngineDown
         expr: simurgh_engine_up == 0
         for: 1m
@@ -33,7 +55,7 @@ groups:
           summary: "The load needs {{ $value }} nodes, and the fleet has fewer"
       - alert: SimurghConnectsFail
         expr: >-
-          sum(rate(simurgh_connects_total{result=~"overloaded|crashed"}[5m]))
+          sum(rate(simurgh_connects_total{result=~"overloaded|abandoned|crashed"}[5m]))
           / sum(rate(simurgh_connects_total[5m])) > 0.05
         for: 5m
         labels: { severity: critical }

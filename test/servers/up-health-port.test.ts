@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { type Fleet, startFleet } from "../support/fleet.js";
 import { ask, sendRaw } from "../support/http.js";
 import { sampleOf } from "../support/metrics.js";
+import { runSimurgh } from "../support/program.js";
 import { joinRoom } from "../support/room-client.js";
 import { until } from "../support/wait.js";
 
@@ -55,5 +56,31 @@ describe("the health port of a fleet", () => {
       () => clients.every(({ received }) => received.includes("from outside")),
       "the clients of both nodes receive it",
     );
+  });
+
+  test("reports a node that hangs or has died as down, but not one that is drained", async () => {
+    fleet = await startFleet(["--balancer", "embedded", "--nodes", "2"]);
+    const [, url = ""] = (await fleet.up.line("metrics http://127.0.0.1:")).split(" ");
+    const reported = async () => {
+      const { body } = await ask(Number(new URL(url).port), "/metrics");
+      return ["n1", "n2"].map((name) => sampleOf(body, `simurgh_node_up{instance="${name}@127.0.0.1"}`));
+    };
+    const signalSecond = async (signal: NodeJS.Signals) =>
+      process.kill(await until(async () => (await fleet?.nodes())?.[1]?.pid, "n2 runs"), signal);
+    expect(await reported()).toEqual([1, 1]);
+
+    await signalSecond("SIGSTOP");
+    expect(await reported()).toEqual([1, 0]);
+    await until(async () => (await reported())[1] === 1, "the load balancer has restarted n2");
+
+    await signalSecond("SIGKILL");
+    expect(await reported()).toEqual([1, 0]);
+    await until(async () => (await reported())[1] === 1, "n2 is back");
+
+    const drain = runSimurgh(["drain", "n2@127.0.0.1", "--port", String(fleet.port)]);
+    await until(async () => (await fleet?.nodes())?.[1]?.stage === "draining", "n2 drains");
+    expect(await reported()).toEqual([1, undefined]);
+    expect((await drain).code).toBe(0);
+    expect(await reported()).toEqual([1, undefined]);
   });
 });

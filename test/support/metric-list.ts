@@ -1,3 +1,4 @@
+import { nodeUpMetric } from "../../src/cli/fleet/health-port.js";
 import { fleetMetrics, sizingPolicy } from "../../src/cluster/fleet-metrics.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import type { Metric } from "../../src/metrics/text.js";
@@ -5,7 +6,7 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import { processMetrics } from "../../src/system/process-metrics.js";
 import { startNode } from "./node.js";
 
-/** Every metric that a node can report. */
+/** Every metric that a node or `simurgh up` can report. */
 export async function allMetrics(): Promise<readonly Metric[]> {
   const { core } = await startNode(socket());
   const status = {
@@ -16,7 +17,7 @@ export async function allMetrics(): Promise<readonly Metric[]> {
     connectsTotal: 0,
   } as const;
   const fleet = fleetMetrics([{ ...status, values: {} }], sizingPolicy(undefined), 0);
-  const metrics = [...listMetrics(core), ...processMetrics(0), ...fleet];
+  const metrics = [...listMetrics(core), ...processMetrics(0), ...fleet, nodeUpMetric(true)];
   await core.stop();
   return metrics;
 }

@@ -37,6 +37,7 @@ describe("deploy/grafana", () => {
       "simurgh_presence_channels",
       "simurgh_build_info",
       "simurgh_fleet_connections",
+      "simurgh_node_up",
     ]);
   });
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
-import { mergeMetrics } from "../../metrics/text.js";
+import { gauge, type Metric, mergeMetrics, metricsText } from "../../metrics/text.js";
 import { SimurghError } from "../../shared/errors.js";
 import { loopback } from "../support/ports.js";
 import type { FleetNode } from "./fleet-node.js";
@@ -38,16 +38,27 @@ export async function openFleetHealthPort(port: number, nodes: () => readonly Fl
 }
 
 async function answerMetrics(nodes: readonly FleetNode[], response: ServerResponse): Promise<void> {
-  const texts = await Promise.all(
-    nodes.map(async ({ name, listening }) => {
-      const answer = askNode(listening?.healthPort, "/metrics", metricsMsMax);
-      // A node that is gone has no metrics.
-      return [name, await answer.catch(() => "")] as const;
-    }),
-  );
+  const texts = await Promise.all(nodes.map(async (node) => [node.name, await metricsOf(node)] as const));
 
   response.writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8" });
   response.end(mergeMetrics(texts));
+}
+
+async function metricsOf(node: FleetNode): Promise<string> {
+  // A node that is gone or hangs has no metrics, which `simurgh_node_up` reports.
+  const text = await askNode(node.listening?.healthPort, "/metrics", metricsMsMax).catch(() => "");
+
+  const shouldAnswer = node.listening !== undefined && node.stage !== "draining";
+  return shouldAnswer ? text + metricsText([nodeUpMetric(text !== "")]) : text;
+}
+
+/** Prometheus sees only one target for the whole fleet, so its own metric `up` says nothing about a node. */
+export function nodeUpMetric(hasAnswered: boolean): Metric {
+  return gauge(
+    "simurgh_node_up",
+    "1 if the node has returned its metrics to simurgh up.",
+    hasAnswered ? 1 : 0,
+  );
 }
 
 function forward(nodes: readonly FleetNode[], incoming: IncomingMessage, response: ServerResponse): void {
