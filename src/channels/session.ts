@@ -19,6 +19,7 @@ import { type HeldFrame, HeldFrames } from "./held-frames.js";
 import { answerHeartbeat } from "./hello.js";
 import type { SessionHost } from "./host.js";
 import { Join, type JoiningSession, routeJoin } from "./join.js";
+import { LOGGED_LENGTH_MAX } from "./joinable-topics.js";
 import type { JoinedChannel } from "./joined-channel.js";
 import { Liveness, type LivenessSettings } from "./liveness.js";
 import { badMessage, closeCodes } from "./protocol/close-codes.js";
@@ -26,7 +27,7 @@ import { HISTORY_REQUEST } from "./protocol/internal-events.js";
 import { type Message, type ProtocolFault, phx } from "./protocol/message.js";
 import type { Vsn } from "./protocol/vsn.js";
 import { DISCONNECT_EVENT } from "./reserved-events.js";
-import type { BufferTally, Sink, SinkHandler } from "./transport.js";
+import type { BufferTally, ClosedBy, Sink, SinkHandler } from "./transport.js";
 
 /** Maximum bytes of a `phx_leave` above the rate limits. Clients send none with a payload. */
 const LEAVE_LENGTH_MAX = 4_096;
@@ -60,6 +61,8 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   activeAtMs: number;
 
   readonly #permit: ConnectionPermit | undefined;
+  /** Monotonic milliseconds. A whole number, which takes less memory. */
+  readonly #openedAtMs: number;
   #attachments: readonly SessionAttachment[] = NO_ATTACHMENTS;
   /** The join that waits for its reply. `answered` settles when the frames that were held for it are handled. */
   #pending: { readonly join: Join; readonly answered: Promise<void> } | undefined = undefined;
@@ -85,6 +88,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount = mount;
     this.writer = new SessionWriter(start.vsn, sink, mount.flusher);
     this.activeAtMs = mount.clock.monotonic();
+    this.#openedAtMs = Math.floor(this.activeAtMs);
     this.#permit = permit;
 
     mount.connections.add(this);
@@ -545,7 +549,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
     this.ended = true;
     this.writer.close(code, reason);
-    this.mount.metrics.closed("server", code);
+    this.#reportClose("server", code, reason);
     // The sink must still read the close frame of the client.
     if (this.#isPaused) this.#sink.resume();
 
@@ -562,14 +566,30 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     else this.close(closeCodes.crashed, "server error");
   }
 
-  onClose(code = NO_CLOSE_CODE, reason = ""): void {
+  onClose(code = NO_CLOSE_CODE, reason = "", by: ClosedBy = "client"): void {
     for (const attachment of this.#attachments) attachment.onClose?.(this, code, reason);
     if (this.ended) return;
 
     this.ended = true;
     this.writer.discard();
-    this.mount.metrics.closed("client", code);
+    this.#reportClose(by, code, reason);
     this.mount.guards.closings.run(() => this.#disconnected());
+  }
+
+  #reportClose(by: ClosedBy, code: number, reason: string): void {
+    const { metrics, logger, clock, path } = this.mount;
+    metrics.closed(by, code);
+
+    logger.debug("connection closed", {
+      path,
+      transport: this.transport,
+      user: this.userId && cutForLog(this.userId),
+      address: this.#permit?.address,
+      by,
+      code,
+      reason: cutForLog(reason),
+      durationMs: Math.floor(clock.monotonic()) - this.#openedAtMs,
+    });
   }
 
   #disconnected(): void {
@@ -601,6 +621,11 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.mount.connections.delete(this);
     for (const channel of [...this.channels]) channel.end({ kind: "closed" });
   }
+}
+
+/** Copies the beginning of a long text. A mere substring would keep the whole text in memory, as long as a logger keeps the line. */
+function cutForLog(text: string): string {
+  return text.length > LOGGED_LENGTH_MAX ? structuredClone(text.slice(0, LOGGED_LENGTH_MAX)) : text;
 }
 
 /** Binary frames can hold JSON, too. */

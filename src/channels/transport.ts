@@ -46,6 +46,9 @@ export interface Sink {
   readonly hasBackpressure?: boolean;
 }
 
+/** The side that closed a connection first. A lost connection counts for the client. */
+export type ClosedBy = "client" | "server";
+
 /** Callbacks of a transport. `onClose` is called exactly once, as the last one. */
 export interface SinkHandler {
   /** `byteLength` is the size of the text in UTF-8. Default: its number of characters. */
@@ -55,5 +58,6 @@ export interface SinkHandler {
   onDrain(): void;
   /** The client has answered the ping with this id, or claims so. */
   onPong?(id: number): void;
-  onClose(code: number, reason: string): void;
+  /** `by` is "server" if the transport itself has closed the connection, for example at a limit. Default: "client". */
+  onClose(code: number, reason: string, by?: ClosedBy): void;
 }

@@ -1,6 +1,6 @@
 import type { Frame, FrameBatch } from "../../channels/frame.js";
 import { closeCodes } from "../../channels/protocol/close-codes.js";
-import type { BufferTally, Sink, SinkHandler } from "../../channels/transport.js";
+import type { BufferTally, ClosedBy, Sink, SinkHandler } from "../../channels/transport.js";
 import type { LimitReports } from "../../limits/limit-reports.js";
 import type { Mount } from "../../sockets/mount.js";
 import type { BunSocket } from "./api.js";
@@ -56,6 +56,7 @@ export class BunSink implements Sink {
   /** Bytes that a paused client may still send. Undefined: it is not paused. */
   #pausedAllowance: number | undefined = undefined;
   #pongBytes = 0;
+  #closedBy: ClosedBy = "client";
   bytesReceived = 0;
   /** Bun does not report it. */
   readonly incompleteBytes = 0;
@@ -92,10 +93,12 @@ export class BunSink implements Sink {
   }
 
   close(code: number, reason: string): void {
+    this.#closedBy = "server";
     this.#socket?.close(code, reason);
   }
 
   terminate(): void {
+    this.#closedBy = "server";
     this.#socket?.terminate();
   }
 
@@ -163,9 +166,13 @@ export class BunSink implements Sink {
   }
 
   closed(code: number, reason: string): void {
-    if (reason.startsWith(TOO_LARGE_REASON)) this.#reportTooLarge();
+    if (reason.startsWith(TOO_LARGE_REASON)) {
+      this.#reportTooLarge();
+      this.#closedBy = "server";
+    }
+
     const handler = this.#handler;
     this.#handler = undefined;
-    handler?.onClose(code, reason);
+    handler?.onClose(code, reason, this.#closedBy);
   }
 }

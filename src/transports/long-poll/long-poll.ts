@@ -132,7 +132,9 @@ export class LongPoll {
 
     router.sessions.set(id, session);
     // A client that disconnects now never receives the token.
-    clientGone.addEventListener("abort", () => session.terminate(), { once: true });
+    clientGone.addEventListener("abort", () => session.end("client", "left during the handshake"), {
+      once: true,
+    });
     return id;
   }
 

@@ -239,7 +239,7 @@ export class PollRouter implements Subscriber {
 
     // Each later poll would get the same answer, or skip its messages.
     if (result === "too large") this.#node.logger.warn("message too large to be polled on another node");
-    session.terminate();
+    session.end("server", `answer to another node: ${result}`);
     this.#answer(request, ENDED);
   }
 

@@ -1,6 +1,6 @@
 import type { Frame, FrameBatch } from "../../channels/frame.js";
 import type { Session } from "../../channels/session.js";
-import type { BufferTally, Sink } from "../../channels/transport.js";
+import type { BufferTally, ClosedBy, Sink } from "../../channels/transport.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { openSession } from "../../sockets/connect.js";
 import type { AcceptedConnect } from "../../sockets/connect-decision.js";
@@ -90,7 +90,7 @@ export class PollSession implements Sink {
     if (this.#answerPoll !== undefined) return;
 
     const unpolledMs = this.#mount.clock.monotonic() - this.#polledAtMs;
-    if (unpolledMs > ABANDONED_AFTER_WINDOWS * this.#windowMs) this.terminate();
+    if (unpolledMs > ABANDONED_AFTER_WINDOWS * this.#windowMs) this.end("client", "no more polls");
   }
 
   get queuedBytes(): number {
@@ -115,6 +115,11 @@ export class PollSession implements Sink {
   }
 
   terminate(): void {
+    this.end("server", "");
+  }
+
+  /** `by` and `reason` are for the log and the metrics. The client learns neither. */
+  end(by: ClosedBy, reason: string): void {
     if (this.ended) return;
     this.ended = true;
 
@@ -124,7 +129,7 @@ export class PollSession implements Sink {
     this.#onEnd();
 
     // Asynchronous, because the session may have called this.
-    queueMicrotask(() => this.#session.onClose());
+    queueMicrotask(() => this.#session.onClose(undefined, reason, by));
   }
 
   ping(): void {}

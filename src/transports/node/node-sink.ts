@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Socket } from "node:net";
 import type { Frame, FrameBatch } from "../../channels/frame.js";
-import type { BufferTally, Sink, SinkHandler } from "../../channels/transport.js";
+import type { BufferTally, ClosedBy, Sink, SinkHandler } from "../../channels/transport.js";
 import type { Mount } from "../../sockets/mount.js";
 import type { SessionSocket } from "./session-socket.js";
 import { readWith, release, type SocketReader } from "./socket-reader.js";
@@ -226,10 +226,10 @@ export class NodeSink implements Sink, SocketReader {
   }
 
   /** Ends the session once. */
-  end(code: number, reason: string): void {
+  end(code: number, reason: string, by: ClosedBy = "client"): void {
     const handler = this.#handler;
     this.#handler = undefined;
-    handler?.onClose(code, reason);
+    handler?.onClose(code, reason, by);
   }
 
   get queuedBytes(): number {

@@ -50,9 +50,11 @@ export class SessionSocket extends WebSocket {
    * may follow a close frame.
    */
   override close(code?: number, given?: string | Buffer): void {
-    const reason = given ?? FAULTS.get(code);
+    // With the code of a client, `ws` always passes its reason.
+    const fault = given === undefined ? FAULTS.get(code) : undefined;
+    const reason = given ?? fault;
     super.close(code, reason);
-    this.#sink.end(code ?? NO_STATUS, String(reason ?? ""));
+    this.#sink.end(code ?? NO_STATUS, String(reason ?? ""), fault === undefined ? "client" : "server");
   }
 
   override emit(event: string | symbol, ...[first, second]: unknown[]): boolean {
