@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { startBackend } from "../support/backend.js";
 import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
+import { expectAbandonedHandshakeClosed } from "../support/balancer/waiting-handshake.js";
 import { deployText } from "../support/deployment/files.js";
 import { DnsServer } from "../support/dns-server.js";
 import { ask, freePort } from "../support/http.js";
@@ -64,6 +65,17 @@ describe.skipIf(haproxy.missing)("the config of HAProxy for docker-compose.yml",
     }, "the node that is not ready is not used");
     expect(new Set(used.slice(-20))).toEqual(new Set(hosts.slice(1)));
   });
+
+  test("tells a node that a client has given up its handshake", () =>
+    expectAbandonedHandshakeClosed(async (nodePort) => {
+      const [port, dns] = [await freePort(), new DnsServer()];
+      await dns.open();
+      cleanUp.push(() => dns.close());
+      dns.replies.set("A node", ["127.0.0.1"]);
+      dns.replies.set("AAAA node", []);
+      startHaproxy(port, nodePort, dns.address);
+      return port;
+    }));
 
   test("closes the polls of a node that is down, but no other request", async () => {
     const [port, node, dns] = [await freePort(), await startBackend("n1"), new DnsServer()];

@@ -10,6 +10,7 @@ import { startGuarded } from "../../src/cli/balancer/haproxy/guarded-child.js";
 import { ask as askHaproxy } from "../../src/cli/balancer/haproxy/runtime-socket.js";
 import { startBackend } from "../support/backend.js";
 import { expectOnlyPollsClosed } from "../support/balancer/silent-server.js";
+import { expectAbandonedHandshakeClosed } from "../support/balancer/waiting-handshake.js";
 import { Authority } from "../support/certificates.js";
 import { deployText } from "../support/deployment/files.js";
 import { ask, freePort } from "../support/http.js";
@@ -85,6 +86,20 @@ describe.skipIf(haproxy.missing || openssl.missing)("deploy/haproxy/production.c
     const weights = ["1_n1", "3_n3"].map((name) => askHaproxy(socketPath, `get weight websocket/${name}`));
     expect(await Promise.all(weights)).toEqual(Array(2).fill("100 (initial 100)\n\n"));
   });
+
+  test("adds nodes with all settings of default-server, which HAProxy does not apply to them", () => {
+    const command = /add server .*/.exec(config)?.[0] ?? "";
+    const settings = [...config.matchAll(/^ +default-server (?!init-addr)(.*)/gm)].map(
+      ([, text = ""]) => text,
+    );
+    expect(settings.filter((text) => !command.includes(text))).toEqual([]);
+  });
+
+  test("tells a node that a client has given up its handshake", () =>
+    expectAbandonedHandshakeClosed(async (nodePort) => {
+      const withoutTls = { [` ssl crt "${certificate}" alpn h2,http/1.1`]: "" };
+      return (await startProduction([nodePort], withoutTls)).port;
+    }));
 
   test("closes the polls of a node that is down, but no other request", async () => {
     const node = await startBackend("n1");
