@@ -13,7 +13,7 @@ import { ask, freePort } from "../support/http.js";
 import { memoryEngine } from "../support/memory-engine.js";
 import { MemoryLogger } from "../support/node.js";
 import { startProgram } from "../support/program.js";
-import { requireServer } from "../support/servers.js";
+import { requireServer, requireTraefik } from "../support/servers.js";
 import { until } from "../support/wait.js";
 import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../support/wire-client.js";
 
@@ -48,8 +48,21 @@ const proxies = {
   caddy: {
     server: requireServer("caddy"),
     // Without HTTPS: Caddy would request a certificate.
-    file: (config: string) => `{\nadmin off\n}\n${config.replace("chat.example", "http://:8080")}`,
+    file: (config: string) =>
+      `{\nadmin off\n}\n${config.replace("chat.example {", "http://:8080 {\nbind 127.0.0.1")}`,
     args: (path: string) => ["run", "--adapter", "caddyfile", "--config", path],
+  },
+  traefik: {
+    server: requireTraefik(),
+    // Without HTTPS, and for requests with any host.
+    file: (config: string) =>
+      config.replace("tls: {}", "").replace("Host(`chat.example`)", "PathPrefix(`/`)"),
+    args: (path: string, port: number) => [
+      `--entrypoints.websecure.address=127.0.0.1:${port}`,
+      `--providers.file.filename=${path}`,
+      "--global.checknewversion=false",
+      "--global.sendanonymoususage=false",
+    ],
   },
 };
 
@@ -85,10 +98,10 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
       await whileStopped();
       await startNode(name, port);
     };
-    return { name, port, restart };
+    return { name, port, restart, stop: () => endpoint.stop() };
   };
   const nodes: Awaited<ReturnType<typeof startNode>>[] = [];
-  let config = change(printed(name));
+  let config = change(printed(name === "traefik" ? "yaml" : name));
   for (const printedPort of [4001, 4002]) {
     const node = await startNode(`n${printedPort}`, 0);
     nodes.push(node);
@@ -96,9 +109,11 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
     config = config.replaceAll(`:${printedPort}`, `:${port}`);
   }
   const port = await freePort();
-  const path = join(folder, `${name}.conf`);
-  writeFileSync(path, file(config).replace(/(listen |:)8080/, `$1${port}`));
-  const program = startProgram(server.path, args(path), { HOME: folder });
+  // Traefik chooses the format by the extension. The others ignore it.
+  const path = join(folder, `${name}.yml`);
+  const onLoopback = file(config).replace(/(listen|bind) :?8080/, "$1 127.0.0.1:8080");
+  writeFileSync(path, onLoopback.replace(":8080", `:${port}`));
+  const program = startProgram(server.path, args(path, port), { HOME: folder });
   toFree.push(async () => {
     program.child.kill("SIGKILL");
     await program.ended;
@@ -152,7 +167,7 @@ async function joined(client: WireClient): Promise<WireClient> {
   return client;
 }
 
-describe.each(["nginx", "caddy", "haproxy"] as const)("the config for %s", (name) => {
+describe.each(["nginx", "caddy", "haproxy", "traefik"] as const)("the config for %s", (name) => {
   const { missing } = proxies[name].server;
 
   it.skipIf(missing)(
@@ -173,6 +188,18 @@ describe.each(["nginx", "caddy", "haproxy"] as const)("the config for %s", (name
       expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers: foreign })).status).toBe(403);
     },
   );
+
+  it.skipIf(missing)("accepts all handshakes after a node has stopped without a drain", async () => {
+    const { port, nodes } = await startSite(name);
+    await nodes[0]?.stop();
+
+    // At the same time, so that a retry can get the turn of the stopped node again.
+    const handshakes = Array.from({ length: 30 }, () =>
+      shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers }),
+    );
+    const statuses = (await Promise.all(handshakes)).map(({ status }) => status);
+    expect(statuses.filter((status) => status !== 101)).toEqual([]);
+  });
 
   it.skipIf(missing)("forwards all requests while the nodes restart one after the other", async () => {
     const { port, nodes } = await startSite(name);

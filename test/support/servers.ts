@@ -84,6 +84,13 @@ export function requireKubectl(): { readonly path: string; readonly missing: boo
   return { path: path ?? "kubectl", missing: path === undefined };
 }
 
+/** Finds Traefik. Its tests are skipped if it is missing, also with `CI=true`, because Debian has no package. */
+export function requireTraefik(): Server {
+  const path = findProgram("traefik");
+  if (path === undefined) note("traefik is not installed, so its config is not tested");
+  return { path: path ?? "traefik", missing: path === undefined };
+}
+
 /** Finds Bun, which `npm run test:all` installs. Without it, its suites are skipped. */
 export function requireBun(): { readonly path: string; readonly missing: boolean } {
   const path = fileURLToPath(new URL("../../node_modules/.bin/bun", import.meta.url));
