@@ -63,6 +63,7 @@ defaults
     timeout server-fin 5s
     option forwardfor
     # A node sees when a client gives up during its handshake. HAProxy 2.6 needs this option in the frontend, too.
+    # The other backends turn it off, so that a client that has closed only its own side still gets its response.
     option abortonclose
     balance leastconn
     # 200: the node gets new connections. Another status (starting, draining): it keeps its connections and gets no new
@@ -93,12 +94,12 @@ ${listen.map((address) => `    bind ${formatHostPort(address)}${address.host ===
     default_backend web
 
 backend web
-    # A client that has closed only its own side still gets its response.
     no option abortonclose
     # Without shutdown-sessions, which would also close a request that is about to be retried at another server.
     ${servers}
 
 backend longpoll
+    no option abortonclose
     # When a server is down, its connections are closed, so that the clients reconnect to other servers.
     default-server on-marked-down shutdown-sessions
     ${servers}
@@ -108,6 +109,7 @@ backend websocket
     ${servers}
 
 backend unlinked
+    no option abortonclose
     # Used when no node is connected to the others, for example because the broker is down.
     option httpchk GET /ready
     http-check expect error-status L7OKC hdr name ${SERVING_HEADER} value yes
