@@ -10,7 +10,7 @@ const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf
 // The shell may have settings for production. React then has no `act`, and nodes would use another engine or store.
 process.env.NODE_ENV = "test";
 const nodeSettings =
-  /^SIMURGH_(API_KEYS|BALANCER|DASHBOARD_TOKEN|ENGINE|IDLE_PERIOD|MEMORY_MB|PREFIX|REDIS_VERIFY|SECRET|STORE)/;
+  /^SIMURGH_(ACCEPTED_SECRETS|API_KEYS|BALANCER|DASHBOARD_TOKEN|ENGINE|IDLE_PERIOD|MEMORY_MB|PREFIX|REDIS_VERIFY|SECRET|STORE)/;
 for (const name of Object.keys(process.env)) if (nodeSettings.test(name)) delete process.env[name];
 
 /** Tests run on the sources: each public entry stands for the source file that its build comes from. */

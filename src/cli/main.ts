@@ -63,9 +63,9 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 process.stderr.on("error", () => {});
 
-// Env files of Windows leave a carriage return at the end of each value. The secret keeps it, because nodes of earlier releases do.
+// Env files of Windows leave a carriage return at the end of each value. Secrets keep it, because nodes of earlier releases do.
 for (const [name, value = ""] of Object.entries(process.env))
-  if (/^SIMURGH_(?!SECRET$)/.test(name)) process.env[name] = value.replace(/\r$/, "");
+  if (/^SIMURGH_(?!(SECRET|ACCEPTED_SECRETS)$)/.test(name)) process.env[name] = value.replace(/\r$/, "");
 
 const program = new Command("simurgh")
   .description("Phoenix Channels for TypeScript, built to scale out.")

@@ -29,6 +29,8 @@ export interface ServerOptions {
   readonly logFormat: LogFormat;
 }
 
+export const HEALTH_PORT_VARIABLE = "HEALTH_PORT";
+
 const serverHelp = `
 The application is a program that creates an endpoint and calls "listen". An application that needs the settings of its
 node exports a function instead:
@@ -37,6 +39,7 @@ node exports a function instead:
 
 Environment:
   ${variables.secret}           the secret of the cluster, at least 16 bytes
+  ${variables.acceptedSecrets} further secrets that the mesh accepts, for a change: one secret, or a JSON list
   ${brokerNeeds.nats.variable}                 the server for --engine nats and --store nats (default: ${brokerNeeds.nats.url})
   ${brokerNeeds.redis.variable}                the server for --engine redis and --store redis (default: ${brokerNeeds.redis.url})
   ${brokerNeeds.postgres.variable}             the database for --engine postgres and --store postgres (default: PGHOST, PGUSER and so on)
@@ -66,7 +69,7 @@ export function addServerOptions(command: Command, defaultStore: StoreChoice = "
   return command
     .argument("[app]", "the module of the application", "./app.js")
     .addOption(portOption("port for clients; 0: a free port"))
-    .addOption(variableOption("HEALTH_PORT", "--health-port <port>", healthPort, 0, readPort))
+    .addOption(variableOption(HEALTH_PORT_VARIABLE, "--health-port <port>", healthPort, 0, readPort))
     .addOption(withVariable(engine, variables.engine))
     .addOption(withVariable(store, variables.store))
     .addOption(prefixOption())

@@ -70,6 +70,8 @@ export interface AppHost {
   /** How `listen` waits for an unreachable store. */
   readonly storeWait?: StoreWait | undefined;
   readonly storeSource?: HostStore | undefined;
+  /** The `secretKeyBase` of nodes whose secret this node accepts. They sign long-poll sessions that it must pass on. */
+  readonly acceptedKeyBases?: readonly string[] | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
   takeOver?: ((app: LoadedApp) => void) | undefined;
 }

@@ -83,7 +83,10 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
   warnOutdatedNodeJs(logger);
   if (isWsBroken()) logger.error(BROKEN_WS.message, { fix: BROKEN_WS.fix });
   if (lone !== undefined) warnSeparateWorkers(logger);
-  const secret = options.secretKeyBase ?? lone;
+  const secret =
+    host !== undefined && options.secretKeyBase === host.context.secretKeyBase
+      ? [host.context.secretKeyBase, ...(host.acceptedKeyBases ?? [])]
+      : (options.secretKeyBase ?? lone);
   const coreOptions = {
     ...options,
     name: options.name ?? `node-${Buffer.from(systemRandom.bytes(4)).toString("hex")}`,

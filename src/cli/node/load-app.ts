@@ -21,14 +21,14 @@ interface Program extends LoadedApp {
 export async function loadApp(
   path: string,
   context: NodeContext,
-  aboutStore?: Pick<AppHost, "storeWait" | "storeSource">,
+  ofCommand?: Omit<AppHost, "context" | "takeOver">,
 ): Promise<Program> {
   await enableTypeScript(path);
 
   return new Promise((resolve, reject) => {
     const host: AppHost = {
       context,
-      ...aboutStore,
+      ...ofCommand,
       takeOver(app) {
         host.takeOver = undefined;
         resolve({ ...app, watchStart: () => watchStart(finished, context) });

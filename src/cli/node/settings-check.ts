@@ -39,6 +39,9 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
   if (hasBroker && isLinked(options))
     logger.warn("--discover, --peers and --mesh-port have no effect", { engine: options.engine });
 
+  if (hasBroker && process.env[variables.acceptedSecrets]?.trim())
+    logger.warn(`${variables.acceptedSecrets} has no effect`, { engine: options.engine });
+
   if (!hasBroker && options.idlePeriod !== undefined)
     logger.warn("--idle-period has no effect", { engine: options.engine });
 }

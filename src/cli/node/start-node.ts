@@ -8,7 +8,7 @@ import type { Logger } from "../../shared/logger.js";
 import { makeUpKey } from "../../system/made-up-key.js";
 import { forward } from "../../transports/forward.js";
 import { brokerUrl, describeEngine, loadEngine } from "../engine.js";
-import { readApiKeys, variables } from "../fleet/messages.js";
+import { readAcceptedSecrets, readApiKeys, variables } from "../fleet/messages.js";
 import { appPath } from "../fleet/release.js";
 import { portDefault } from "../options.js";
 import { createStore, storeFolder } from "../store.js";
@@ -56,12 +56,13 @@ export async function startNode(
     onWaiting: () => supervisor?.send({ type: "simurgh:waiting", limitMs: STORE_WAIT_MS }),
   };
   const storeSource = { store: context.store, isChosen: !options.isDefaultStore, folder: storeFolder() };
+  const acceptedKeyBases = acceptedSecretsOf(options).map(deriveKeyBase);
   const {
     endpoint,
     listenOptions: ofApp,
     onListening,
     watchStart,
-  } = await loadApp(path, context, { storeWait, storeSource });
+  } = await loadApp(path, context, { storeWait, storeSource, acceptedKeyBases });
 
   const balancer = env[variables.balancer] ?? "";
   if (balancer !== "") endpoint.behind?.({ name: balancer });
@@ -100,6 +101,10 @@ function readSecret(): string | undefined {
   return process.env[variables.secret] || undefined;
 }
 
+function acceptedSecretsOf({ engine }: NodeOptions): readonly string[] {
+  return engine === "mesh" ? readAcceptedSecrets(process.env[variables.acceptedSecrets]) : [];
+}
+
 export async function createEngine(options: NodeOptions): Promise<Engine> {
   const secret = readSecret();
   const { engine, prefix, peers, discover, meshPort = 0, host = loopback } = options;
@@ -111,7 +116,9 @@ export async function createEngine(options: NodeOptions): Promise<Engine> {
   }
 
   if (secret === undefined || !isLinked(options)) return local();
-  return mesh({ secret, peers, discover, listen: { host, port: meshPort } });
+
+  const secrets = [secret, ...acceptedSecretsOf(options)];
+  return mesh({ secret: secrets, peers, discover, listen: { host, port: meshPort } });
 }
 
 /** Derives a separate key, so that the secret of the cluster is not used for two purposes. */
