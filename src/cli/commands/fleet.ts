@@ -1,8 +1,10 @@
 import type { Command } from "commander";
-import { lineWriter, writeOut } from "../../system/output.js";
+import { isRecord } from "../../shared/json.js";
+import { lineWriter, writeErr, writeOut } from "../../system/output.js";
 import { requestFleet } from "../control/client.js";
 import { type ControlRequest, type NodeRow, nodesMax } from "../control/messages.js";
 import { launchContext } from "../fleet/release.js";
+import { ignoredByEarlierUp } from "../fleet/settings.js";
 import { drainTimeoutOption, fleetNodeName, portOption, secondsOption, wholeNumber } from "../options.js";
 
 function addCommand(program: Command, name: string, summary: string, about: string, help = ""): Command {
@@ -78,14 +80,17 @@ export function addDrain(program: Command): void {
 
 const deployHelp = `
 Replaces the nodes one by one: starts a new node, waits until it gets requests, then drains the old one. New nodes have new
-names, and use the working directory and environment of this command. A deploy cannot change the store.
+names, and use the working directory and environment of this command. A variable that is not set keeps its value.
+
+A deploy is refused if a variable would change the engine, store, store folder, prefix, memory or health port. On the mesh,
+a new SIMURGH_SECRET takes three deploys: see "Change the secret" in docs/commands.md.
 
 If a new node fails, it is removed, the old one stays, and the deploy stops. To roll back the nodes
 that were already replaced, deploy the old application.
 
 Ctrl-C ends this command, but not the deploy.
 
-Exit codes: 0 all nodes were replaced; 1 the deploy failed, and the message lists the new and old nodes.
+Exit codes: 0 all nodes were replaced; 1 the deploy was refused, or it failed and the message lists the new and old nodes.
 
 Examples:
   simurgh deploy
@@ -109,16 +114,30 @@ export function addDeploy(program: Command): void {
       secondsOption("--settle <seconds>", "time that a new node must run before the old one drains", 1),
     )
     .addOption(drainTimeoutOption())
-    .action((app: string | undefined, { port, readyTimeout, settle, drainTimeout }: DeployOptions) =>
-      run(port, {
-        command: "deploy",
-        app,
-        context: launchContext(),
-        startMsMax: readyTimeout && readyTimeout * 1_000,
-        settleMs: settle * 1_000,
-        limitMs: drainTimeout * 1_000,
-      }),
-    );
+    .action(deploy);
+}
+
+async function deploy(app: string | undefined, options: DeployOptions): Promise<void> {
+  const { port, readyTimeout, settle, drainTimeout } = options;
+  const context = launchContext();
+  const request: ControlRequest = {
+    command: "deploy",
+    app,
+    context,
+    startMsMax: readyTimeout && readyTimeout * 1_000,
+    settleMs: settle * 1_000,
+    limitMs: drainTimeout * 1_000,
+  };
+
+  const result = await requestFleet(port, request, lineWriter(process.stdout));
+  if (isRecord(result) && result.hasAppliedVariables === true) return;
+
+  // Not a refusal: only `simurgh up` knows its values, and a service gives the same ones to each deploy.
+  const names = ignoredByEarlierUp(context.env).join(", ");
+  if (names === "") return;
+  writeErr(
+    `simurgh: warning: simurgh up is of release 0.4 or older, and has ignored any change of ${names}. For a change, start simurgh up again\n`,
+  );
 }
 
 const scaleHelp = `

@@ -1,9 +1,8 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
-import { FLEET_FOLDER_VARIABLE } from "../../system/cluster-id.js";
 import { lineLogger } from "../../system/logger.js";
-import { availableMemoryBytes, MEMORY_VARIABLE, MIB } from "../../system/memory.js";
+import { availableMemoryBytes, MIB } from "../../system/memory.js";
 import { type BalancerChoice, chooseBalancer } from "../balancer/choose-balancer.js";
 import { controlPath, fleetFolder, removeFleetFolder } from "../control/folder.js";
 import { nodesMax } from "../control/messages.js";
@@ -15,6 +14,7 @@ import { openFleetHealthPort } from "../fleet/health-port.js";
 import { variables } from "../fleet/messages.js";
 import { appPath, launchContext, type Release } from "../fleet/release.js";
 import { requestHandler } from "../fleet/request-handler.js";
+import type { FleetSettings } from "../fleet/settings.js";
 import { warnOnPlatform } from "../node/settings-check.js";
 import {
   addServerOptions,
@@ -190,7 +190,8 @@ async function createFleet(options: UpOptions, release: Release, printer: Printe
 
   const given = process.env[variables.dashboard];
   // Without a given token, the dashboard is off if other machines can connect.
-  const token = given || (isLocal ? randomSecret() : "");
+  const defaultToken = !given && isLocal ? randomSecret() : "";
+  const token = given || defaultToken;
   // A token that was given is known to the operator, and does not belong in logs.
   const dashboard = `${browserUrl(host, port)}${DASHBOARD_PATH}${given ? "" : `#token=${token}`}`;
 
@@ -200,21 +201,22 @@ async function createFleet(options: UpOptions, release: Release, printer: Printe
     `--log-format=${logFormat}`,
     `--drain-timeout=${options.drainTimeout}`,
   ];
-  const env = {
-    [variables.secret]: process.env[variables.secret] || randomSecret(),
-    [FLEET_FOLDER_VARIABLE]: process.env[variables.secret] ? "" : process.cwd(),
-    // Always set: the environment of a later deploy must not move new nodes to another cluster.
-    [variables.prefix]: options.prefix,
-    [variables.store]: options.store,
-    [variables.storeFolder]: storeFolder(),
-    [variables.dashboard]: token,
-    [variables.local]: isLocal ? "1" : "",
-    [variables.balancer]: randomSecret(),
-    [MEMORY_VARIABLE]: String(memoryMbOfNode(options)),
+  const settings: FleetSettings = {
+    startEnv: release.env,
+    engine,
+    store: options.store,
+    prefix: options.prefix,
+    healthPort: options.healthPort,
+    storeFolder: storeFolder(),
+    memoryMbOfNode: memoryMbOfNode(options),
+    isLocal,
+    balancerName: randomSecret(),
+    randomSecret: process.env[variables.secret] ? undefined : randomSecret(),
+    defaultToken,
   };
 
   const startMsMax = options.readyTimeout * 1_000;
-  const fleet = new Fleet({ release, size, args, env, startMsMax, balancer, printer });
+  const fleet = new Fleet({ release, size, args, settings, startMsMax, balancer, printer });
   return { fleet, dashboard: token === "" ? undefined : dashboard };
 }
 

@@ -6,7 +6,7 @@ import type { FleetNode } from "./fleet-node.js";
 import { appPath, type Release } from "./release.js";
 import { byConnections, drainNode } from "./scale.js";
 
-type ReleaseOptions = DeployOptions & Reporting & { readonly release: Release };
+export type ReleaseOptions = DeployOptions & Reporting & { readonly release: Release };
 
 /**
  * Replaces the nodes of a fleet one by one, the one with the fewest connections first. The old node is drained when the load

@@ -6,11 +6,12 @@ import type { DrainOptions } from "../control/messages.js";
 import { loopback } from "../support/ports.js";
 import type { Printer } from "../support/printer.js";
 import { FleetNode } from "./fleet-node.js";
-import { variables } from "./messages.js";
 import type { NodePlan } from "./node-process.js";
 import type { Release } from "./release.js";
+import { type FleetSettings, nodeVariables } from "./settings.js";
 
-export interface FleetOptions extends Pick<NodePlan, "release" | "args" | "env" | "startMsMax"> {
+export interface FleetOptions extends Pick<NodePlan, "release" | "args" | "startMsMax"> {
+  readonly settings: FleetSettings;
   readonly printer: Printer;
   readonly size: number;
   readonly balancer: Balancer;
@@ -46,6 +47,8 @@ export class Fleet {
   readonly #options: FleetOptions;
   readonly #nodes: FleetNode[] = [];
   readonly #drains = new Map<FleetNode, Promise<void>>();
+  readonly #releases = new WeakMap<FleetNode, Release>();
+  /** That of the last complete deploy. Further nodes run it. */
   release: Release;
   /** Number of nodes created so far. Names are never reused. */
   #created = 0;
@@ -75,9 +78,13 @@ export class Fleet {
     void this.#balance();
   }
 
-  /** The store of all nodes, also after a deploy. */
-  get store(): string | undefined {
-    return this.#options.env[variables.store];
+  get settings(): FleetSettings {
+    return this.#options.settings;
+  }
+
+  /** The releases that nodes run, or that further nodes would. They differ after a deploy that has stopped half-way. */
+  get releasesInUse(): readonly Release[] {
+    return [this.release, ...this.#nodes.flatMap((node) => this.#releases.get(node) ?? [])];
   }
 
   get isUp(): boolean {
@@ -106,11 +113,12 @@ export class Fleet {
    */
   addNode({ release = this.release, startMsMax = this.#options.startMsMax }: AddOptions = {}) {
     if (this.#isStopping) throw refused("the fleet is stopping");
-    const { args, env, printer } = this.#options;
+    const { args, settings, printer } = this.#options;
 
     this.#created += 1;
     const name = `n${this.#created}@${loopback}`;
 
+    const env = nodeVariables(settings, release);
     const plan = { name, release, peers: () => this.#peersOf(name), args, env, startMsMax };
     const node = new FleetNode(plan, {
       ...printer.from(name),
@@ -121,6 +129,7 @@ export class Fleet {
       othersServe: () => this.#nodes.some((other) => other.name !== name && other.isServing),
     });
     this.#nodes.push(node);
+    this.#releases.set(node, release);
 
     const started = node.start().catch((error: unknown) => {
       this.#remove(node);

@@ -9,6 +9,8 @@ export interface LaunchContext {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
   readonly program: string;
+  /** Missing if the program is of release 0.4 or older. */
+  readonly readsAcceptedSecrets?: boolean;
 }
 
 /** The application that nodes run, and the context of the `up` or `deploy` command that started them. */
@@ -21,7 +23,7 @@ const program = fileURLToPath(new URL("../main.js", import.meta.url));
 export function launchContext(): LaunchContext {
   const { PORT: _fleetPort, ...env } = process.env;
   // The type allows undefined only for assignments.
-  return { folder: workingFolder(), env: env as Record<string, string>, program };
+  return { folder: workingFolder(), env: env as Record<string, string>, program, readsAcceptedSecrets: true };
 }
 
 /** The working directory with its symbolic links: a link such as `current` can lead to another release later. */

@@ -1,13 +1,12 @@
-import { howToMoveRooms } from "../../rooms/storage/moving-rooms.js";
 import { SimurghError } from "../../shared/errors.js";
-import { findName } from "../../shared/input.js";
+import type { DeployResult } from "../control/messages.js";
 import type { ControlHandler } from "../control/server.js";
-import { storeChoices } from "../store.js";
-import { deploy } from "./deploy.js";
+import { deploy, type ReleaseOptions } from "./deploy.js";
 import { type Fleet, refused } from "./fleet.js";
-import { variables } from "./messages.js";
-import { appPath, nextRelease, type Release } from "./release.js";
+import { appPath, nextRelease } from "./release.js";
 import { drainNode, scaleFleet } from "./scale.js";
+import { notesAfter, notesBefore, secretProblem } from "./secret-change.js";
+import { unappliedVariables } from "./settings.js";
 
 /** Handles the requests on the control socket of a fleet. Only one deploy or change of size runs at a time. */
 export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: string) => void) {
@@ -42,8 +41,8 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
       case "deploy": {
         const release = nextRelease(request.app, request.context ?? fleet.release, fleet.release);
         appPath(release);
-        requireSameStore(fleet, release);
-        return exclusively("deploy", () => deploy(fleet, { ...request, release, progress }));
+        await exclusively("deploy", () => deployOrRefuse(fleet, { ...request, release, progress }));
+        return { hasAppliedVariables: true } satisfies DeployResult;
       }
       case "scale":
         if (isAutoscaled) throw refused("the fleet was started with --autoscale, which sets its size");
@@ -57,21 +56,18 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
   return { handle, isBusy: () => running !== undefined };
 }
 
-/** The new nodes would ignore the variable, and the deploy would seem to have changed the store. */
-function requireSameStore({ store }: Fleet, { env }: Release): void {
-  const given = env[variables.store] ?? "";
-  const wanted = findName(given, storeChoices) ?? given.trim();
-  // `simurgh up` had the same variable, and `--store` has overruled it.
-  const isUnchanged = given === process.env[variables.store];
-  if (store === undefined || wanted === "" || wanted === store || isUnchanged) return;
+/** Refuses a release before any node starts, unless all its variables can be applied. */
+async function deployOrRefuse(fleet: Fleet, options: ReleaseOptions): Promise<void> {
+  const { settings } = fleet;
+  const { release, progress } = options;
 
-  const hasMemory = store === "memory" || wanted === "memory";
-  const steps = hasMemory
-    ? `start simurgh up again with --store ${wanted}, without its rooms`
-    : howToMoveRooms(store, wanted);
-  throw refused(
-    `nothing was deployed: ${variables.store} is ${wanted}, but the fleet uses the store ${store}, and a deploy cannot change that. Unset the variable, or ${steps}`,
-  );
+  const ofSecret = secretProblem(fleet, release);
+  const problems = unappliedVariables(settings, release).concat(ofSecret ?? []);
+  if (problems.length > 0) throw refused(`nothing was deployed: ${problems.join("\n")}`);
+
+  for (const note of notesBefore(fleet, release)) progress(note);
+  await deploy(fleet, options);
+  for (const note of notesAfter(settings, release)) progress(note);
 }
 
 async function cancelDrain(fleet: Fleet, name: string): Promise<void> {
