@@ -165,13 +165,13 @@ describe("the paths of the health probes", () => {
 
 describe("the names in deployment files", () => {
   it("of environment variables are the ones that a node reads", () => {
-    const ofNode = [variables.secret, "SIMURGH_STORE", brokerNeeds.postgres.variable, "PGPASSWORD"];
-    expect(Object.keys(service?.environment ?? {})).toEqual(["PORT", ...ofNode]);
+    const ofStore = ["SIMURGH_STORE", brokerNeeds.postgres.variable, "PGPASSWORD"];
+    expect(Object.keys(service?.environment ?? {})).toEqual(["PORT", variables.secret, ...ofStore]);
     const given = (container?.env ?? []).map(({ name }) => name);
     const used = container?.args?.flatMap((word) =>
       [...word.matchAll(/\$\((\w+)\)/g)].map(([, name]) => name),
     );
-    expect(given).toEqual([...(used ?? []), ...ofNode]);
+    expect(given).toEqual([...(used ?? []), variables.secret, variables.acceptedSecrets, ...ofStore]);
   });
 
   it("of labels are the same in all selectors", () => {

@@ -73,6 +73,13 @@ spec:
                 secretKeyRef:
                   name: chat
                   key: SIMURGH_SECRET
+            # Only while the secret is changed.
+            - name: SIMURGH_ACCEPTED_SECRETS
+              valueFrom:
+                secretKeyRef:
+                  name: chat
+                  key: SIMURGH_ACCEPTED_SECRETS
+                  optional: true
             # A variable instead of --store, so that `simurgh rooms` finds the store in this container, too.
             - name: SIMURGH_STORE
               value: postgres

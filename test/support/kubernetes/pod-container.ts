@@ -70,6 +70,7 @@ async function readVariable(
   const { data } = JSON.parse(
     await api.request("GET", `/api/v1/namespaces/chat/secrets/${secretKeyRef.name}`),
   );
+  if (!(secretKeyRef.key in data) && secretKeyRef.optional) return "";
   if (!(secretKeyRef.key in data))
     throw new Error(`the secret ${secretKeyRef.name} has no ${secretKeyRef.key}`);
   return Buffer.from(data[secretKeyRef.key], "base64").toString();
