@@ -1,3 +1,4 @@
+import type { Signals } from "../cluster/autoscale/policy.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
 import type { SendBatch } from "../io-uring.js";
 import type { Store } from "../rooms/store.js";
@@ -37,6 +38,8 @@ export type AppEndpoint = Pick<Endpoint, "listen" | "drain" | "stop"> &
   Partial<Pick<Endpoint, "behind" | "cancelDrain" | "fleet" | "rebalance">> & {
     /** How long `stop` may wait for running handlers. The commands allow 3 s more for the stop, and at least 8 s. */
     readonly handlersMs?: number;
+    /** What `simurgh up --autoscale` scales by. Default: the default policy. */
+    readonly signals?: Signals;
   };
 
 /**
@@ -72,6 +75,8 @@ export interface AppHost {
   readonly storeSource?: HostStore | undefined;
   /** The `secretKeyBase` of nodes whose secret this node accepts. They sign long-poll sessions that it must pass on. */
   readonly acceptedKeyBases?: readonly string[] | undefined;
+  /** From the policy file of `simurgh up`. They replace the option `fleet.signals`. */
+  readonly signals?: Signals | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
   takeOver?: ((app: LoadedApp) => void) | undefined;
 }

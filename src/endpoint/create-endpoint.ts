@@ -87,6 +87,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     host !== undefined && options.secretKeyBase === host.context.secretKeyBase
       ? [host.context.secretKeyBase, ...(host.acceptedKeyBases ?? [])]
       : (options.secretKeyBase ?? lone);
+  const fleet = { ...options.fleet, ...(host?.signals && { signals: host.signals }) };
   const coreOptions = {
     ...options,
     name: options.name ?? `node-${Buffer.from(systemRandom.bytes(4)).toString("hex")}`,
@@ -94,7 +95,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     outbox: options.outbox || undefined,
     adapter,
     store: options.store || memoryStore(),
-    fleet: adapter.engine === "local" ? undefined : { ...options.fleet, processLoad: systemLoad() },
+    fleet: adapter.engine === "local" ? undefined : { ...fleet, processLoad: systemLoad() },
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
     // The key of a command is derived from the secret, or made up.

@@ -504,6 +504,10 @@ export class EndpointCore {
     return this.#drainOptions.handlersMs;
   }
 
+  get signals(): AutoscalePolicy["signals"] {
+    return this.sizing.signals;
+  }
+
   /** Waits for running callbacks, so that their last messages are sent. `drain.handlersMs` is the limit. */
   async #waitForCallbacks(): Promise<void> {
     const { handlersMs } = this.#drainOptions;

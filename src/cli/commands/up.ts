@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
+import { type AutoscalePolicy, policyDefaults } from "../../cluster/autoscale/policy.js";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
 import { lineLogger } from "../../system/logger.js";
 import { availableMemoryBytes, MIB } from "../../system/memory.js";
@@ -128,7 +129,7 @@ async function up(app: string, options: UpOptions): Promise<void> {
   const control = await startControl(controlPath(port), (request, progress) => handle(request, progress));
 
   try {
-    const { fleet, dashboard } = await createFleet({ ...options, port }, release, printer);
+    const { fleet, dashboard } = await createFleet({ ...options, port }, release, policy, printer);
     const handler = requestHandler(fleet, policy !== undefined, err);
     handle = handler.handle;
     const health = await openFleetHealthPort(options.healthPort, () => fleet.nodes);
@@ -167,7 +168,12 @@ function printReady({ host, port, logFormat }: UpOptions, { out }: Printer): voi
 }
 
 /** Chooses the load balancer and the settings of the nodes. `dashboard`: the address to print. */
-async function createFleet(options: UpOptions, release: Release, printer: Printer) {
+async function createFleet(
+  options: UpOptions,
+  release: Release,
+  policy: AutoscalePolicy | undefined,
+  printer: Printer,
+) {
   const { nodes: size, engine, host, port, logLevel, logFormat } = options;
   const addresses = await listenAddresses(host, port);
   const isLocal = addresses.every(isLoopback);
@@ -211,6 +217,7 @@ async function createFleet(options: UpOptions, release: Release, printer: Printe
     memoryMbOfNode: memoryMbOfNode(options),
     isLocal,
     balancerName: randomSecret(),
+    signals: policy?.signals === policyDefaults.signals ? undefined : policy?.signals,
     randomSecret: process.env[variables.secret] ? undefined : randomSecret(),
     defaultToken,
   };

@@ -7,6 +7,7 @@ import { type ScalableFleet, scaleFleet } from "./scale.js";
 
 export interface AutoscalerOptions extends NodeOutput {
   readonly fleet: ScalableFleet;
+  /** Its `signals` apply only if no node reports any. */
   readonly policy: AutoscalePolicy;
   readonly drainMsMax: number;
   /** While it returns true, the fleet does not change. */
@@ -27,7 +28,9 @@ export function startAutoscaler(options: AutoscalerOptions): Cancel {
     if (isPaused()) return;
 
     const nodes = fleet.nodes.map((node) => node.report());
-    const decided = decide(policy, { nowMs: systemClock.monotonic(), nodes }, history);
+    // The newest node has the options of the latest deploy.
+    const signals = fleet.nodes.findLast((node) => node.signals !== undefined)?.signals ?? policy.signals;
+    const decided = decide({ ...policy, signals }, { nowMs: systemClock.monotonic(), nodes }, history);
     history = decided.history;
 
     const { current, next, recommendations } = decided.decision;

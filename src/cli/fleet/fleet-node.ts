@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import type { Signals } from "../../cluster/autoscale/policy.js";
 import type { NodeReport, NodeStage, SignalValues } from "../../cluster/node-report.js";
 import { SimurghError } from "../../shared/errors.js";
 import { settlesWithin } from "../../shared/settles-within.js";
@@ -48,6 +49,8 @@ export class FleetNode {
   exited: Promise<string> = Promise.resolve("not started");
   /** Where the node listens, or did before it died. Undefined: it has never been ready. */
   listening: Listening | undefined;
+  /** What its application scales by. Undefined: it has never been ready, or does not say. */
+  signals: Signals | undefined;
   /** The port for clients and that of the mesh, from the beginning of a start until the process exits. */
   #ports: Promise<readonly number[]> | undefined;
   #failure = "";
@@ -263,6 +266,7 @@ export class FleetNode {
       case "simurgh:listening": {
         const { port, healthPort, extraStopMs = 0 } = message;
         this.#stopMsMax = stopMsMax + extraStopMs;
+        this.signals = message.signals;
         this.clients.setProcess(this.#child);
         this.listening = { address: { host: loopback, port }, healthPort };
         this.#watch(healthPort ?? port);

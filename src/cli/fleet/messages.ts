@@ -1,4 +1,5 @@
 import { secretBytesMin } from "../../adapters/mesh/options.js";
+import type { Signals } from "../../cluster/autoscale/policy.js";
 import type { NodeStage, SignalValues } from "../../cluster/node-report.js";
 import type { ApiKey } from "../../http-api/keys.js";
 import { invalid } from "../../options/option-checks.js";
@@ -26,6 +27,8 @@ export const variables = {
   redisVerify: "SIMURGH_REDIS_VERIFY",
   /** The secret that the nodes of a cluster share. */
   secret: SECRET_VARIABLE,
+  /** The `signals` of the policy file of `simurgh up`, as JSON. */
+  signals: "SIMURGH_POLICY_SIGNALS",
   /** The default of `--store`. A variable, because a deploy can start nodes of a release that lacks the option. */
   store: "SIMURGH_STORE",
   /** The folder of `--store files`. */
@@ -92,6 +95,8 @@ export type NodeMessage =
       readonly healthPort?: number | undefined;
       /** The node may take this much longer than usual to stop. */
       readonly extraStopMs?: number;
+      /** Those behind its `simurgh_fleet_nodes_wanted`. Nodes of 0.4 send none. */
+      readonly signals?: Signals | undefined;
     }
   /** Sent once a second, and when the stage changes. */
   | { readonly type: "simurgh:status"; readonly stage: NodeStage; readonly values: SignalValues }

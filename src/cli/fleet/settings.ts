@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { withoutQuotes } from "../../adapters/shared/address-list.js";
+import type { Signals } from "../../cluster/autoscale/policy.js";
 import { howToMoveRooms } from "../../rooms/storage/moving-rooms.js";
 import { findName } from "../../shared/input.js";
 import { FLEET_FOLDER_VARIABLE } from "../../system/cluster-id.js";
@@ -20,6 +21,8 @@ export interface FleetSettings extends Pick<ServerOptions, "engine" | "store" | 
   /** Whether only this machine can reach the load balancer. */
   readonly isLocal: boolean;
   readonly balancerName: string;
+  /** Undefined unless a policy file has them. */
+  readonly signals: Signals | undefined;
   /** Undefined if `simurgh up` was given a secret. */
   readonly randomSecret: string | undefined;
   /** The token of the dashboard if a release has none. Empty: no dashboard. */
@@ -72,6 +75,10 @@ function fixedVariables(settings: FleetSettings): Readonly<Record<string, FixedV
 
     [variables.idlePeriod]: { value: "", otherwise: onlyForOwnNodes },
     [variables.balancer]: { value: settings.balancerName, otherwise: onlyForOwnNodes },
+    [variables.signals]: {
+      value: JSON.stringify(settings.signals) ?? "",
+      otherwise: () => "start simurgh up again with another --policy",
+    },
     [variables.local]: {
       value: settings.isLocal ? "1" : "",
       otherwise: () => "start simurgh up again with another --host",

@@ -2,6 +2,7 @@ import { createHmac } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { local } from "../../adapters/memory/local-engine.js";
 import { type MeshAdapter, mesh } from "../../adapters/mesh/mesh.js";
+import type { Signals } from "../../cluster/autoscale/policy.js";
 import { formatHostPort } from "../../cluster/node-address.js";
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
 import type { Logger } from "../../shared/logger.js";
@@ -57,12 +58,15 @@ export async function startNode(
   };
   const storeSource = { store: context.store, isChosen: !options.isDefaultStore, folder: storeFolder() };
   const acceptedKeyBases = acceptedSecretsOf(options).map(deriveKeyBase);
+  const policySignals = env[variables.signals];
+  // `simurgh up` has checked them.
+  const signals: Signals | undefined = supervised && policySignals ? JSON.parse(policySignals) : undefined;
   const {
     endpoint,
     listenOptions: ofApp,
     onListening,
     watchStart,
-  } = await loadApp(path, context, { storeWait, storeSource, acceptedKeyBases });
+  } = await loadApp(path, context, { storeWait, storeSource, acceptedKeyBases, signals });
 
   const balancer = env[variables.balancer] ?? "";
   if (balancer !== "") endpoint.behind?.({ name: balancer });
@@ -87,7 +91,8 @@ export async function startNode(
 
   const { port, healthPort } = listening;
   const extraStopMs = extraStopMsOf(endpoint);
-  if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort, extraStopMs });
+  if (supervised)
+    supervisor.send({ type: "simurgh:listening", port, healthPort, extraStopMs, signals: endpoint.signals });
   else createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
 
   return {

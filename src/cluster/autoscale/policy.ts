@@ -8,12 +8,14 @@ export interface SignalTarget {
   readonly target: number;
 }
 
+export type Signals = { readonly [Name in SignalName]?: SignalTarget };
+
 /** When the fleet grows and shrinks. See `docs/autoscaling.md`. */
 export interface AutoscalePolicy {
   readonly minNodes: number;
   readonly maxNodes: number;
   /** At least one. The highest recommendation applies. */
-  readonly signals: { readonly [Name in SignalName]?: SignalTarget };
+  readonly signals: Signals;
   /** How long fewer nodes must have been enough before the fleet shrinks. Later nodes follow after a fifth of it. */
   readonly scaleInDelayMs: number;
 }
