@@ -1,8 +1,10 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
 import { show } from "./figures.js";
 import { Fleet } from "./fleet/fleet.js";
 import { tryOnce, User } from "./saturation/clients.js";
@@ -108,18 +110,18 @@ async function runCase(
   }
 }
 
-async function burst({ connect, saturate }: Setting): Promise<string> {
-  const early = connect(1);
-  await timeToJoin(early, 0);
+async function burst({ port, connect, saturate }: Setting): Promise<string> {
+  const pinger = new Worker(new URL("./saturation/pinger.js", import.meta.url), { workerData: port });
+  await once(pinger, "message");
   await saturate();
 
-  const done = new AbortController();
-  const pings = Promise.all(early.map((user) => user.longestPingMs(done.signal)));
   const startedAtMs = performance.now();
   const time = await timeToJoin(connect(CLIENTS), startedAtMs);
-  done.abort();
 
-  return `${time}; ping ${figure(Math.max(...(await pings)))} ms`;
+  pinger.postMessage("longest");
+  const [longestMs] = await once(pinger, "message");
+  await pinger.terminate();
+  return `${time}; ping ${figure(longestMs)} ms`;
 }
 
 /** Counts only the second half, when the queues are full of clients that have given up. */

@@ -7,8 +7,12 @@ const TURN_MS = 25;
 const { SATURATED_FILE: file = "" } = process.env;
 
 /** It sleeps instead of computing, so that three nodes and their clients fit on two cores. */
+function block(durationMs: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
+}
+
 function blockEachTurn(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TURN_MS);
+  block(TURN_MS);
   setImmediate(blockEachTurn);
 }
 
@@ -22,6 +26,11 @@ const room = channel()
   .join(() => ({ pid: process.pid }))
   .on("ping", () => ({}));
 
-export const users = socket().channel("user:*", room);
+export const users = socket({
+  connect: ({ params }) => {
+    if (params.costMs !== undefined) block(Number(params.costMs));
+    return {};
+  },
+}).channel("user:*", room);
 
 export default (() => createEndpoint({ sockets: { "/socket": users } })) satisfies App;

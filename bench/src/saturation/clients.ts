@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { connect } from "simurgh/client";
 import { WebSocket } from "ws";
 import type { users } from "./app.js";
@@ -22,16 +21,8 @@ export class User {
     this.#channel.join().catch(() => {});
   }
 
-  /** Pushes ten times a second until `signal` aborts. Resolves with the longest wait for a reply. */
-  async longestPingMs(signal: AbortSignal): Promise<number> {
-    let longestMs = 0;
-    while (!signal.aborted) {
-      const sentAtMs = performance.now();
-      await this.#channel.push("ping", {});
-      longestMs = Math.max(longestMs, performance.now() - sentAtMs);
-      await pause(100);
-    }
-    return longestMs;
+  async ping(): Promise<void> {
+    await this.#channel.push("ping", {});
   }
 
   close(): void {
@@ -39,10 +30,13 @@ export class User {
   }
 }
 
-/** Connects and joins once, and then leaves. Resolves with false if that takes longer than `patienceMs`. */
+/**
+ * Connects and joins once, and then leaves. Resolves with false if that takes longer than `patienceMs`. Its handshake takes 0.5 ms, so a
+ * node can admit only a few in each turn.
+ */
 export function tryOnce(port: number, patienceMs: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = new WebSocket(`ws://127.0.0.1:${port}/socket/websocket?vsn=2.0.0`);
+    const socket = new WebSocket(`ws://127.0.0.1:${port}/socket/websocket?vsn=2.0.0&costMs=0.5`);
     const end = (hasJoined: boolean): void => {
       clearTimeout(timer);
       socket.terminate();
