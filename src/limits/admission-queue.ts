@@ -1,21 +1,20 @@
 import type { Clock } from "../shared/clock.js";
 
-/** A wait from which clients may give up before they are served. */
-const LONG_WAIT_MS = 2_000;
-
 /**
- * Clients that wait to be served. It is first in, first out, until the oldest one has waited for long. Then the newest one comes first
+ * Clients that wait to be served. It is first in, first out, until the oldest one has waited for `longWaitMs`. Then the newest one comes first
  * (adaptive LIFO). Otherwise, under lasting overload, all work would go to clients that have given up or are about to.
  */
 export class AdmissionQueue<Client> {
   readonly #clock: Pick<Clock, "monotonic">;
+  readonly #longWaitMs: number;
   /** The oldest one first. */
   readonly #sinceMs = new Map<Client, number>();
   /** The newest one last, because a Map cannot be read from its end. It also has clients that were deleted. */
   #stack: Client[] = [];
 
-  constructor(clock: Pick<Clock, "monotonic">) {
+  constructor(clock: Pick<Clock, "monotonic">, longWaitMs: number) {
     this.#clock = clock;
+    this.#longWaitMs = longWaitMs;
   }
 
   get size(): number {
@@ -42,7 +41,7 @@ export class AdmissionQueue<Client> {
     if (oldest === undefined) return undefined;
 
     const [client, sinceMs] = oldest;
-    return this.#clock.monotonic() - sinceMs < LONG_WAIT_MS ? client : this.#newest();
+    return this.#clock.monotonic() - sinceMs < this.#longWaitMs ? client : this.#newest();
   }
 
   #newest(): Client | undefined {

@@ -9,6 +9,9 @@ import { turnWatch } from "./work-queue.js";
 /** Most callers wait for a few turns. Watching all their clients would cost more than serving the few that have left. */
 const UNWATCHED_MS = 100;
 
+/** Shorter than the patience of any client. Those that give up leave the queue, so a longer wait might never be reached. */
+const LONG_WAIT_MS = 2_000;
+
 /**
  * Limits how many operations run at the same time. The others wait in an `AdmissionQueue`. In each turn of the event loop
  * new operations begin for 2 ms, so that the messages of connected clients are handled in between.
@@ -33,7 +36,7 @@ export class PermitQueue {
     this.#clock = clock;
     this.#isTurnOver = turnWatch(clock);
     this.#reports = reports;
-    this.#waiting = new AdmissionQueue(clock);
+    this.#waiting = new AdmissionQueue(clock, LONG_WAIT_MS);
   }
 
   get inUse(): number {

@@ -3,7 +3,7 @@ import { AdmissionQueue } from "../../src/limits/admission-queue.js";
 
 function setUp(...clients: string[]) {
   const time = { nowMs: 0 };
-  const queue = new AdmissionQueue<string>({ monotonic: () => time.nowMs });
+  const queue = new AdmissionQueue<string>({ monotonic: () => time.nowMs }, 2_000);
   for (const client of clients) queue.add(client);
 
   const serve = () => {

@@ -74,7 +74,7 @@ for (const balancer of ["none", "haproxy", "embedded"]) {
         );
       };
 
-      (await join(port)).block(4_000);
+      (await join(port)).block(6_000);
       await lasting(200);
       const impatient = await Promise.all(Array.from({ length: CLIENTS }, () => sendHandshake(port)));
       await lasting(500);

@@ -5,6 +5,9 @@ import { systemClock } from "../../system/clock.js";
 import type { ServerProcess } from "../balancer/balancer.js";
 import type { NodeCommand } from "./messages.js";
 
+/** Clients that give up stay in this queue, because nothing reads their connections. So it can keep its order longer than a node does. */
+const LONG_WAIT_MS = 5_000;
+
 interface PendingClient {
   readonly socket: Socket;
   readonly settle: (isTaken: boolean) => void;
@@ -19,7 +22,7 @@ export class NodeClients implements ServerProcess {
   #lastId = 0;
   /** Open connections, as the process has reported them. */
   #open = 0;
-  readonly #waiting = new AdmissionQueue<PendingClient>(systemClock);
+  readonly #waiting = new AdmissionQueue<PendingClient>(systemClock, LONG_WAIT_MS);
   /** The connections that were sent, and that the process has not confirmed yet. By their id. */
   readonly #sent = new Map<number, PendingClient>();
   #isSending = false;
