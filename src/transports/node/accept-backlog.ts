@@ -27,6 +27,7 @@ export class AcceptBacklog {
   /** The turns in a row that have had a connection. */
   #turns = 0;
   #firstTurnAtMs = 0;
+  #isWatching = false;
   #hasAcceptedInTurn = false;
   #isInBalancer = false;
   #queuedAtMs = Number.NEGATIVE_INFINITY;
@@ -52,38 +53,41 @@ export class AcceptBacklog {
 
   /** Call it for each connection. */
   accepted(): void {
-    if (this.#isIdle) {
-      this.#firstTurnAtMs = performance.now();
-      setImmediate(this.#endTurn);
-    }
+    this.check();
     this.#hasAcceptedInTurn = true;
   }
 
-  /** Call it twice a second, after Node has accepted what has arrived. */
+  /** Call it twice a second, from a timer. */
   check(): void {
-    if (this.#isIdle) this.#emptyAtMs = performance.now();
+    if (!this.#isWatching) this.#watchTurn();
   }
 
   get #hasLasted(): boolean {
     return performance.now() - this.#emptyAtMs > LATE_MS;
   }
 
-  get #isIdle(): boolean {
-    return this.#turns === 0 && !this.#hasAcceptedInTurn;
+  #watchTurn(): void {
+    // Not the time at the end of the turn, because a handler may block after Node has looked for connections.
+    const sinceMs = performance.now();
+    this.#isWatching = true;
+    setImmediate(() => this.#endTurn(sinceMs));
   }
 
-  readonly #endTurn = (): void => {
+  #endTurn(sinceMs: number): void {
     if (!this.#hasAcceptedInTurn) {
+      this.#isWatching = false;
       this.#turns = 0;
-      this.#emptyAtMs = performance.now();
+      this.#emptyAtMs = sinceMs;
       return;
     }
 
-    this.#hasAcceptedInTurn = false;
+    if (this.#turns === 0) this.#firstTurnAtMs = sinceMs;
     this.#turns++;
+    this.#hasAcceptedInTurn = false;
+
     if (this.#turns >= TURNS_MIN && this.#hasLasted) this.#reportQueue();
-    setImmediate(this.#endTurn);
-  };
+    this.#watchTurn();
+  }
 
   #reportQueue(): void {
     const nowMs = performance.now();

@@ -36,8 +36,11 @@ export class WaitingConnections implements SocketReader {
     this.#tryUpgrade = tryUpgrade;
 
     server.on("listening", () => {
-      // After a timer, Node first reads what has arrived.
-      const timer = setInterval(() => setImmediate(() => this.#check()), SILENT_MS);
+      const timer = setInterval(() => {
+        backlog.check();
+        // After a timer, Node first reads what has arrived.
+        setImmediate(() => this.#check());
+      }, SILENT_MS);
       server.once("close", () => clearInterval(timer));
     });
     // The server is at `maxConnections`. Make room for the next connection.
@@ -97,7 +100,6 @@ export class WaitingConnections implements SocketReader {
 
   #check(): void {
     const nowMs = performance.now();
-    this.#backlog.check();
     this.#passSilent(nowMs);
     this.#enforceLimit(nowMs);
   }
