@@ -199,6 +199,18 @@ export function longPollCases(engine: Pick<PubSubEngineUnderTest, "createCluster
     expect((await client.post(join, one.port)).status).toBe(200);
   });
 
+  it("ends a session at once if its node was the last other one, and is gone", async () => {
+    const { one, two, three } = await cluster({ windowMs: 60_000 });
+    const client = await startPolling(one.port);
+    await client.post(join);
+    await client.get();
+
+    await Promise.all([one.endpoint.stop(), three.endpoint.stop()]);
+    await until(() => two.endpoint.nodes().length === 0, "the node is alone");
+
+    expect(await client.get(two.port)).toMatchObject({ status: 500 });
+  });
+
   it("ends waiting requests when the endpoint stops, and keeps the session", async () => {
     const { one, two } = await cluster();
     const client = await startPolling(one.port);

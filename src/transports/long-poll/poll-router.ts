@@ -60,6 +60,7 @@ export class PollRouter implements Subscriber {
   /** Polls of other nodes that wait here for messages. */
   readonly #servedPolls = new Map<string, AbortController>();
   #cancels: readonly Cancel[] = [];
+  #hasLostNode = false;
 
   constructor(node: PollNode) {
     this.#node = node;
@@ -151,6 +152,8 @@ export class PollRouter implements Subscriber {
   }
 
   #onNodeDown(node: string): void {
+    this.#hasLostNode = true;
+
     for (const request of [...this.#forwarded.values()]) {
       if (request.node === node) request.finish(NO_SESSION);
     }
@@ -160,9 +163,9 @@ export class PollRouter implements Subscriber {
     const { pubsub } = this.#node;
     if (pubsub.engine === "local" || node === pubsub.nodeName) return false;
 
-    // An engine need not list the nodes.
+    // An engine need not list the nodes. One that has reported a loss does, so its empty list means that this node is alone.
     const listed = pubsub.nodes();
-    return listed.length === 0 || listed.includes(node);
+    return listed.includes(node) || (listed.length === 0 && !this.#hasLostNode);
   }
 
   #address({ session }: SessionPlace): Addressed {
