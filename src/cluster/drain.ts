@@ -12,6 +12,8 @@ const perSecondMax = 5_000;
 /** Event loop utilization of other nodes above which the rate is halved, and below which it is doubled. */
 const BUSY_MIN = 0.85;
 const IDLE_MAX = 0.65;
+/** The lowest rate, as a share of `clientsPerSecond`. */
+const SLOWEST_SHARE = 1 / 8;
 
 /** Clients count as returning if the new connections are this share of the closed ones, and at least this number. */
 const RETURNING_SHARE = 0.4;
@@ -68,8 +70,8 @@ export class Drain {
 
     logger.info("draining", { connections: this.#openConnections().length });
     // Load balancers send new clients here until their next health check.
-    if (options.noticeMs === 0) this.#closeBatch();
-    else this.#cancelNextBatch = clock.after(options.noticeMs, () => this.#closeBatch());
+    if (options.noticeMs === 0) this.#begin();
+    else this.#cancelNextBatch = clock.after(options.noticeMs, () => this.#begin());
   }
 
   get refusesClients(): boolean {
@@ -89,6 +91,19 @@ export class Drain {
   #drainingNodes(): number {
     const draining = this.#context.statuses?.all().filter(({ stage }) => stage === "draining") ?? [];
     return Math.max(1, draining.length);
+  }
+
+  /** The highest event loop utilization of the nodes that get the clients. Undefined: none has reported one. */
+  #busiestOther(): number | undefined {
+    const others = this.#context.statuses?.takingClients() ?? [];
+    const utilizations = others.flatMap(({ values }) => values.eventLoop ?? []);
+    return utilizations.length === 0 ? undefined : Math.max(...utilizations);
+  }
+
+  #begin(): void {
+    // Halving takes seconds, in which a small node has already closed all its connections.
+    if ((this.#busiestOther() ?? 0) > BUSY_MIN) this.#rate *= SLOWEST_SHARE;
+    this.#closeBatch();
   }
 
   #closeBatch(): void {
@@ -142,14 +157,12 @@ export class Drain {
   #adaptRate(): void {
     const { statuses, options } = this.#context;
     const others = statuses?.takingClients() ?? [];
-    const utilizations = others.flatMap(({ values }) => values.eventLoop ?? []);
-    const busiest = utilizations.length === 0 ? undefined : Math.max(...utilizations);
 
     // The statuses of the others are up to a second old, so their connects are compared with the closes of the second before.
     const connects = others.reduce((sum, { connectsTotal }) => sum + connectsTotal, 0);
     const opened = connects - this.#connectsBefore;
     const closed = this.#closedLastSecond * this.#drainingNodes();
-    this.#rate = nextDrainRate(this.#rate, options.clientsPerSecond, busiest, opened, closed);
+    this.#rate = nextDrainRate(this.#rate, options.clientsPerSecond, this.#busiestOther(), opened, closed);
 
     this.#connectsBefore = connects;
     this.#closedLastSecond = this.#closedThisSecond;
@@ -169,6 +182,6 @@ export function nextDrainRate(
   closed: number,
 ): number {
   if (busiest === undefined) return rate;
-  if (busiest > BUSY_MIN || opened < closed / 2) return Math.max(first / 8, rate / 2);
+  if (busiest > BUSY_MIN || opened < closed / 2) return Math.max(first * SLOWEST_SHARE, rate / 2);
   return busiest < IDLE_MAX ? Math.min(perSecondMax, rate * 2) : rate;
 }

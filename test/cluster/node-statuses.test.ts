@@ -187,6 +187,15 @@ describe("the rate of a drain", () => {
     expect(rates[5]).toBeLessThan(rates[3] ?? 0);
   });
 
+  it("starts low if another node is busy already", async () => {
+    const fleet = await startFleet(2);
+    fleet.busy.set("n1@test", 0.99);
+
+    const [usual = 0] = await drainRates(await startFleet(2), () => {}, 1);
+    const [careful = 0] = await drainRates(fleet, () => {}, 1);
+    expect(careful).toBeLessThan(usual / 3);
+  });
+
   it("falls if the closed clients do not reconnect to the other nodes", async () => {
     const fleet = await startFleet(2);
     fleet.first.counters.connects_total = 1_000_000;
