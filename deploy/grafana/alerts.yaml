@@ -18,6 +18,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} returns no metrics: it has died, hangs or cannot be reached"
           description: "If you have stopped the node for good, remove it from the targets of Prometheus."
+      - alert: SimurghNodeRestarts
+        expr: resets(simurgh_cpu_seconds_total[30m]) >= 5
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
       - alert: SimurghNodesNotScraped
         expr: max(simurgh_fleet_nodes) - count(simurgh_ready) > 0
         for: 5m

@@ -114,6 +114,17 @@ describe.skipIf(promtool.missing)("Prometheus", () => {
     expectAlert("NodesNotScraped", { ...first, ...seriesOf("n2", { simurgh_ready: gap }) }, firing);
   });
 
+  it.each([
+    ["every other minute", "1 2 1 2 1 2 1 2 1 2 1+1x20", [10, 29]],
+    ["three times, as in a change of the secret", "1 2 1 2 1 2 1+1x24", undefined],
+  ])("fires NodeRestarts only in time, if at all, for a node that restarts %s", (_, cpu, firing) => {
+    expectAlert(
+      "NodeRestarts",
+      seriesOf("n1", { simurgh_ready: always, simurgh_cpu_seconds_total: cpu }),
+      firing,
+    );
+  });
+
   it("fires ConnectsFail if clients give up while they wait", () => {
     const connects = { 'simurgh_connects_total{result="abandoned"}': "0+60x30" };
     expectAlert("ConnectsFail", { ...healthy, ...connects }, [6, 29]);
