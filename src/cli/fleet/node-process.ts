@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
-import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
@@ -73,12 +72,12 @@ export function spawnNode(plan: NodePlan, addresses: NodeAddresses, output: Node
   return child;
 }
 
-/** Sends a command to a node, and a connection, which also stays open in this process. False: the channel is closed. */
-export function sendCommand(child: ChildProcess, command: NodeCommand, client?: Socket): boolean {
+/** Sends a command to a node. False: the channel is closed. */
+export function sendCommand(child: ChildProcess, command: NodeCommand): boolean {
   if (!child.connected) return false;
 
   // If the node has just exited, the event "exit" follows.
-  child.send(command, client, { keepOpen: true }, () => {});
+  child.send(command, () => {});
   return true;
 }
 
