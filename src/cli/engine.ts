@@ -49,7 +49,7 @@ export async function loadEngine(choice: BrokerChoice): Promise<CreateEngine> {
   }
 
   if (choice === "postgres") {
-    const { loadPg } = await import("../adapters/postgres/connection/client.js");
+    const { loadPg } = await import("../adapters/postgres/connection/dialer.js");
     const { postgresEngine } = await import("../adapters/postgres/postgres-engine.js");
     await loadPg();
     return (url, options) => postgresEngine({ url, createTables: true, ...options });

@@ -178,8 +178,8 @@ describe.skipIf(missing)("the postgres engine", () => {
 
     const rooms = await openRooms(postgresStore({ url, createTables: true }));
     const keepBusy = () => Promise.all(Array.from({ length: 20 }, () => rooms.due(0, 1, 10)));
-    await keepBusy();
-    expect(await select("select count(*) from pg_stat_activity where usename = 'app'")).toBe(3);
+    const countSessions = () => select("select count(*) from pg_stat_activity where usename = 'app'");
+    await until(async () => (await keepBusy().then(countSessions)) === 3, "the pool has all connections");
 
     const [a] = await Promise.all([startNode({ url }), keepBusy()]);
     const [b] = await Promise.all([startNode({ url }), keepBusy()]);

@@ -2,7 +2,7 @@ import { broadcast, installSql } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
 import { useOutboxNodes } from "../support/outbox-nodes.js";
-import { psql, startPostgres } from "../support/postgres.js";
+import { pgDump, psql, startPostgres } from "../support/postgres.js";
 import { moduleOf, readStored, releasesWithStores } from "../support/releases.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -82,7 +82,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the
   });
 
   it("lets other transactions broadcast while it waits for a long one", async () => {
-    const { url, client } = await newDatabase();
+    const { url, client } = await newDatabase(undefined, readStored("0.2.0", "outbox-install.sql"));
     const [long, other] = [await newSession(url), await newSession(url)];
     await long.query("begin");
     await broadcast(long, "room:1", "new_msg", { n: 2 });
@@ -97,6 +97,43 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the
     const node = await startNode(url);
     await until(() => node.received.length === 2, "both messages");
     expect(node.numbers()).toEqual([1, 2]);
+  });
+
+  it.each([
+    ["this release", installSql()],
+    ...releasesWithStores.map((version) => [version, readStored(version, "postgres-install.sql")]),
+  ])("takes no lock that conflicts with a dump or a writer, over the tables of %s", async (_, sql) => {
+    const { client } = await newDatabase(undefined, sql);
+    const { rows: existing } = await client.query(
+      "select oid from pg_class where relnamespace = 'simurgh'::regnamespace",
+    );
+
+    await client.query("begin");
+    await client.query(installSql());
+    const { rows } = await client.query(
+      `select relation::regclass::text as name from pg_locks
+      where pid = pg_backend_pid() and mode not in ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock')
+        and relation = any ($1)`,
+      [existing.map(({ oid }) => oid)],
+    );
+    await client.query("commit");
+
+    expect(rows).toEqual([]);
+  });
+
+  it.each([
+    "drop trigger on_commit on simurgh.outbox",
+    "alter table simurgh.outbox disable trigger on_commit",
+    "alter table simurgh.outbox enable trigger all",
+    "alter table simurgh.outbox drop constraint outbox_bytes_check",
+    "alter table simurgh.rejected drop constraint rejected_pkey",
+  ])("repairs: %s", async (damage) => {
+    const { url, client } = await newDatabase();
+    const complete = await pgDump(url, "--schema-only");
+
+    await client.query(damage);
+    await client.query(installSql());
+    expect(await pgDump(url, "--schema-only")).toBe(complete);
   });
 
   it("belongs to the transaction of a migration, and leaves its settings", async () => {

@@ -1,39 +1,14 @@
-import { phoenixToken } from "simurgh";
 import { installSql } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { connect } from "../../src/client-node.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { startPolling } from "../support/poll-client.js";
 import { urlAt } from "../support/postgres-broker.js";
 import { startCluster } from "../support/postgres-cluster.js";
-import { fixture, simurgh } from "../support/program.js";
+import { play, startPostgresNode } from "../support/postgres-node.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
 const pgbouncer = requireServer("pgbouncer");
-const secret = "the secret of both nodes, which is long enough for tokens";
-
-async function startNode(url: string) {
-  const args = ["node", fixture("postgres-only-app.mjs"), "--engine", "postgres", "--store", "postgres"];
-  const node = simurgh(args, { DATABASE_URL: url, SIMURGH_SECRET: secret });
-  onTestFinished(() => void node.child.kill("SIGKILL"));
-
-  const port = await until(() => Number(/listens at .*:(\d+)/.exec(node.stdout)?.[1]), "the node listens");
-  return { pid: node.pid, port };
-}
-
-async function play({ port }: { port: number }, user: string) {
-  // With a new token, a revoked user could return before anybody has seen them leave.
-  const token = phoenixToken({ secret, salt: "user" }).sign(user);
-  const client = connect(`ws://127.0.0.1:${port}/players`, { token: () => token });
-  onTestFinished(() => client.disconnect());
-
-  const game = client.channel("game:1");
-  const heard: unknown[] = [];
-  game.on("said", (payload) => void heard.push(Object(payload).text));
-  await game.join({ since: "-10" });
-  return { game, heard };
-}
 
 describe.skipIf(requireServer("pg_ctlcluster").missing || pgbouncer.missing)(
   "two nodes with only PostgreSQL",
@@ -55,8 +30,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing || pgbouncer.missing)(
           return urlAt(server.port, role);
         }
         const [first, second] = [
-          await startNode(await urlFor("first")),
-          await startNode(await urlFor("second")),
+          await startPostgresNode(await urlFor("first")),
+          await startPostgresNode(await urlFor("second")),
         ];
         const [ada, bob] = [await play(first, "ada"), await play(second, "bob")];
         const present = async () => String(Object(await ada.game.push("who", {})).users);

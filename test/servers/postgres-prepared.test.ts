@@ -1,9 +1,10 @@
 import { postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { Dialer } from "../../src/adapters/postgres/connection/dialer.js";
 import { Pool } from "../../src/adapters/postgres/connection/pool.js";
-import { systemClock } from "../../src/system/clock.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
 import { createDatabase, startPostgres, urlOf } from "../support/postgres.js";
+import { systemParts } from "../support/pubsub-engines.js";
 import { openRooms, writeAfter } from "../support/room-stores.js";
 import { requireServer } from "../support/servers.js";
 
@@ -14,7 +15,11 @@ async function prepares(url: string): Promise<boolean> {
   const dropped = new AbortController();
   onTestFinished(() => dropped.abort());
 
-  const pool = await Pool.create({ url, client: undefined }, systemClock, dropped.signal, () => {});
+  const pool = new Pool(new Dialer({ url, client: undefined }, "store"), {
+    ...systemParts,
+    dropped: dropped.signal,
+    onDead() {},
+  });
   return (await pool.query("select $1::int from pg_prepared_statements", [1])).length > 0;
 }
 

@@ -3,9 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installSql, postgres, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { Dialer } from "../../src/adapters/postgres/connection/dialer.js";
 import { reportFinding } from "../../src/adapters/postgres/connection/findings.js";
 import { Pool } from "../../src/adapters/postgres/connection/pool.js";
-import { systemClock } from "../../src/system/clock.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { Authority } from "../support/certificates.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { faultyPostgres } from "../support/faulty-servers.js";
@@ -166,7 +167,12 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     const access = { url, client: undefined };
     const clock = new FakeClock();
     const reasons: string[] = [];
-    const pool = await Pool.create(access, clock, dropped.signal, (reason) => reasons.push(reason));
+    const pool = new Pool(new Dialer(access, "store"), {
+      clock,
+      logger: silentLogger,
+      dropped: dropped.signal,
+      onDead: (reason) => void reasons.push(reason),
+    });
     await pool.query("select 1");
     clock.pass(5_000);
 
@@ -188,7 +194,11 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     onTestFinished(() => dropped.abort());
 
     const access = { url: urlOf(folder, "postgres", "app"), client: undefined };
-    const pool = await Pool.create(access, systemClock, dropped.signal, () => {});
+    const pool = new Pool(new Dialer(access, "store"), {
+      ...systemParts,
+      dropped: dropped.signal,
+      onDead() {},
+    });
 
     await expect(pool.query("select 1")).rejects.toThrow("too many connections");
   });
@@ -262,7 +272,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
 
     relay.silence();
     const requests = Promise.allSettled([1, 2, 3, 4].map((untilMs) => rooms.due(0, untilMs, 10)));
-    await until(() => relay.connections === 3, "the pool opens its other connections");
+    await until(() => relay.connections === 2, "the pool opens another connection");
     await rooms.close();
 
     // Long before the attempts time out.

@@ -12,6 +12,8 @@ export async function startPgBouncer(
   program: Server,
   { folder, port: serverPort = 5_432 }: { readonly folder: string; readonly port?: number },
   mode: "transaction" | "session" = "transaction",
+  /** Lines of its configuration, which replace the defaults. */
+  settings: readonly string[] = [],
 ) {
   const port = await freePort();
   const ini = `${folder}/bouncer-${port}.ini`;
@@ -30,6 +32,7 @@ auth_file = ${folder}/users
 pool_mode = ${mode}
 default_pool_size = ${mode === "session" ? 20 : 2}
 server_login_retry = 1
+${settings.join("\n")}
 `,
   );
 

@@ -1,5 +1,6 @@
 import { invalid } from "../../options/option-checks.js";
 import { engineStatements } from "./engine/engine-sql.js";
+import { publicationsSql, publishedFix, publishedWarning } from "./publications.js";
 import { storeStatements } from "./store/store-sql.js";
 
 export const defaultSchema = "simurgh";
@@ -36,6 +37,7 @@ export function installSql({ schema: given = defaultSchema }: { readonly schema?
 do $install$
 declare
   own_lock_timeout text := current_setting('lock_timeout');
+  adds_tables boolean := to_regclass('${schema}.outbox') is null or to_regclass('${schema}.rooms') is null;
 begin
 ${begin(schema)}
 
@@ -45,11 +47,15 @@ ${storeStatements(schema)}
 
 ${engineStatements(schema)}
 
+${functions(schema)}
+
+${warnOfPublications(schema)}
+
+${returnIfComplete(schema)}
+
 ${lockOutbox(schema)}
 
 ${constraints(schema)}
-
-${functions(schema)}
 
 ${triggers(schema)}
 
@@ -116,6 +122,26 @@ create table if not exists ${schema}.rejected (
   payload jsonb not null,
   reason text not null
 );`;
+}
+
+function warnOfPublications(schema: string): string {
+  return `if adds_tables and exists (${publicationsSql}) then
+  raise warning '${publishedWarning}' using hint = '${publishedFix(schema)}';
+end if;`;
+}
+
+function returnIfComplete(schema: string): string {
+  const outbox = `'${schema}.outbox'::regclass`;
+
+  return `-- The rest locks the outbox, which must not happen without need: it would wait for pg_dump, and broadcasts would wait behind it.
+if obj_description(${outbox}, 'pg_class') = 'format ${format}'
+  and exists (select from pg_trigger where tgrelid = ${outbox} and tgname = 'on_commit' and tgenabled = 'O')
+  and exists (select from pg_trigger where tgrelid = ${outbox} and tgname = 'on_commit_as_replica' and tgenabled = 'R')
+  and exists (select from pg_constraint where conrelid = ${outbox} and conname = 'outbox_bytes_check')
+  and exists (select from pg_constraint where conrelid = '${schema}.rejected'::regclass and contype = 'p')
+then
+  return;
+end if;`;
 }
 
 function lockOutbox(schema: string): string {

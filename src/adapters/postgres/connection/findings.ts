@@ -3,7 +3,8 @@
 import type { PostgresAccess } from "./access.js";
 
 /**
- * - `full`: the database allows no further connection. A busy pool would keep the others out for good.
+ * - `full`: a connection has failed or has to wait, so the database or its pooler may allow no further one. A busy pool would keep the
+ *   others out for good.
  * - `back`: the engine has had to connect again, and has succeeded. Its heartbeat notices a dead connection long before a pool does.
  */
 export type Finding = "full" | "back";

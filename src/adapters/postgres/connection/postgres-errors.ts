@@ -14,16 +14,12 @@ export const sqlStates = {
   standby: "0A000",
   readOnly: "25006",
   notPermitted: "42501",
-  tooManyConnections: "53300",
   /** The role, its password, the database, and the permission to connect. */
   wrongLogin: ["28000", "28P01", "3D000", "42501"],
 } as const;
 
 /** Failures of a login that have no code of their own: those of `pg`, and of PgBouncer. */
 const isWrongLogin = /^SASL|authentication failed|no such (user|database)|does not support SSL/;
-
-/** How the pool of `pg` says that all its connections have been busy. */
-const isPoolBusy = /^timeout exceeded when trying to connect/;
 
 export function hasCode(codes: readonly string[], error: unknown): boolean {
   return codes.includes(Object(error).code);
@@ -40,9 +36,9 @@ export function isWrongSetUp(error: unknown): boolean {
 
 /** What an error of a login or a statement means. */
 export function errorClassOf(error: unknown): ErrorClass {
-  const { code, severity, message = "" } = Object(error);
+  const { code, severity } = Object(error);
 
-  if (hasCode([...sqlStates.collision, ...sqlStates.otherSession], error) || isPoolBusy.test(message))
+  if (hasCode([...sqlStates.collision, ...sqlStates.otherSession], error) || error instanceof PoolBusyError)
     return "again";
   if (isWrongSetUp(error) || error instanceof RowsHiddenError) return "refused";
 
@@ -52,6 +48,13 @@ export function errorClassOf(error: unknown): ErrorClass {
   // Only the server gives a severity, which may be translated. The classes 08 and 57P are about the connection, and about a shutdown.
   const endsSession = severity === "FATAL" || severity === "PANIC" || /^(08|57P|53300)/.test(code);
   return severity === undefined || endsSession ? "unreachable" : "refused";
+}
+
+/** A query has waited too long behind others. */
+export class PoolBusyError extends Error {
+  constructor() {
+    super("all connections to PostgreSQL are busy");
+  }
 }
 
 /** Row level security keeps a node from reading or deleting messages. */

@@ -12,6 +12,12 @@ const PAUSE_MS = { first: 1_000, max: 10_000 };
 /** A column for the first row of a statement, by which a pool notices a read-only session. */
 export const readOnlyColumn = "current_setting('transaction_read_only') as is_read_only";
 
+export class OtherServerError extends Error {
+  constructor() {
+    super("the server has restarted, or another one has its address");
+  }
+}
+
 /** Opens a connection for one use. */
 type WithNewSession = (use: (session: Session) => Promise<void>) => Promise<void>;
 
@@ -45,8 +51,7 @@ export class ServerCheck {
     );
 
     this.#serverStart ??= row?.start;
-    if (row?.start !== this.#serverStart)
-      throw new Error("the server has restarted, or another one has its address");
+    if (row?.start !== this.#serverStart) throw new OtherServerError();
     return row?.is_read_only === "on";
   }
 

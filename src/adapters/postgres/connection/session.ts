@@ -31,8 +31,13 @@ export function sessionOf(client: ClientBase): Session {
   return { query: async (text, values) => rowsOfLast(await resultsOf(client, text, values)) };
 }
 
-/** Whether a connection has a session of its own. At the login, a server tells its process id, and a pooler makes one up. */
+/** At the login, a server tells its process id, and a pooler makes one up. */
+export function pidOf(client: ClientBase): number {
+  return Number(Reflect.get(client, "processID"));
+}
+
+/** Whether a connection has a session of its own. */
 export async function isDirect(client: ClientBase): Promise<boolean> {
   const [row] = await sessionOf(client).query<{ pid: string }>("select pg_backend_pid() as pid");
-  return "processID" in client && client.processID === Number(row?.pid);
+  return pidOf(client) === Number(row?.pid);
 }

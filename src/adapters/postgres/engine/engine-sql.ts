@@ -1,6 +1,6 @@
 /** The tables and functions of the engine. Decision 25 has the reasons. Nodes of later releases must keep their signatures. */
 
-import { lockTimeout } from "../connection/client.js";
+import { lockTimeout } from "../connection/lock-timeout.js";
 
 /** Wakes the nodes. The payload is the id of the sender. */
 export const WAKE_CHANNEL = "simurgh_engine";
@@ -211,6 +211,7 @@ begin
     -- NOTIFY holds a lock for the whole server during its commit. This commit has nothing to write to the disk.
     if polled_until is null or polled_until <= clock_timestamp() then
       set local synchronous_commit = off;
+      if read_until is null then set local ${lockTimeout}; end if;
       perform pg_notify('${WAKE_CHANNEL}', own_id);
       commit and chain;
     end if;

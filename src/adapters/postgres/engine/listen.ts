@@ -2,9 +2,13 @@ import { randomBytes } from "node:crypto";
 import type { Client, Notification } from "pg";
 import type { Clock } from "../../../shared/clock.js";
 import { reasonOf } from "../../../shared/connect-error.js";
-import { settlesWithin } from "../../../shared/settles-within.js";
+import { resultWithin, settlesWithin } from "../../../shared/settles-within.js";
+import { hangUp } from "../connection/dialer.js";
 import { isDirect } from "../connection/session.js";
 import { WAKE_CHANNEL } from "./engine-sql.js";
+
+/** How long the second connection of a trial may wait for a session of a full pooler. */
+const NOTIFY_MS = 1_000;
 
 /** How long a trial notification may take after its commit. */
 const TRIAL_MS = 200;
@@ -15,19 +19,23 @@ const TRIAL_MS = 200;
  */
 export async function listenIfPossible(
   client: Client,
-  OtherClient: new () => Client,
+  dialOther: () => Promise<Client>,
   clock: Clock,
 ): Promise<string | undefined> {
   const obstacle = (await isDirect(client))
     ? undefined
-    : await tryNotification(client, new OtherClient(), clock).catch(reasonOf);
+    : await tryNotification(client, dialOther, clock).catch(reasonOf);
 
   if (obstacle === undefined) await client.query(`listen ${WAKE_CHANNEL}`);
   return obstacle;
 }
 
 /** The channel is used only once, because behind a pooler `UNLISTEN` can reach another session than `LISTEN`. */
-async function tryNotification(client: Client, other: Client, clock: Clock): Promise<string | undefined> {
+async function tryNotification(
+  client: Client,
+  dialOther: () => Promise<Client>,
+  clock: Clock,
+): Promise<string | undefined> {
   const channel = `${WAKE_CHANNEL}_${randomBytes(8).toString("hex")}`;
   const heard = new Promise<void>((resolve) => {
     client.on("notification", (notification: Notification) => {
@@ -35,12 +43,12 @@ async function tryNotification(client: Client, other: Client, clock: Clock): Pro
     });
   });
 
+  const other = await dialOther();
   try {
-    await other.connect();
     await client.query(`listen ${channel}`);
-    await other.query(`notify ${channel}`);
+    await resultWithin(clock, NOTIFY_MS, other.query(`notify ${channel}`));
   } finally {
-    await other.end();
+    hangUp(other);
   }
 
   const hasArrived = await settlesWithin(clock, TRIAL_MS, heard);

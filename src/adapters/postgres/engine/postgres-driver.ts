@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Client } from "pg";
+import type { Clock } from "../../../shared/clock.js";
 import { connectError } from "../../../shared/connect-error.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { resultWithin } from "../../../shared/settles-within.js";
@@ -7,7 +8,7 @@ import type { BrokerSettings } from "../../shared/broker-options.js";
 import type { BrokerConnect, BrokerDriver } from "../../shared/driver.js";
 import { clusterPrefix } from "../../shared/topic-names.js";
 import type { PostgresAccess } from "../connection/access.js";
-import { clientClass } from "../connection/client.js";
+import { Dialer } from "../connection/dialer.js";
 import { reportFinding } from "../connection/findings.js";
 import { explain, hasCode, isWrongSetUp, sqlStates } from "../connection/postgres-errors.js";
 import { sessionOf } from "../connection/session.js";
@@ -25,7 +26,7 @@ export class PostgresDriver implements BrokerDriver {
   readonly engine = "postgres";
   readonly separator = ":";
 
-  readonly #access: PostgresAccess;
+  readonly #dialer: Dialer;
   readonly #sender: Sender;
   readonly #interestTimeoutMs: number;
   readonly #createTables: boolean;
@@ -33,7 +34,7 @@ export class PostgresDriver implements BrokerDriver {
 
   constructor({ url, client, schema, createTables }: EngineDatabase, settings: BrokerSettings) {
     // The heartbeat limits the statements. Unlike a timer, it allows for the time in which this process is blocked.
-    this.#access = { url, client: { ...client, query_timeout: 0 } };
+    this.#dialer = new Dialer({ url, client: { ...client, query_timeout: 0 } }, "engine");
     this.#sender = {
       schema,
       cluster: clusterPrefix(settings, this.separator),
@@ -59,13 +60,12 @@ export class PostgresDriver implements BrokerDriver {
 
   async #open(request: BrokerConnect, closed: AbortController): Promise<PostgresLink> {
     const { clock, timeoutMs } = request;
-    const OwnClient = await clientClass(this.#access, "engine", closed.signal);
-    const client = new OwnClient();
+    const dialOther = () => this.#dialer.dial(closed.signal);
 
-    const first = await resultWithin(clock, timeoutMs, this.#logIn(client));
-    const obstacle = await resultWithin(clock, timeoutMs, listenIfPossible(client, OwnClient, clock));
+    const { client, first } = await resultWithin(clock, timeoutMs, this.#logIn(closed.signal, clock));
+    const obstacle = await resultWithin(clock, timeoutMs, listenIfPossible(client, dialOther, clock));
 
-    if (this.#hasConnected) reportFinding(this.#access, "back");
+    if (this.#hasConnected) reportFinding(this.#dialer.access, "back");
     this.#hasConnected = true;
 
     const isListening = obstacle === undefined;
@@ -84,9 +84,12 @@ export class PostgresDriver implements BrokerDriver {
     );
   }
 
-  async #logIn(client: Client): Promise<Exchanged> {
-    await client.connect();
+  async #logIn(closed: AbortSignal, clock: Clock): Promise<{ client: Client; first: Exchanged }> {
+    const client = await this.#dialer.dialFirst(closed, clock);
+    return { client, first: await this.#greet(client) };
+  }
 
+  #greet(client: Client): Promise<Exchanged> {
     // The empty batch shows that this server takes writes.
     const greet = () => exchange(sessionOf(client), this.#sender, Buffer.alloc(0), undefined);
     return greet().catch(async (cause: unknown) => {

@@ -1,6 +1,6 @@
 import type { Client, QueryResult } from "pg";
 import type { OutboxStats } from "../../../endpoint/outbox-relay.js";
-import { limitLockWait } from "../connection/client.js";
+import { limitLockWait } from "../connection/lock-timeout.js";
 import { RowsHiddenError } from "../connection/postgres-errors.js";
 import { rowsOfLast } from "../connection/session.js";
 import type { Floor, Survey } from "./cursor.js";

@@ -8,7 +8,7 @@ import { settlesWithin } from "../../../shared/settles-within.js";
 import type { ErrorClass } from "../../shared/error-class.js";
 import { ServerConnection } from "../../shared/server-connection.js";
 import type { PostgresClientOptions } from "../connection/access.js";
-import { clientClass, loadPg } from "../connection/client.js";
+import { Dialer, loadPg } from "../connection/dialer.js";
 import { errorClassOf, faultOf } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { OutboxReader } from "./outbox-reader.js";
@@ -71,8 +71,12 @@ class PostgresRelay implements OutboxRelay {
   async start(host: OutboxHost): Promise<void> {
     await loadPg();
 
+    const dialer = new Dialer(this.#options, host.nodeName);
     const connection = new ServerConnection<Link>(
-      { connect: (_request, dropped) => this.#connect(host, dropped), errorClassOf: errorClassInRelay },
+      {
+        connect: (_request, dropped) => this.#connect(host, dialer, dropped),
+        errorClassOf: errorClassInRelay,
+      },
       host.clock,
     );
     const ended = this.#run(host, connection);
@@ -89,11 +93,8 @@ class PostgresRelay implements OutboxRelay {
     return this.#end();
   }
 
-  async #connect(host: OutboxHost, dropped: AbortSignal): Promise<Link> {
-    const OwnClient = await clientClass(this.#options, host.nodeName, dropped);
-    const client = new OwnClient();
-    await client.connect();
-
+  async #connect(host: OutboxHost, dialer: Dialer, dropped: AbortSignal): Promise<Link> {
+    const client = await dialer.dialFirst(dropped, host.clock);
     const reader = new OutboxReader(host, new OutboxTables(client, this.#options.schema));
     this.#reader = reader;
     return {

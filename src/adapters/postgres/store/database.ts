@@ -3,7 +3,8 @@ import type { Logger } from "../../../shared/logger.js";
 import { ServerConnection } from "../../shared/server-connection.js";
 import { cannotOpen } from "../../shared/store-errors.js";
 import type { PostgresAccess } from "../connection/access.js";
-import { limitLockWait } from "../connection/client.js";
+import { Dialer } from "../connection/dialer.js";
+import { limitLockWait } from "../connection/lock-timeout.js";
 import { Pool } from "../connection/pool.js";
 import { errorClassOf, explain, faultOf } from "../connection/postgres-errors.js";
 import { readOnlyColumn } from "../connection/server-check.js";
@@ -49,6 +50,7 @@ export class Database {
 
   readonly #settings: DatabaseSettings;
   readonly #host: Host;
+  readonly #dialer: Dialer;
   readonly #connection: ServerConnection<Link>;
   readonly #serverStarts: ServerStarts;
   readonly #requireKeys: string;
@@ -75,6 +77,7 @@ export class Database {
   private constructor(settings: DatabaseSettings, host: Host) {
     this.#settings = settings;
     this.#host = host;
+    this.#dialer = new Dialer(settings, "store");
     this.#serverStarts = new ServerStarts(settings.schema, host.logger);
     this.#requireKeys = requireKeysSql(settings.schema);
     this.#connection = new ServerConnection(
@@ -130,7 +133,7 @@ export class Database {
   async #connect(dropped: AbortSignal, onLost: (reason: string) => void): Promise<Link> {
     const settings = this.#settings;
     const { clock, logger } = this.#host;
-    const pool = await Pool.create(settings, clock, dropped, onLost);
+    const pool = new Pool(this.#dialer, { clock, logger, dropped, onDead: onLost });
 
     const isFirst = this.#state === "opening";
     const facts = await (isFirst ? inspectFirst(pool, settings, logger) : inspect(pool, settings.schema));

@@ -3,7 +3,7 @@
 import { SimurghError } from "../../../shared/errors.js";
 import type { Logger } from "../../../shared/logger.js";
 import { requireKnownFormat, unusable } from "../../shared/store-errors.js";
-import { limitLockWait } from "../connection/client.js";
+import { limitLockWait } from "../connection/lock-timeout.js";
 import type { Pool } from "../connection/pool.js";
 import {
   errorClassOf,
@@ -14,6 +14,7 @@ import {
   sqlStates,
 } from "../connection/postgres-errors.js";
 import { installStoreSql } from "../install-sql.js";
+import { publicationsSql, publishedFix, publishedWarning } from "../publications.js";
 import { storeKeys } from "./store-sql.js";
 
 export interface Facts {
@@ -91,9 +92,19 @@ export async function inspectFirst(
     return inspect(pool, schema);
   };
 
+  const create = async (): Promise<Facts> => {
+    const created = await install();
+    const publications = (await pool.query<{ pubname: string }>(publicationsSql)).map((row) => row.pubname);
+
+    if (publications.length > 0)
+      logger.warn(publishedWarning, { publications: publications.join(), fix: publishedFix(schema) });
+    return created;
+  };
+
   const facts = await inspect(pool, schema).catch((cause: unknown) => {
     const isMissing = hasCode(sqlStates.missing, cause);
-    if (createTables && (isMissing || cause instanceof EmptyStoreError)) return install();
+    if (createTables && isMissing) return create();
+    if (createTables && cause instanceof EmptyStoreError) return install();
     throw isMissing ? unusable("postgres", explain(cause, schema), cause) : cause;
   });
   if (facts.isUpToDate) return facts;

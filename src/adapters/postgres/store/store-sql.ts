@@ -1,4 +1,4 @@
-import { lockTimeout } from "../connection/client.js";
+import { lockTimeout } from "../connection/lock-timeout.js";
 
 /** The version of the store's tables and functions. The table `store` records it. */
 const format = 1;
