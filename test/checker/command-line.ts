@@ -22,6 +22,7 @@ Instead of what the seed chooses:
   --workload NAME    ${namesOf(workloads)}
   --faults A,B       none, or in this order: ${namesOf(faults)}
   --nodes 5          the size of the cluster
+  --pooler           the nodes reach PostgreSQL through PgBouncer in transaction mode
 
 Instead of the sources:
   --release 0.2.0    the nodes and simurgh/client of a release
@@ -89,12 +90,22 @@ export function readCommand(args: readonly string[]): Command {
       workload: { type: "string" },
       faults: { type: "string" },
       nodes: { type: "string" },
+      pooler: { type: "boolean", default: false },
       release: { type: "string" },
       client: { type: "string" },
       from: { type: "string" },
     },
   });
-  const { seeds, parallel, busy, verbose, help, "no-version-check": skipsVersionCheck, ...fixed } = values;
+  const {
+    seeds,
+    parallel,
+    busy,
+    verbose,
+    help,
+    pooler,
+    "no-version-check": skipsVersionCheck,
+    ...fixed
+  } = values;
   if (fixed.from !== undefined && fixed.faults !== undefined) throw new Error("--from allows no --faults");
   if (fixed.from !== undefined && ![lastRelease, currentRelease].includes(fixed.from))
     throw new Error(`--from needs ${lastRelease}: only nodes of two successive releases work in one cluster`);
@@ -103,6 +114,7 @@ export function readCommand(args: readonly string[]): Command {
 
   const repeatArguments = Object.entries(fixed).flatMap(([option, value]) => [`--${option}`, value]);
   if (busy) repeatArguments.push("--busy");
+  if (pooler) repeatArguments.push("--pooler");
   if (skipsVersionCheck) repeatArguments.push("--no-version-check");
 
   return {
@@ -116,6 +128,7 @@ export function readCommand(args: readonly string[]): Command {
       engine: ifGiven(fixed.engine, (name) => byName("engine", engines, name)),
       store: ifGiven(fixed.store, (name) => byName("store", stores, name)),
       skipsVersionCheck,
+      hasPooler: pooler,
       workload: ifGiven(fixed.workload, (name) => byName("workload", workloads, name)),
       faults: ifGiven(fixed.faults, faultsOf),
       nodes: ifGiven(fixed.nodes, (text) => wholeNumber("nodes", text, 2)),

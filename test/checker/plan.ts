@@ -74,6 +74,7 @@ export interface Choices {
   readonly engine?: Setup | undefined;
   readonly store?: Setup | undefined;
   readonly skipsVersionCheck?: boolean | undefined;
+  readonly hasPooler?: boolean | undefined;
   readonly workload?: Workload | undefined;
   readonly faults?: readonly Fault[] | undefined;
   readonly nodes?: number | undefined;
@@ -95,6 +96,8 @@ export interface Plan {
   readonly hasHealthPorts: boolean;
   /** True breaks the store on purpose. */
   readonly skipsVersionCheck: boolean;
+  /** True puts PgBouncer between the nodes and PostgreSQL. */
+  readonly hasPooler: boolean;
   readonly balancerClosesWhenDown: boolean;
   /** The release under test. */
   readonly release: string;
@@ -193,6 +196,7 @@ export function planOf(seed: number, choices: Choices): Plan {
     beginsWithOne: new Prng(seed, "beginning").chance(0.5),
     hasHealthPorts: new Prng(seed, "health ports").chance(0.75),
     skipsVersionCheck: choices.skipsVersionCheck === true,
+    hasPooler: choices.hasPooler === true,
     balancerClosesWhenDown: new Prng(seed, "balancer").chance(0.5),
     release,
     clientRelease: choices.clientRelease ?? release,

@@ -1,16 +1,21 @@
-import { mkdtempSync, rmSync, symlinkSync, unlinkSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync, symlinkSync, unlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lasting } from "../../support/lasting.js";
+import { startPgBouncer } from "../../support/pgbouncer.js";
 import { copyServer, psql, startPostgres, urlOf } from "../../support/postgres.js";
+import { urlAt } from "../../support/postgres-broker.js";
 import { until } from "../../support/wait.js";
 import type { Ends, Network } from "../network.js";
 import type { Stage } from "../scene.js";
+import { installed } from "./programs.js";
 
 /** The PostgreSQL of a run. The engine, the store and the outbox share it, so its faults hit them together. */
 export interface SharedPostgres {
   /** A direct address, which stays the same in a failover. */
   readonly url: string;
+  /** The address for nodes: that of the pooler, if the run has one. */
+  readonly nodeUrl: string;
   urlThrough(network: Network, ends: Ends): Promise<string>;
   /** A clean restart, which excuses nothing. */
   restart(downMs: number): Promise<void>;
@@ -42,6 +47,16 @@ async function start({ plan, journal, atEnd }: Stage): Promise<SharedPostgres> {
   symlinkSync(primary.folder, link);
   const url = urlOf(link, "postgres");
 
+  // PgBouncer runs as another user.
+  chmodSync(folder, 0o755);
+  const pooler = plan.hasPooler
+    ? await startPgBouncer(installed("pgbouncer"), { folder: link }, "transaction", [
+        "default_pool_size = 20",
+      ])
+    : undefined;
+  if (pooler !== undefined) atEnd(pooler.end);
+  const nodeUrl = pooler === undefined ? url : urlAt(pooler.port);
+
   async function stopFor(downMs: number, mode: "fast" | "immediate"): Promise<void> {
     if (isStore) journal.storeStopsFor(downMs);
     await primary.stop(mode);
@@ -50,12 +65,16 @@ async function start({ plan, journal, atEnd }: Stage): Promise<SharedPostgres> {
 
   return {
     url,
+    nodeUrl,
 
     async urlThrough(network, ends) {
-      if (!network.isRelayed) return url;
+      if (!network.isRelayed) return nodeUrl;
 
-      const port = await network.relay(ends, { path: join(link, ".s.PGSQL.5432") });
-      return `postgresql://postgres@127.0.0.1:${port}/postgres`;
+      const target =
+        pooler === undefined
+          ? { path: join(link, ".s.PGSQL.5432") }
+          : { host: "127.0.0.1", port: pooler.port };
+      return urlAt(await network.relay(ends, target));
     },
 
     async restart(downMs) {

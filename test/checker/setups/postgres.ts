@@ -11,7 +11,7 @@ export const postgres: Setup = {
 
   async start(stage) {
     const { plan } = stage;
-    const { url, crash } = await postgresOf(stage);
+    const { url, nodeUrl, crash } = await postgresOf(stage);
 
     /** As the guide does it: `simurgh postgres | psql`. */
     async function migrate(release: string): Promise<void> {
@@ -27,7 +27,7 @@ export const postgres: Setup = {
     return {
       url,
       migrate,
-      partsFor: async () => ({ outbox: { url } }),
+      partsFor: async () => ({ outbox: { url: nodeUrl } }),
       restart: crash,
     };
   },
