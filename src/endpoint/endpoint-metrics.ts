@@ -137,7 +137,7 @@ function presenceMetrics({ presences }: EndpointCore): readonly Metric[] {
 }
 
 function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
-  const stats = rooms && { ...rooms.stats(), ...rooms.dueWorkStats() };
+  const stats = rooms && { ...rooms.stats(), ...rooms.dueWorkStats(), dead_versions: rooms.deadVersions };
   const samplesOf = (name: keyof NonNullable<typeof stats>) =>
     stats === undefined ? [] : [{ value: stats[name] }];
 
@@ -153,6 +153,11 @@ function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
       "simurgh_rooms_overdue_seconds",
       "Age of the oldest timer, task or end of a room that is due in the store.",
       samplesOf("overdue_seconds"),
+    ),
+    gauge(
+      "simurgh_rooms_dead_versions",
+      "Old versions of the busiest room that PostgreSQL keeps for a long transaction.",
+      samplesOf("dead_versions"),
     ),
     counter(
       "simurgh_rooms_given_up_total",

@@ -257,6 +257,11 @@ export class NodeRooms implements Watched, RequestListener {
     return this.#store.name !== "memory";
   }
 
+  /** See {@link RoomStore.deadVersions}. */
+  get deadVersions(): number {
+    return this.#host?.store.deadVersions ?? 0;
+  }
+
   get hasTasks(): boolean {
     return this.context.taskBudget.count > 0;
   }

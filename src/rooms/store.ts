@@ -82,6 +82,8 @@ export interface RoomStore {
   readonly recordBytesMax?: number | undefined;
   /** Set if the store keeps its records in this process: an estimate of their memory now. At `rooms.memoryBytesMax`, no room can grow. */
   readonly heapBytes?: number | undefined;
+  /** Set if a long transaction can make the store keep replaced records: how many it keeps of the busiest room now. For a metric. */
+  readonly deadVersions?: number | undefined;
 
   /**
    * The time of the store's server at some moment during this call, in milliseconds since 1970. Timers, leases and `room.now` follow it.

@@ -52,6 +52,9 @@ function withTimeouts(store: RoomStore, clock: Clock, timeoutMs: number): RoomSt
     get heapBytes() {
       return store.heapBytes;
     },
+    get deadVersions() {
+      return store.deadVersions;
+    },
     read: (room) => limited(() => store.read(room)),
     tags: (rooms) => limited(() => store.tags(rooms)),
     log: (room, afterVersion) => limited(() => store.log(room, afterVersion)),

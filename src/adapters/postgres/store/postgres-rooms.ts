@@ -12,6 +12,7 @@ import { readCursor } from "../../shared/cursors.js";
 import { escapeBeginning, NAME_END_PATTERN, topicNames } from "../../shared/topic-names.js";
 import { textArray } from "../connection/text-array.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
+import { OldSnapshots } from "./old-snapshots.js";
 
 /** What a log counts for in a batch. Its real size is not known before it is read. */
 const LOG_BYTES = 100_000;
@@ -43,6 +44,7 @@ export class PostgresRooms implements RoomStore {
   readonly #prefix: string;
   readonly #logMs: number;
   readonly #keyOf: (room: string) => string;
+  readonly #oldSnapshots: OldSnapshots;
 
   readonly #reads = new Batcher((rooms: readonly string[]) => this.#readAll(rooms));
   readonly #tags = new Batcher((keys: readonly string[]) => this.#readTags(keys));
@@ -65,7 +67,12 @@ export class PostgresRooms implements RoomStore {
     this.#prefix = prefix;
     this.#logMs = host.logMs;
     this.#keyOf = topicNames(prefix, ":");
+    this.#oldSnapshots = new OldSnapshots(database, host);
     database.removeExpiredRows(["room_log"]);
+  }
+
+  get deadVersions(): number {
+    return this.#oldSnapshots.deadVersions;
   }
 
   async now(): Promise<number> {
@@ -88,6 +95,7 @@ export class PostgresRooms implements RoomStore {
   }
 
   write(write: RoomWrite): Promise<boolean> {
+    this.#oldSnapshots.noteWrite(write);
     return this.#writes.add(write);
   }
 
@@ -131,6 +139,7 @@ export class PostgresRooms implements RoomStore {
   }
 
   async close(): Promise<void> {
+    this.#oldSnapshots.stop();
     this.#database.close();
   }
 
