@@ -35,6 +35,7 @@ describe("deploy/grafana", () => {
       "simurgh_resumes_total",
       "simurgh_engine_nodes",
       "simurgh_presence_channels",
+      "simurgh_rooms_dead_versions",
       "simurgh_build_info",
       "simurgh_fleet_connections",
       "simurgh_node_up",
