@@ -1,6 +1,7 @@
 import { ENGINES, type Engine, Nodes, obstacleOf } from "./cluster/nodes.js";
 import { benchCapacity } from "./cluster/postgres/capacity.js";
 import { benchComparison } from "./cluster/postgres/comparison.js";
+import { benchIdleTraffic } from "./cluster/postgres/idle.js";
 import { benchStores } from "./cluster/stores.js";
 import { show } from "./figures.js";
 import { figure, median, table } from "./stats.js";
@@ -106,7 +107,7 @@ async function bytesPerMessage(
   return Math.max(0, bytes / WIRE_MESSAGES);
 }
 
-const PARTS = ["engines", "postgres", "capacity", "stores"] as const;
+const PARTS = ["engines", "postgres", "capacity", "idle", "stores"] as const;
 
 /** Runs the parts that the words name, or all. Further words are for `capacity`. */
 export async function benchCluster(words: readonly string[]): Promise<void> {
@@ -116,6 +117,7 @@ export async function benchCluster(words: readonly string[]): Promise<void> {
   if (parts.includes("engines")) await benchEngines();
   if (parts.includes("postgres") && isAvailable("postgres")) await benchComparison();
   if (parts.includes("capacity") && isAvailable("postgres")) await benchCapacity(words);
+  if (parts.includes("idle") && isAvailable("postgres")) await benchIdleTraffic();
   if (parts.includes("stores")) await benchStores();
 }
 

@@ -48,7 +48,7 @@ const benches: Readonly<
   },
   auth: { what: "connects and joins with each type of token; the cost of limits", run: benchAuth },
   cluster: {
-    what: "latency, throughput, CPU time and traffic between nodes, the postgres engine beside Socket.IO's adapter, and history in each store; arguments: engines, postgres, capacity with nodes=2,5 and rates=1000,5000, stores",
+    what: "latency, throughput, CPU time and traffic between nodes, the postgres engine beside Socket.IO's adapter, and history in each store; arguments: engines, postgres, capacity with nodes=2,5 and rates=1000,5000, idle, stores",
     run: benchCluster,
   },
   autoscale: {
