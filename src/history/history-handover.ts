@@ -12,7 +12,7 @@ const EVERYTHING = `-${Number.MAX_SAFE_INTEGER}`;
 export interface HandoverContext extends SearchContext {
   /** Creates the history of the engine, which the nodes without a store use. */
   readonly createEngineHistory: (
-    listener: Pick<HistoryListener, "deliver" | "missed">,
+    listener: Pick<HistoryListener, "deliver" | "missed" | "isUnused">,
   ) => Promise<HistoryStore>;
 }
 
@@ -49,6 +49,7 @@ export class HistoryHandover implements HistoryStore {
     this.#engine = await this.#context.createEngineHistory({
       deliver: (topic, message) => queueMicrotask(() => this.#passToStore(topic, message)),
       missed: () => {},
+      isUnused: () => this.#cancelEnd === undefined,
     });
   }
 

@@ -13,6 +13,8 @@ export interface HistoryListener {
   readonly keeps?: string;
   /** Whether a channel of this node keeps events of the topic. If so, this node opens it for each subscriber. */
   keepsTopic?(topic: string): boolean;
+  /** True while this node keeps its history elsewhere, and opens no topic here. The engine can then follow its idle period. */
+  isUnused?(): boolean;
   /** A message for all subscribers of this node. Clients keep the newest position. */
   deliver(topic: string, message: KeptMessage, position: string): void;
   /** The subscribers of this node missed messages: they are told `recovered: false` before anything else. */

@@ -176,6 +176,7 @@ export class BrokerEngine implements PubSubAdapter {
         separator: this.#driver.separator,
         bytesMax: () => this.#bytesMax(run),
         isAnswering: () => connection.isAnswering,
+        idlePeriodMs: () => membership.idlePeriodMs,
         publish: (message) => this.#send(run, message),
         copy: (topic, data) => {
           if (membership.lacksHistory) connection.publish({ name: this.#nameOf(topic), data, isCopy: true });

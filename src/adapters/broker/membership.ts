@@ -38,6 +38,8 @@ export class Membership {
   /** For how long this node has received announcements without a break. */
   #listenedPeriods = 0;
   #sinceAnnouncedMs = 0;
+  /** The other nodes expect announcements by this period. */
+  #announcedIdlePeriodMs = 0;
   /** Another node does not know this one, and should not wait for a whole idle period. */
   #owesAnnouncement = false;
   /** Undefined: this node does not keep history with the others. */
@@ -77,7 +79,7 @@ export class Membership {
 
   /** Nodes that keep the history themselves must notice soon that its leader has died. */
   get #ownIdlePeriodMs(): number {
-    return this.links === undefined ? this.#timing.idlePeriodMs : 0;
+    return this.links?.isUsed ? 0 : this.#timing.idlePeriodMs;
   }
 
   announce(kind: "alive" | "leave"): void {
@@ -85,6 +87,8 @@ export class Membership {
     this.#owesAnnouncement = false;
 
     const idlePeriodMs = this.#ownIdlePeriodMs;
+    this.#announcedIdlePeriodMs = idlePeriodMs;
+
     const announcement = {
       kind,
       node: this.#host.nodeName,
@@ -105,7 +109,8 @@ export class Membership {
   tick(isBrokerAnswering: boolean): void {
     const { announcePeriodMs } = this.#timing;
     this.#sinceAnnouncedMs += announcePeriodMs;
-    if (this.#owesAnnouncement || this.#sinceAnnouncedMs >= this.idlePeriodMs) this.announce("alive");
+    const isDue = this.#sinceAnnouncedMs >= Math.min(this.idlePeriodMs, this.#announcedIdlePeriodMs);
+    if (this.#owesAnnouncement || isDue) this.announce("alive");
 
     if (isBrokerAnswering) this.#listenedPeriods += 1;
 

@@ -65,6 +65,8 @@ export interface NodeLinksHost extends Pick<PubSubHost, "nodeName" | "clock" | "
   bytesMax(): number;
   /** Whether there is a link to the broker, and it answers. */
   isAnswering(): boolean;
+  /** That of the cluster. 0: nodes announce themselves in every period. */
+  idlePeriodMs(): number;
   /** Sends a message. It may be lost. */
   publish(message: BrokerMessage): void;
   /** Sends a message to the subscribers on nodes that keep no history. */
@@ -94,6 +96,7 @@ export class NodeLinks implements HistoryLinks {
   readonly frameBytesMax: number;
   readonly copy: HistoryLinks["copy"];
   readonly #host: NodeLinksHost;
+  readonly #listener: HistoryListener;
   /** Begins the names of all messages between nodes. */
   readonly #prefix: string;
   /** The incarnation, shortened because each message has it. */
@@ -107,12 +110,18 @@ export class NodeLinks implements HistoryLinks {
 
   constructor(host: NodeLinksHost, listener: HistoryListener, limits: Partial<HistoryLimits> | undefined) {
     this.#host = host;
+    this.#listener = listener;
     this.copy = host.copy;
     this.#prefix = `${clusterPrefix(host.settings, host.separator)}${host.separator}l${host.separator}`;
     this.names = [this.#prefix + escapeName(host.nodeName), this.#prefix + allNodes];
     this.#incarnation = host.incarnation.slice(0, 12);
     this.frameBytesMax = host.settings.limits.messageBytesMax;
     this.store = new MemoryHistory(host, listener, limits, this);
+  }
+
+  /** False while a store keeps the history of this node. */
+  get isUsed(): boolean {
+    return this.#listener.isUnused?.() !== true;
   }
 
   /** The broker is lost, and with it all links. The nodes count as running until they are silent for too long afterwards. */
@@ -157,12 +166,14 @@ export class NodeLinks implements HistoryLinks {
     }
 
     this.#listenedMs += historyTickMs;
+    const silentMs = Math.max(this.#silentMs, silentPeriods * this.#host.idlePeriodMs());
+
     for (const [node, peer] of this.#peers) {
       peer.silentTicks += 1;
       peer.ticksSinceFrame += 1;
 
       // The node may have announced itself right before the first of these ticks.
-      const isSilent = (peer.silentTicks - 1) * historyTickMs >= this.#silentMs;
+      const isSilent = (peer.silentTicks - 1) * historyTickMs >= silentMs;
       const isDue = peer.ticksSinceFrame <= checkedTicks && isPowerOfTwo(peer.ticksSinceFrame);
       if (isSilent) this.lose(node);
       else if (!peer.isOpen) this.#post(node, peer, kinds.open);
