@@ -19,6 +19,14 @@ const forgetPeriods = 10;
 /** A status is current for this number of periods. */
 const freshPeriods = 3;
 
+/**
+ * While no node has news, a node publishes once in this number of periods. Among others, that MUST be less than `freshPeriods`, which
+ * nodes of 0.4.0 apply, too.
+ */
+const quietPeriods = { amongOthers: 2, alone: 5 };
+/** A node whose event loop is busier always has news. */
+const quietEventLoopMax = 0.1;
+
 export type OwnStatus = Pick<NodeStatus, "stage" | "values" | "connectsTotal" | "madeUpKeySinceMs">;
 
 export interface StatusContext {
@@ -32,11 +40,18 @@ export interface StatusContext {
   readonly storesHistory: () => boolean;
 }
 
+function isNews(status: OwnStatus, before: OwnStatus | undefined): boolean {
+  const { eventLoop = 0, queuedBytes = 0, connections } = status.values;
+  if (eventLoop > quietEventLoopMax || queuedBytes > 0 || status.stage !== before?.stage) return true;
+
+  return connections !== before.values.connections || status.connectsTotal !== before.connectsTotal;
+}
+
 /** Up to this number of nodes, each one publishes in every period. More nodes take turns, so that the load of a node is limited. */
 const nodesPerPeriod = 16;
 
 /**
- * Publishes the status of this node once per period, and keeps the latest status of each other node.
+ * Publishes the status of this node once per period, or less often in a quiet cluster, and keeps the latest status of each other node.
  *
  * `Peers` cannot serve as this table: it has only the nodes with rooms in the same store, and a node without rooms has no `Peers`.
  */
@@ -52,6 +67,8 @@ export class NodeStatuses implements Subscriber {
   #wrongPeriods = 0;
   /** Number of periods since the last own status. */
   #periods = 0;
+  /** Whether another node has had news since the last own status. The echoes of all nodes measure the latency of a busy one. */
+  #hasNews = false;
   /** When this node has started, or its engine has last connected. Monotonic. */
   #listensSinceMs = Number.POSITIVE_INFINITY;
   #cancelSoon: Cancel | undefined = undefined;
@@ -132,18 +149,32 @@ export class NodeStatuses implements Subscriber {
   }
 
   publish(): void {
+    this.#send(this.#measure());
+  }
+
+  #measure(): NodeStatus {
+    const { pubsub, clock, measure } = this.#context;
+    const measured = measure();
+    const lag = this.#lagsMs.length === 0 ? {} : { publishLagMs: Math.max(...this.#lagsMs) };
+    const values = { ...measured.values, ...lag };
+    return {
+      ...measured,
+      name: pubsub.nodeName,
+      balancer: this.balancer,
+      values,
+      measuredAtMs: clock.monotonic(),
+    };
+  }
+
+  #send(own: NodeStatus): void {
     this.#cancelSoon?.();
     this.#cancelSoon = undefined;
     this.#periods = 0;
+    this.#hasNews = false;
+    this.own = own;
 
-    const { pubsub, clock, logger, measure } = this.#context;
-    const measured = measure();
-    const lag = this.#lagsMs.length === 0 ? {} : { publishLagMs: Math.max(...this.#lagsMs) };
-    const sentAtMs = clock.monotonic();
-    const values = { ...measured.values, ...lag };
-    const status = { ...measured, name: pubsub.nodeName, balancer: this.balancer, values };
-    this.own = { ...status, measuredAtMs: sentAtMs };
-
+    const { pubsub, clock, logger } = this.#context;
+    const { measuredAtMs: sentAtMs, ...status } = own;
     const echoes = Object.fromEntries(
       [...this.#aheadMs].map(([name, aheadMs]) => [name, sentAtMs + aheadMs]),
     );
@@ -184,6 +215,7 @@ export class NodeStatuses implements Subscriber {
 
     if (clockMs !== undefined) clusterClock.report(name, clockMs);
     const nowMs = clock.monotonic();
+    this.#hasNews ||= isNews(status, this.#others.get(name));
     this.#others.set(name, { ...status, measuredAtMs: nowMs });
 
     // The echo is the time of our last message plus the time that the other node has held it. The rest is the way there and back.
@@ -217,7 +249,26 @@ export class NodeStatuses implements Subscriber {
 
     this.#periods += 1;
     if (this.#periods < this.#interval) return;
-    this.publish();
+
+    const status = this.#measure();
+    if (this.#mayStayQuiet(status)) {
+      // The latency is measured only between two messages.
+      this.own = { ...status, values: { ...this.own?.values, ...status.values } };
+      return;
+    }
+
+    this.#send(status);
     this.#lagsMs = [];
+  }
+
+  #mayStayQuiet(status: NodeStatus): boolean {
+    const { pubsub, storesHistory } = this.#context;
+
+    // A starting node must hear these within `heardWithinMs`.
+    const isAwaited = !storesHistory() || status.madeUpKeySinceMs !== undefined;
+    if (isAwaited || this.#hasNews || isNews(status, this.own)) return false;
+
+    const isAlone = this.#others.size === 0 && pubsub.nodes().length === 0;
+    return this.#periods < (isAlone ? quietPeriods.alone : quietPeriods.amongOthers);
   }
 }

@@ -78,7 +78,7 @@ function newCluster({ statusPeriodMs = 1_000, idlePeriodMs = 0 } = {}) {
     await starting;
 
     const knowsOfOldNodes = logger.at("info").some((line) => line.startsWith("history handover began"));
-    return { waitedMs, knowsOfOldNodes, logger, stop: () => core.stop() };
+    return { waitedMs, knowsOfOldNodes, logger, statuses: core.statuses, stop: () => core.stop() };
   }
 
   return { cluster, handoverMark, start, pass: (ms: number) => clock.advance(ms, turn) };
@@ -176,5 +176,26 @@ describe("a starting node whose history is in a store", () => {
     handoverMark.fails = false;
     await pass(60_000);
     expect(await handoverMark.isSet()).toBe(true);
+  });
+});
+
+describe("a quiet node", () => {
+  it.each([
+    ["in the store", 5],
+    ["in the engine", 10],
+  ] as const)("whose history is %s sends %i statuses in 10 s, and stays current", async (history, count) => {
+    const { start, pass } = newCluster();
+    const { statuses } = await start("first", history);
+    await start("second", history);
+    await pass(5_000);
+
+    const heardAtMs = new Set<number | undefined>();
+    for (let look = 0; look < 100; look++) {
+      await pass(100);
+      heardAtMs.add(statuses?.takingClients()[0]?.measuredAtMs);
+    }
+
+    expect(heardAtMs.size).toBe(count);
+    expect(heardAtMs).not.toContain(undefined);
   });
 });
