@@ -73,7 +73,7 @@ it("a relay waits for one sign of life at most, also if PostgreSQL hangs", async
   // A node that stands by begins without a survey.
   await relay.start({ nodeName: "b", clock, logger: silentLogger, batchMax: 1, nodes: () => ["a"], send });
 
-  (await next("age")).answer({ rows: [{ start: "0", age: "1" }] });
+  (await next("age")).answer({ rows: [{ v: "[false, 1]" }] });
   const message = { n: "1", id: "1", topic: "room:1" };
   (await next("held")).answer([{ rows: [{ held: true }] }, { rows: [message] }]);
   await until(() => send.mock.calls.length > 0, "the message is sent");
@@ -132,11 +132,11 @@ it("a standby that has failed reports no recovery while it leaves the messages t
   await until(() => logger.error.mock.calls.length > 0, "the failure is logged");
   refusal = undefined;
 
-  (await nextLook()).answer({ rows: [{ start: "0", age: "0.1" }] });
+  (await nextLook()).answer({ rows: [{ v: "[false, 0.1]" }] });
   const secondLook = await nextLook();
   expect(logger.info).not.toHaveBeenCalled();
 
-  secondLook.answer({ rows: [{ start: "0", age: null }] });
+  secondLook.answer({ rows: [] });
   await until(() => logger.info.mock.calls.length > 0, "the outbox is found empty");
   expect(logger.info.mock.calls).toEqual([["outbox relayed again"]]);
 });

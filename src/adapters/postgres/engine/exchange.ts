@@ -1,4 +1,5 @@
-import type { Session } from "../connection/session.js";
+import type { ClientBase } from "pg";
+import { queryBare } from "../connection/bare-query.js";
 import { exchangeSql } from "./engine-sql.js";
 
 /** Who sends, and through which tables. */
@@ -23,29 +24,27 @@ export interface Exchanged {
   readonly received: Buffer;
 }
 
-interface Row {
-  readonly read_until: string;
-  readonly last_n: string;
-  readonly is_busy: string;
-  readonly used_bytes: string;
-  readonly batches: string | null;
-}
-
 /** Sends a batch, and reads what follows a position. Without a position, it only finds the end. Rejects if batches are missing. */
 export async function exchange(
-  session: Session,
+  client: ClientBase,
   { schema, cluster, id }: Sender,
   batch: Buffer | undefined,
   position: number | undefined,
 ): Promise<Exchanged> {
-  const [row] = await session.query<Row>(exchangeSql(schema), [cluster, id, batch, position]);
+  const row = await queryBare(client, exchangeSql(schema), [
+    cluster,
+    id,
+    batch ?? null,
+    position?.toString() ?? null,
+  ]);
   if (row === undefined) throw new Error(`${schema}.engine_exchange has returned nothing`);
 
+  const [readUntil, lastN, isBusy, usedBytes, batches] = row;
   return {
-    position: Number(row.read_until),
-    end: Number(row.last_n),
-    isBusy: row.is_busy === "t",
-    tableBytes: Number(row.used_bytes),
-    received: Buffer.from(row.batches ?? "", "base64"),
+    position: Number(readUntil),
+    end: Number(lastN),
+    isBusy: isBusy === "t",
+    tableBytes: Number(usedBytes),
+    received: Buffer.from(batches ?? "", "base64"),
   };
 }

@@ -11,7 +11,6 @@ import type { PostgresAccess } from "../connection/access.js";
 import { Dialer } from "../connection/dialer.js";
 import { reportFinding } from "../connection/findings.js";
 import { explain, hasCode, isWrongSetUp, sqlStates } from "../connection/postgres-errors.js";
-import { sessionOf } from "../connection/session.js";
 import { installEngineSql } from "../install-sql.js";
 import { type Exchanged, exchange, type Sender } from "./exchange.js";
 import { listenIfPossible } from "./listen.js";
@@ -29,18 +28,21 @@ export class PostgresDriver implements BrokerDriver {
   readonly #dialer: Dialer;
   readonly #sender: Sender;
   readonly #interestTimeoutMs: number;
+  readonly #quietPollMsMax: number;
   readonly #createTables: boolean;
   #hasConnected = false;
 
   constructor({ url, client, schema, createTables }: EngineDatabase, settings: BrokerSettings) {
     // The heartbeat limits the statements. Unlike a timer, it allows for the time in which this process is blocked.
-    this.#dialer = new Dialer({ url, client: { ...client, query_timeout: 0 } }, "engine");
+    // In pipeline mode, `pg` would refuse the query of an exchange.
+    this.#dialer = new Dialer({ url, client: { ...client, query_timeout: 0, pipeline: false } }, "engine");
     this.#sender = {
       schema,
       cluster: clusterPrefix(settings, this.separator),
       id: randomBytes(8).toString("hex"),
     };
     this.#interestTimeoutMs = settings.timing.interestTimeoutMs;
+    this.#quietPollMsMax = settings.timing.idlePeriodMs > 0 ? POLL_MS.idle : POLL_MS.quiet;
     this.#createTables = createTables;
   }
 
@@ -72,16 +74,13 @@ export class PostgresDriver implements BrokerDriver {
     if (!isListening) {
       request.logger?.warn("postgres engine polls for messages", {
         reason: obstacle,
-        everyMs: POLL_MS.quiet,
+        everyMs: this.#quietPollMsMax,
         fix: "for less delay, connect directly, or through a pooler in session mode",
       });
     }
 
-    const interestTimeoutMs = this.#interestTimeoutMs;
-    return new PostgresLink(
-      { client, sender: this.#sender, isListening, first, closed, interestTimeoutMs },
-      request,
-    );
+    const times = { interestTimeoutMs: this.#interestTimeoutMs, quietPollMsMax: this.#quietPollMsMax };
+    return new PostgresLink({ client, sender: this.#sender, isListening, first, closed, ...times }, request);
   }
 
   async #logIn(closed: AbortSignal, clock: Clock): Promise<{ client: Client; first: Exchanged }> {
@@ -91,7 +90,7 @@ export class PostgresDriver implements BrokerDriver {
 
   #greet(client: Client): Promise<Exchanged> {
     // The empty batch shows that this server takes writes.
-    const greet = () => exchange(sessionOf(client), this.#sender, Buffer.alloc(0), undefined);
+    const greet = () => exchange(client, this.#sender, Buffer.alloc(0), undefined);
     return greet().catch(async (cause: unknown) => {
       // Later, missing tables mean that a restore is running.
       const mayInstall = this.#createTables && !this.#hasConnected;

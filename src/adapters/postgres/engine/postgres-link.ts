@@ -5,7 +5,6 @@ import { TokenBucket } from "../../../limits/token-bucket.js";
 import { reasonOf } from "../../../shared/connect-error.js";
 import { pause } from "../../../shared/pause.js";
 import type { BrokerConnect, BrokerLink, BrokerMessage } from "../../shared/driver.js";
-import { sessionOf } from "../connection/session.js";
 import { decodeBatch } from "./batch.js";
 import { TABLE_BYTES, WAKE_CHANNEL } from "./engine-sql.js";
 import { type Exchanged, exchange, type Sender } from "./exchange.js";
@@ -14,8 +13,11 @@ import { SendQueue } from "./send-queue.js";
 /** Exchanges that a message or a notification causes. Beyond this rate, the batches grow instead. */
 const PACE = { perS: 200, burst: 4 };
 
-/** The pause between two polls: while the cluster is busy, and otherwise on a connection without notifications. */
-export const POLL_MS = { busy: 5, quiet: 25 };
+/**
+ * The pause between two polls: while the cluster is busy, and otherwise on a connection without notifications. With an idle period, the
+ * second pause grows up to `idle`, which leaves a starting node the time to hear the others.
+ */
+export const POLL_MS = { busy: 5, quiet: 25, idle: 250 };
 
 export interface OpenConnection {
   readonly client: Client;
@@ -26,6 +28,8 @@ export interface OpenConnection {
   readonly closed: AbortController;
   /** How long a join waits for its subscription to be confirmed. Then it is answered anyway. */
   readonly interestTimeoutMs: number;
+  /** The longest pause between two polls of a connection without notifications. */
+  readonly quietPollMsMax: number;
 }
 
 /** Until a subscription is confirmed, its messages are from before it. The time is monotonic. */
@@ -46,6 +50,8 @@ export class PostgresLink implements BrokerLink {
   #progress: Omit<Exchanged, "received">;
   /** Whether batches may have come since the last exchange began. Those before `LISTEN` had no notification. */
   #isNotified = true;
+  /** When a message was last sent or received. Monotonic. */
+  #messageAtMs = 0;
   #wake: (() => void) | undefined = undefined;
 
   constructor(connection: OpenConnection, request: BrokerConnect) {
@@ -119,7 +125,6 @@ export class PostgresLink implements BrokerLink {
 
   async #run(): Promise<void> {
     const { client, sender } = this.#connection;
-    const session = sessionOf(client);
 
     while (!this.#isClosed) {
       if (!this.#hasWork) await this.#rest();
@@ -127,13 +132,10 @@ export class PostgresLink implements BrokerLink {
       if (this.#isClosed) return;
 
       this.#isNotified = false;
-      const { received, ...progress } = await exchange(
-        session,
-        sender,
-        this.#queue.take(),
-        this.#progress.position,
-      );
+      const batch = this.#queue.take();
+      const { received, ...progress } = await exchange(client, sender, batch, this.#progress.position);
 
+      if (batch !== undefined || received.length > 0) this.#messageAtMs = this.#request.clock.monotonic();
       this.#progress = progress;
       this.#deliver(received);
       this.#queue.confirm();
@@ -157,10 +159,16 @@ export class PostgresLink implements BrokerLink {
         cancelPoll?.();
         resolve();
       };
-      const pollMs = isBusy ? POLL_MS.busy : POLL_MS.quiet;
+      const pollMs = isBusy ? POLL_MS.busy : this.#quietPollMs;
       const cancelPoll = mustPoll ? this.#request.clock.after(pollMs, wake) : undefined;
       this.#wake = wake;
     });
+  }
+
+  /** Short after a message, because an answer may follow. */
+  get #quietPollMs(): number {
+    const quietMs = this.#request.clock.monotonic() - this.#messageAtMs;
+    return Math.min(Math.max(POLL_MS.quiet, quietMs / 4), this.#connection.quietPollMsMax);
   }
 
   async #keepPace(): Promise<void> {

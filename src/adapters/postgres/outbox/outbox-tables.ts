@@ -75,14 +75,20 @@ export class OutboxTables {
   async peek(
     floor: Floor | undefined,
   ): Promise<{ readonly ageS: number | undefined; readonly isFloorLost: boolean }> {
-    const rows = await this.#read(`
-      select start::text, (
-        select extract(epoch from clock_timestamp() - at)::text from ${this.#committed} where n > start order by n limit 1
-      ) as age
-      from (select ${this.#start(floor)} as start) floor`);
-    const [{ start, age }] = rows;
+    // An idle relay asks 50 times a second, so the answer has one column, and usually no row.
+    const [row] = await this.#read(`
+      select json_build_array(is_lost, age)::text as v
+      from (
+        select start <> ${floor?.n ?? 0} as is_lost, (
+          select extract(epoch from clock_timestamp() - at) from ${this.#committed} where n > start order by n limit 1
+        ) as age
+        from (select ${this.#start(floor)} as start) floor
+      ) peeked
+      where is_lost or age is not null`);
+    if (row === undefined) return { ageS: undefined, isFloorLost: false };
 
-    return { ageS: age === null ? undefined : Number(age), isFloorLost: BigInt(start) !== (floor?.n ?? 0n) };
+    const [isFloorLost, ageS]: [boolean, number | null] = JSON.parse(row.v);
+    return { ageS: ageS ?? undefined, isFloorLost };
   }
 
   /**

@@ -16,6 +16,8 @@ import { newEpochSql, requireKeysSql } from "./store-sql.js";
 const CLEAN_UP_MS = 10_000;
 const CLEAN_UP_ROWS = 5_000;
 
+const TRANSACTION_SETTINGS = `set transaction isolation level read committed; ${limitLockWait}`;
+
 export interface DatabaseSettings extends PostgresAccess {
   readonly schema: string;
   readonly prefix: string;
@@ -54,6 +56,8 @@ export class Database {
   readonly #connection: ServerConnection<Link>;
   readonly #serverStarts: ServerStarts;
   readonly #requireKeys: string;
+  /** A query without rows. It fails while a key is missing, and on a standby, which refuses to read the unlogged table of the epoch. */
+  readonly #guard: string;
   #state: "opening" | "open" | "closed" = "opening";
   #cancelCleanUp: Cancel = () => {};
 
@@ -80,6 +84,7 @@ export class Database {
     this.#dialer = new Dialer(settings, "store");
     this.#serverStarts = new ServerStarts(settings.schema, host.logger);
     this.#requireKeys = requireKeysSql(settings.schema);
+    this.#guard = `select from ${settings.schema}.store_epoch where (${this.#requireKeys}) is null`;
     this.#connection = new ServerConnection(
       { connect: ({ handler }, dropped) => this.#connect(dropped, handler.onLost), errorClassOf },
       host.clock,
@@ -88,18 +93,24 @@ export class Database {
 
   /** Runs a statement on the tables. It takes no values, because other statements go before it: see {@link literal}. */
   query<Row extends object>(statement: string): Promise<Row[]> {
-    return this.#connection.use(({ pool }) => pool.query<Row>(this.#guarded(statement)));
+    const text = `${TRANSACTION_SETTINGS}; ${this.#guard}; ${statement}`;
+    return this.#connection.use(({ pool }) => pool.query<Row>(text));
   }
 
   /** Like `query`, for rows that clients get. In a read-only database, it costs a connection. */
   queryCurrent<Row extends object>(statement: string): Promise<Row[]> {
-    return this.#connection.use(({ pool }) => pool.queryCurrent<Row>(this.#guarded(statement)));
+    const text = `${TRANSACTION_SETTINGS}; select ${readOnlyColumn} where not exists (${this.#guard}); ${statement}`;
+    return this.#connection.use(({ pool }) => pool.queryCurrent<Row>(text));
   }
 
-  #guarded(statement: string): string {
-    // A standby would answer with outdated rows. It refuses to read the epoch, whose table is unlogged.
-    return `set transaction isolation level read committed; ${limitLockWait};
-      ${this.#requireKeys}, ${readOnlyColumn} from ${this.#settings.schema}.store_epoch; ${statement}`;
+  /**
+   * Like `query`, for a `select` of one column that an idle node repeats. The server describes each statement and each column in its
+   * answer, and hosted databases charge for those bytes.
+   */
+  async poll(select: string): Promise<(string | null)[]> {
+    const text = `${TRANSACTION_SETTINGS}; select v from (${select}) polled (v) where not exists (${this.#guard})`;
+    const rows = await this.#connection.use(({ pool }) => pool.query<{ v: string | null }>(text));
+    return rows.map(({ v }) => v);
   }
 
   /** Runs a statement that calls a function of the store, and names no table. The functions limit their waits for locks themselves. */

@@ -111,13 +111,17 @@ export class PostgresLog implements HistoryDatabase {
   }
 
   async lastPositions(streams: readonly string[]): Promise<(Position | undefined)[]> {
-    const rows = await this.#database.query<{ key: string; epoch: string; number: string }>(
-      `select key, epoch, number from ${this.#schema}.topics
-      where key = any (${literalArray(streams)}) and store_epoch = (select ${this.#schema}.current_epoch())`,
+    const rows = await this.#database.poll(
+      `select (
+        select number || ' ' || epoch from ${this.#schema}.topics
+        where key = wanted and store_epoch = (select ${this.#schema}.current_epoch())
+      ) from unnest(${literalArray(streams)}) with ordinality as keys (wanted, place) order by place`,
     );
 
-    const positions = new Map(rows.map(({ key, epoch, number }) => [key, { epoch, offset: Number(number) }]));
-    return streams.map((stream) => positions.get(stream));
+    return rows.map((row) => {
+      const [offset, epoch] = row?.split(" ") ?? [];
+      return epoch === undefined ? undefined : { epoch, offset: Number(offset) };
+    });
   }
 
   close(): void {

@@ -76,10 +76,10 @@ export class PostgresRooms implements RoomStore {
   }
 
   async now(): Promise<number> {
-    const [row] = await this.#database.query<{ now_ms: string }>(
-      "select floor(extract(epoch from clock_timestamp()) * 1000)::bigint as now_ms",
+    const [nowMs] = await this.#database.poll(
+      "select floor(extract(epoch from clock_timestamp()) * 1000)::bigint",
     );
-    return Number(row?.now_ms);
+    return Number(nowMs);
   }
 
   read(room: string): Promise<StoredRoom> {
@@ -104,11 +104,13 @@ export class PostgresRooms implements RoomStore {
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
-    const rows = await this.#database.query<{ topic_json: string; due_at_ms: string }>(
-      `select topic_json, due_at_ms from ${this.#schema}.rooms
+    const rows = await this.#database.poll(
+      `select '[' || topic_json || ',' || due_at_ms || ']' from ${this.#schema}.rooms
       where prefix = ${literal(this.#prefix)} and due_at_ms between ${fromMs} and ${untilMs} order by due_at_ms limit ${limit}`,
     );
-    return rows.map((row) => ({ room: JSON.parse(row.topic_json), dueAtMs: Number(row.due_at_ms) }));
+
+    const pairs = rows.map((row): [string, number] => JSON.parse(String(row)));
+    return pairs.map(([room, dueAtMs]) => ({ room, dueAtMs }));
   }
 
   /** Reads two ranges of the primary key: all hashed names, and the other names with the prefix. */
@@ -152,12 +154,11 @@ export class PostgresRooms implements RoomStore {
   }
 
   async #readTags(keys: readonly string[]): Promise<(string | undefined)[]> {
-    const rows = await this.#database.query<{ key: string; tag: string }>(
-      `select key, tag from ${this.#schema}.rooms where key = any (${literalArray(keys)})`,
+    const tags = await this.#database.poll(
+      `select (select tag from ${this.#schema}.rooms where key = wanted)
+      from unnest(${literalArray(keys)}) with ordinality as keys (wanted, place) order by place`,
     );
-
-    const tags = new Map(rows.map(({ key, tag }) => [key, tag]));
-    return keys.map((key) => tags.get(key));
+    return tags.map((tag) => tag ?? undefined);
   }
 
   async #readLogs(requests: readonly LogRequest[]): Promise<string[][]> {
