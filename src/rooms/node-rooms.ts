@@ -188,7 +188,7 @@ export class NodeRooms implements Watched, RequestListener {
 
     this.#cancels.push(
       context.clock.every(TICK_MS, () => this.#tick(host, watch, lostProcesses)),
-      pubsub.watch(() => watch.wake()),
+      pubsub.watch(() => watch.onClusterChanged()),
     );
   }
 

@@ -13,6 +13,7 @@ import type { StoreFormat } from "../storage/store-format.js";
 import type { StoreHealth } from "../storage/store-health.js";
 import type { DueRoom, RoomStore } from "../store.js";
 import { ROOM_LEASE_MS } from "./attempts.js";
+import { DueSearch } from "./due-search.js";
 import { horizonMsOf } from "./due-work.js";
 
 /** Rooms of one request for due rooms, and the requests of one round. */
@@ -59,10 +60,12 @@ export class StoreWatch {
   readonly #endedRooms: EndedRooms;
   readonly #adminRequests: AdminRequests;
   readonly #dueWorkMonitor: DueWorkMonitor;
+  readonly #dueSearch: DueSearch;
   /** Where the search for the tasks of lost processes continues. Undefined: none is needed. */
   #searchFromMs: number | undefined = undefined;
   #commitsAtRefresh: number | undefined = undefined;
   #isAsking = false;
+  #hasClusterChanged = false;
   /** Where the next round continues a list that was too long. Otherwise rooms that no node can run would hide the others. */
   #dueFromMs = 0;
   /** The earliest time at which a room is known to be due, by the wall clock. */
@@ -75,6 +78,7 @@ export class StoreWatch {
     const { store, storeHealth, context, pubsub, peers, format, leases, endedRooms } = host;
 
     this.#adminRequests = new AdminRequests(host);
+    this.#dueSearch = new DueSearch(store, context.clock);
     this.#store = store;
     this.#health = storeHealth;
     this.#context = context;
@@ -87,8 +91,14 @@ export class StoreWatch {
     this.#dueWorkMonitor = dueWorkMonitor;
   }
 
-  /** Call it when rooms may have another owner, or notices may be lost. The watch does not rest until all rooms count as quiet. */
-  wake(): void {
+  /** Call it when rooms may have another owner, or notices may be lost. */
+  onClusterChanged(): void {
+    this.#hasClusterChanged = true;
+    this.#wake();
+  }
+
+  /** The watch does not rest until all rooms count as quiet. */
+  #wake(): void {
     this.#restFromMs = this.#context.clock.monotonic() + 2 * QUIET_MS;
     if (this.#leases.lost.size > 0) this.#searchFromMs = 0;
   }
@@ -161,10 +171,15 @@ export class StoreWatch {
     const listed: DueRoom[] = [];
     const untilMs = Math.ceil(horizonMsOf(this.#context) + idlePeriodMs);
     // A round that continues a list does not see its first room.
-    this.#firstDueAtMs = this.#dueFromMs === 0 ? Number.POSITIVE_INFINITY : 0;
+    const isContinued = this.#dueFromMs > 0;
+    this.#firstDueAtMs = isContinued ? 0 : Number.POSITIVE_INFINITY;
+
+    // A lost node may have left overdue work, and a store that was away may have been restored.
+    this.#dueSearch.begin(this.#hasClusterChanged || this.#health.sinceOutageMs < QUIET_MS);
+    this.#hasClusterChanged = false;
 
     for (let page = 0; page < DUE_PAGES; page++) {
-      const due = await this.#store.due(this.#dueFromMs, untilMs, DUE_PAGE);
+      const due = await this.#dueSearch.page(this.#dueFromMs, untilMs, DUE_PAGE);
       const last = due.at(-1);
       listed.push(...due);
       this.#noteDueTime(due[0]?.dueAtMs);
@@ -177,6 +192,7 @@ export class StoreWatch {
       }
 
       if (last === undefined || due.length < DUE_PAGE) {
+        if (!isContinued) this.#dueSearch.complete(listed);
         this.#dueFromMs = 0;
         return listed;
       }
@@ -205,7 +221,7 @@ export class StoreWatch {
 
   async #forgetDeadPeers(): Promise<void> {
     const unlinked = this.#peers.unlinkedProcesses;
-    if (unlinked.length > 0) this.wake();
+    if (unlinked.length > 0) this.#wake();
 
     // After an outage, the other processes may need longer than this one to connect again.
     const watched = this.#health.upSinceMs === undefined ? [] : unlinked;
@@ -218,7 +234,7 @@ export class StoreWatch {
       (room) => room.isWatched && room.checkedAtMs <= quietSinceMs,
     );
     if (quiet.length === 0) return;
-    if (quiet.length > COMPARED_MAX) this.wake();
+    if (quiet.length > COMPARED_MAX) this.#wake();
 
     const rooms = quiet.sort((a, b) => a.checkedAtMs - b.checkedAtMs).slice(0, COMPARED_MAX);
     const tags = await this.#store.tags(rooms.map(({ room }) => room.topic));
