@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
 import { startNotesNode } from "../support/notes-app.js";
@@ -36,8 +35,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("beside an open snapshot
     await until(async () => (await ofIndex("idx_scan")) >= 6, "the first rounds", 30_000);
 
     const [scans, entries] = [await ofIndex("idx_scan"), await ofIndex("idx_tup_read")];
-    await pause(5_000);
-    await until(async () => (await ofIndex("idx_scan")) >= scans + 10, "further rounds", 30_000);
+    await until(async () => (await ofIndex("idx_scan")) >= scans + 20, "further rounds", 30_000);
 
     // The rounds may include a full search or two.
     expect((await ofIndex("idx_tup_read")) - entries).toBeLessThan(3 * OLD_VERSIONS);

@@ -1,7 +1,7 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { createEndpoint, socket } from "simurgh";
 import { installSql, postgres, postgresEngine, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { lasting } from "../support/lasting.js";
 import { MemoryLogger } from "../support/node.js";
 import { pushBoth, startNotesNode, startUser } from "../support/notes-app.js";
 import { startPgBouncer } from "../support/pgbouncer.js";
@@ -23,10 +23,10 @@ const MEASURE_MS = 5_000;
 
 /** A slow machine makes fewer requests, so it cannot exceed a limit. */
 async function bytesPerSecond(relay: Relay): Promise<number> {
-  await pause(SETTLE_MS);
+  await lasting(SETTLE_MS);
   const [bytesBefore, beganAtMs] = [relay.answeredBytes, performance.now()];
 
-  await pause(MEASURE_MS);
+  await lasting(MEASURE_MS);
   return ((relay.answeredBytes - bytesBefore) * 1_000) / (performance.now() - beganAtMs);
 }
 
@@ -117,13 +117,12 @@ describe.skipIf(isMissing)("a quiet node and one of 0.4.0, with the functions of
       setUp.oldHasHistory,
     );
     const young = await startNode(thisRelease, "new", setUp.newIdleMs, setUp.oldHasHistory);
-    const lists = () =>
-      [old, young].map((node) => `${node.nodes()} in ${node.fleet().length}`).join("; ");
+    const lists = () => [old, young].map((node) => `${node.nodes()} in ${node.fleet().length}`).join("; ");
     await until(() => lists() === "new in 2; old in 2", "the nodes have met");
 
     // A node forgets a status after 10 s.
     for (let look = 0; look < 120; look++) {
-      await pause(100);
+      await lasting(100);
       expect(lists()).toBe("new in 2; old in 2");
     }
   });
