@@ -26,8 +26,8 @@ vi.mock("pg", () => {
       configs.push(config);
       clients.push(this);
     }
+    connectionParameters = {};
     connection = {
-      once(): void {},
       stream: {
         destroy: () => {
           this.isOpen = false;
@@ -39,6 +39,8 @@ vi.mock("pg", () => {
       if (refusal !== undefined) throw refusal;
     }
     query(text: string): Promise<unknown> {
+      if (text.includes("pg_stat_activity")) return Promise.resolve({ rows: [] });
+
       return new Promise((answer) => {
         pending.push({ text, answer });
       });

@@ -104,6 +104,19 @@ describe.skipIf(requireServer("pg_ctlcluster").missing || pgbouncer.missing)(
       });
     });
 
+    it("still gets notifications after a reconnect, although it cannot try them", async () => {
+      const { server, admin, startNode } = await startCluster();
+      const url = urlAt(await bouncerWith(server, "session", "default_pool_size = 2"));
+      const node = await startNode({ url });
+      await openRooms(postgresStore({ url, createTables: true }));
+
+      await admin.query(
+        "select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'simurgh engine %' and query like 'call%'",
+      );
+      await until(() => node.happened.includes("engine_up"), "a new link");
+      expect(JSON.stringify(node.lines)).not.toContain("polls for messages");
+    });
+
     it("goes on after a change of the password, and says so once", async () => {
       const server = await startLockedPostgres();
       onTestFinished(() => server.end());

@@ -32,8 +32,8 @@ export const brokerTiming = {
    */
   announcePeriodMs: 1_000,
   /**
-   * For brokers that charge by the command: the time between the pings, announcements and other signs of life of an idle node. A
-   * dead node is noticed after three of these periods. Default: 0, the usual periods.
+   * For brokers that charge by the command or byte: the time between the pings, announcements and other signs of life of an idle
+   * node. A dead node is noticed after three of these periods. Default: 0, the usual periods.
    */
   idlePeriodMs: 0,
 };

@@ -40,7 +40,8 @@ const discoverAbout =
 
 const hostAbout = `address for clients and for other nodes, or auto (default: ${loopback})`;
 
-const idleAbout = "for a broker that charges by the command: time between the signs of life of an idle node";
+const idleAbout =
+  "for a broker that charges by the command or byte: time between the signs of life of an idle node";
 
 export function addNode(program: Command): void {
   const command = program

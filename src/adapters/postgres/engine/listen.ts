@@ -15,16 +15,20 @@ const TRIAL_MS = 200;
 
 /**
  * Listens for the notifications of the engine, or resolves with the reason why they would not arrive. A pooler in transaction mode
- * accepts `LISTEN`, and gives the notifications to whoever has its connection next.
+ * accepts `LISTEN`, and gives the notifications to whoever has its connection next. If a full pooler allows no trial, `hasListened` tells
+ * the result of the last one.
  */
 export async function listenIfPossible(
   client: Client,
   dialOther: () => Promise<Client>,
   clock: Clock,
+  hasListened: boolean,
 ): Promise<string | undefined> {
   const obstacle = (await isDirect(client))
     ? undefined
-    : await tryNotification(client, dialOther, clock).catch(reasonOf);
+    : await tryNotification(client, dialOther, clock).catch((cause) =>
+        hasListened ? undefined : reasonOf(cause),
+      );
 
   if (obstacle === undefined) await client.query(`listen ${WAKE_CHANNEL}`);
   return obstacle;

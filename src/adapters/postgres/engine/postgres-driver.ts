@@ -31,6 +31,8 @@ export class PostgresDriver implements BrokerDriver {
   readonly #quietPollMsMax: number;
   readonly #createTables: boolean;
   #hasConnected = false;
+  /** Whether the last link has received notifications. */
+  #isListening = false;
 
   constructor({ url, client, schema, createTables }: EngineDatabase, settings: BrokerSettings) {
     // The heartbeat limits the statements. Unlike a timer, it allows for the time in which this process is blocked.
@@ -65,12 +67,17 @@ export class PostgresDriver implements BrokerDriver {
     const dialOther = () => this.#dialer.dial(closed.signal);
 
     const { client, first } = await resultWithin(clock, timeoutMs, this.#logIn(closed.signal, clock));
-    const obstacle = await resultWithin(clock, timeoutMs, listenIfPossible(client, dialOther, clock));
+    const obstacle = await resultWithin(
+      clock,
+      timeoutMs,
+      listenIfPossible(client, dialOther, clock, this.#isListening),
+    );
 
     if (this.#hasConnected) reportFinding(this.#dialer.access, "back");
     this.#hasConnected = true;
 
     const isListening = obstacle === undefined;
+    this.#isListening = isListening;
     if (!isListening) {
       request.logger?.warn("postgres engine polls for messages", {
         reason: obstacle,

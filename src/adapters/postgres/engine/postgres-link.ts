@@ -199,7 +199,7 @@ export class PostgresLink implements BrokerLink {
 
     this.#request.logger?.warn("tables of the engine grow, because a transaction keeps them locked", {
       bytes: this.#progress.tableBytes,
-      fix: `end the transaction that has read ${tables}; if it is pg_dump, see "PubSub engines" in the manual`,
+      fix: `end the transaction that has read ${tables}; if it is pg_dump, see docs/guides/shared-database.md#dumps`,
     });
   }
 }
