@@ -22,16 +22,3 @@ export async function npmPackage(name, version) {
   // Without a network, the version in the cache is used.
   return code === 0 || existsSync(path) ? { path } : { reason: output.trim() };
 }
-
-/**
- * Installs a release of Node.js.
- *
- * @param {string} version
- * @returns {Promise<{ path: string } | { reason: string }>} the program
- */
-export async function nodeRelease(version) {
-  const platform = process.platform === "win32" ? "win" : process.platform;
-  const found = await npmPackage(`node-${platform}-${process.arch}`, version);
-  if ("reason" in found) return found;
-  return { path: join(found.path, "bin", platform === "win" ? "node.exe" : "node") };
-}

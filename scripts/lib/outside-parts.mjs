@@ -1,8 +1,19 @@
-import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { condaPackage } from "./conda-package.mjs";
 import { cacheFolder, debianProgram } from "./debian-program.mjs";
 import { basicLayers, foldersOf } from "./layers.mjs";
-import { nodeRelease, npmPackage } from "./npm-package.mjs";
+import { npmPackage } from "./npm-package.mjs";
 import { run } from "./run.mjs";
 
 /**
@@ -28,6 +39,13 @@ import { run } from "./run.mjs";
 /** Debian 12, Debian 13, and the release after them. */
 const [debian12, debian13, next] = ["bookworm", "trixie", "sid"];
 
+/** @param {string} path a program */
+async function versionOf(path) {
+  const { output } = await run(path, ["--version"]);
+  const [version = "unknown"] = /\d+(\.\d+)+/.exec(output) ?? [];
+  return version;
+}
+
 /**
  * A program of a Debian release, which the tests find in PATH.
  *
@@ -45,9 +63,7 @@ function program(suite, name, alias = name, packageName = name) {
       mkdirSync(folder, { recursive: true });
       symlinkSync(found.path, join(folder, alias));
     }
-    const { output } = await run(found.path, ["--version"]);
-    const [version = "unknown"] = /\d+\.\d+\.\d+/.exec(output) ?? [];
-    return { version, env: { PATH: `${folder}:${process.env.PATH}` } };
+    return { version: await versionOf(found.path), env: { PATH: `${folder}:${process.env.PATH}` } };
   };
 }
 
@@ -57,12 +73,30 @@ function program(suite, name, alias = name, packageName = name) {
  */
 function node(wanted, folders) {
   return async () => {
-    const found = await nodeRelease(wanted);
+    const found = await condaPackage("nodejs", wanted);
     if ("reason" in found) return found;
-    const { output } = await run(found.path, ["--version"]);
+
+    const path = join(found.path, "node");
     // Programs that the tests start by name use the same release.
-    const env = { PATH: `${dirname(found.path)}:${process.env.PATH}` };
-    return { version: output.trim().replace("v", ""), node: found.path, env, folders };
+    const env = { PATH: `${found.path}:${process.env.PATH}` };
+    return { version: await versionOf(path), node: path, env, folders };
+  };
+}
+
+/** @param {string} wanted */
+function postgres(wanted) {
+  return async () => {
+    // Under root, the server runs as the user postgres, who cannot read the cache in root's home.
+    const parent = mkdtempSync(join(tmpdir(), "simurgh-versions-"));
+    process.on("exit", () => rmSync(parent, { recursive: true, force: true }));
+    chmodSync(parent, 0o755);
+
+    const found = await condaPackage("postgresql", wanted, parent);
+    if ("reason" in found) return found;
+    return {
+      version: await versionOf(join(found.path, "postgres")),
+      env: { SIMURGH_POSTGRES_BIN: found.path },
+    };
   };
 }
 
@@ -91,6 +125,15 @@ const redisTests = [
   "servers/store-history",
   "servers/store-redis",
 ];
+
+/** The tests that ask for PostgreSQL, or import a helper that starts it. */
+function postgresTests() {
+  const folder = new URL("../../test/servers/", import.meta.url);
+  const usesPostgres = /pg_ctlcluster|support\/(postgres|postgres-broker|store-servers|lasting-stores)\.js/;
+  return readdirSync(folder)
+    .filter((file) => usesPostgres.test(readFileSync(new URL(file, folder), "utf8")))
+    .map((file) => `servers/${file.replace(".test.ts", "")}`);
+}
 
 /** @type {Readonly<Record<string, Part>>} */
 export const parts = {
@@ -139,6 +182,15 @@ export const parts = {
       ["2.9", program(debian12, "nats-server")],
       ["2.10", program(debian13, "nats-server")],
       ["2.15", program(next, "nats-server")],
+    ],
+  },
+  postgres: {
+    name: "PostgreSQL",
+    tests: postgresTests(),
+    // `npm run test:all` covers 15, the version of Debian 12.
+    versions: [
+      ["12", postgres("12")],
+      ["18", postgres("18")],
     ],
   },
   node: {
