@@ -84,10 +84,11 @@ export function requireKubectl(): { readonly path: string; readonly missing: boo
   return { path: path ?? "kubectl", missing: path === undefined };
 }
 
-/** Finds Traefik. Its tests are skipped if it is missing, also with `CI=true`, because Debian has no package. */
+/** Finds Traefik, which `npm run test:all` installs with micromamba. Without both, its tests are skipped, also with `CI=true`. */
 export function requireTraefik(): Server {
   const path = findProgram("traefik");
-  if (path === undefined) note("traefik is not installed, so its config is not tested");
+  if (path === undefined)
+    note("traefik is not installed: npm run test:all installs it if micromamba is in PATH");
   return { path: path ?? "traefik", missing: path === undefined };
 }
 
