@@ -144,6 +144,7 @@ export const parts = {
       "servers/balancer-haproxy",
       "servers/elastic-haproxy",
       "servers/production-config",
+      "servers/proxy-operations",
     ],
     versions: [
       ["2.6", program(debian12, "haproxy")],

@@ -1,70 +1,16 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { afterAll, afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { createEndpoint } from "../../src/endpoint/create-endpoint.js";
 import { createPublisher } from "../../src/publisher.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/any-events.js";
 import { shakeHands } from "../support/handshake.js";
-import { ask, freePort } from "../support/http.js";
+import { ask } from "../support/http.js";
 import { memoryEngine } from "../support/memory-engine.js";
 import { MemoryLogger } from "../support/node.js";
-import { startProgram } from "../support/program.js";
-import { requireServer, requireTraefik } from "../support/servers.js";
+import { proxies, startProxy } from "../support/proxies.js";
 import { until } from "../support/wait.js";
 import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../support/wire-client.js";
-
-const page = readFileSync(
-  fileURLToPath(new URL("../../docs/guides/reverse-proxies.md", import.meta.url)),
-  "utf8",
-);
-const folder = mkdtempSync(join(tmpdir(), "simurgh-proxy-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-
-/** Returns the config for a proxy from the page. */
-function printed(language: string): string {
-  const [, config] = page.split(`\`\`\`${language}\n`);
-  if (config === undefined) throw new Error(`the page has no config of ${language}`);
-  return config.split("```")[0] ?? "";
-}
-
-const proxies = {
-  nginx: {
-    server: requireServer("nginx"),
-    file: (config: string) =>
-      `daemon off; master_process off; pid ${folder}/nginx.pid; error_log stderr; ${printed("nginx settings")}
-       http { access_log off; client_body_temp_path ${folder}/body; proxy_temp_path ${folder}/proxy;
-       fastcgi_temp_path ${folder}/f; uwsgi_temp_path ${folder}/u; scgi_temp_path ${folder}/s; ${config} }`,
-    args: (path: string) => ["-e", "stderr", "-p", folder, "-c", path],
-  },
-  haproxy: {
-    server: requireServer("haproxy"),
-    file: (config: string) => config,
-    args: (path: string) => ["-db", "-f", path],
-  },
-  caddy: {
-    server: requireServer("caddy"),
-    // Without HTTPS: Caddy would request a certificate.
-    file: (config: string) =>
-      `{\nadmin off\n}\n${config.replace("chat.example {", "http://:8080 {\nbind 127.0.0.1")}`,
-    args: (path: string) => ["run", "--adapter", "caddyfile", "--config", path],
-  },
-  traefik: {
-    server: requireTraefik(),
-    // Without HTTPS, and for requests with any host.
-    file: (config: string) =>
-      config.replace("tls: {}", "").replace("Host(`chat.example`)", "PathPrefix(`/`)"),
-    args: (path: string, port: number) => [
-      `--entrypoints.websecure.address=127.0.0.1:${port}`,
-      `--providers.file.filename=${path}`,
-      "--global.checknewversion=false",
-      "--global.sendanonymoususage=false",
-    ],
-  },
-};
 
 const toFree: (() => unknown)[] = [];
 afterEach(async () => {
@@ -78,7 +24,6 @@ const room = channel<AnyEvents>()
 
 /** Starts two nodes behind a proxy with its config from the page, changed by `change`. */
 async function startSite(name: keyof typeof proxies, change = (config: string) => config) {
-  const { server, file, args } = proxies[name];
   const cluster = await memoryEngine().createCluster();
   const logger = new MemoryLogger();
   const startNode = async (name: string, wantedPort: number) => {
@@ -101,24 +46,15 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
     return { name, port, restart, stop: () => endpoint.stop() };
   };
   const nodes: Awaited<ReturnType<typeof startNode>>[] = [];
-  let config = change(printed(name === "traefik" ? "yaml" : name));
+  let config = change(proxies[name].config);
   for (const printedPort of [4001, 4002]) {
     const node = await startNode(`n${printedPort}`, 0);
     nodes.push(node);
     const { port } = node;
     config = config.replaceAll(`:${printedPort}`, `:${port}`);
   }
-  const port = await freePort();
-  // Traefik chooses the format by the extension. The others ignore it.
-  const path = join(folder, `${name}.yml`);
-  const onLoopback = file(config).replace(/(listen|bind) :?8080/, "$1 127.0.0.1:8080");
-  writeFileSync(path, onLoopback.replace(":8080", `:${port}`));
-  const program = startProgram(server.path, args(path, port), { HOME: folder });
-  toFree.push(async () => {
-    program.child.kill("SIGKILL");
-    await program.ended;
-  });
-  await until(async () => (await ask(port, "/ready")).status === 200, `${name} answers: ${program.stderr}`);
+  const { port, stop } = await startProxy(name, config);
+  toFree.push(stop);
   return { port, nodes, logger };
 }
 
@@ -136,18 +72,12 @@ describe.skipIf(proxies.nginx.server.missing)("the publisher behind nginx, which
     toFree.push(() => endpoint.stop());
     const node = await endpoint.listen({ port: 0, host: "127.0.0.1" });
 
-    const port = await freePort();
-    const { server, file, args } = proxies.nginx;
-    const path = join(folder, "publisher.conf");
-    writeFileSync(
-      path,
-      file(
-        `server { listen 127.0.0.1:${port}; location /realtime/ { proxy_pass http://127.0.0.1:${node.port}/; } }`,
-      ),
+    const { port, stop } = await startProxy(
+      "nginx",
+      `server { listen 8080; location /realtime/ { proxy_pass http://127.0.0.1:${node.port}/; } }`,
+      "/realtime/ready",
     );
-    const program = startProgram(server.path, args(path), { HOME: folder });
-    toFree.push(() => program.child.kill("SIGKILL"));
-    await until(() => ask(port, "/realtime/ready"), "nginx answers");
+    toFree.push(stop);
 
     const publisher = createPublisher({ url: `http://127.0.0.1:${port}/realtime/api`, key });
     for (const topic of ["doc:a/b", "doc:a//b", "doc:a/b/", "doc:a/../b", "..", "doc:a?b#c %2F+"]) {
