@@ -10,6 +10,8 @@ import { run } from "./lib/run.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const page = "docs/runtimes.md";
+/** Ends a run of Vitest that hangs. */
+const vitestLimitMs = 30 * 60_000;
 
 /**
  * Runs the tests of a part with one version. Prints the result, and the output of a failure.
@@ -23,6 +25,7 @@ async function passes({ name, tests }, { version, env, node = process.execPath, 
   const files = [...tests.map((test) => `test/${test}.test.ts`), ...folders];
   const { code, output } = await run(node, [vitest, "run", ...files], {
     env: { ...process.env, NO_COLOR: "1", ...env },
+    limitMs: vitestLimitMs,
   });
   const [, counts = "no tests"] = /^ +Tests +(.*)$/m.exec(output) ?? [];
   const seconds = ((performance.now() - startMs) / 1_000).toFixed(0);

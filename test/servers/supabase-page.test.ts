@@ -28,6 +28,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the server for the clie
   const clients: RealtimeClient[] = [];
   beforeAll(async () => {
     database = await createDatabase();
+    // As at Supabase. PostgreSQL 12 has `gen_random_uuid()` only with this extension.
+    await database.client.query("create extension pgcrypto");
     await database.client.query(blockOf("sql"));
     vi.stubEnv("DATABASE_URL", database.url);
     vi.stubEnv("SUPABASE_JWT_SECRET", secret);

@@ -50,6 +50,8 @@ export function psql(url: string, sql: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const args = ["--no-psqlrc", "--set", "ON_ERROR_STOP=1", url];
     const child = execFile(join(binFolder(), "psql"), args, (error) => (error ? reject(error) : resolve()));
+    // Without a connection, `psql` exits before it has read its input. Its exit code reports that.
+    child.stdin?.on("error", () => {});
     child.stdin?.end(sql);
   });
 }
