@@ -27,6 +27,8 @@ interface Place {
   readonly adminPort: number;
   /** The number of reloads so far. */
   reloads: number;
+  /** Its processes, the oldest first. */
+  readonly programs: Program[];
 }
 
 interface ProxyKind {
@@ -37,16 +39,14 @@ interface ProxyKind {
   file(config: string, place: Place): string;
   args(place: Place): string[];
   /** Loads the changed file. Resolves when the old config gets no more connections. */
-  reload(program: Program, place: Place): Promise<unknown>;
+  reload(newest: Program, place: Place): Promise<unknown>;
 }
 
-/** Reloads with a signal, and waits until the old process has logged that it accepts no more clients. */
-function reloadBy(signal: NodeJS.Signals, lastWords: RegExp) {
-  return (program: Program) => {
-    const { length } = program.stderr;
-    program.child.kill(signal);
-    return until(() => lastWords.test(program.stderr.slice(length)), "the old process stops listening");
-  };
+/** Starts a process of the proxy. */
+function launch(server: Server, args: readonly string[], place: Place): Program {
+  const program = startProgram(server.path, args, { HOME: place.folder });
+  place.programs.push(program);
+  return program;
 }
 
 const caddy = requireServer("caddy");
@@ -54,8 +54,12 @@ const caddyArgs = (path: string) => ["--adapter", "caddyfile", "--config", path]
 
 const haproxy = {
   server: requireServer("haproxy"),
-  args: ({ path }: Place) => ["-W", "-db", "-f", path],
-  reload: reloadBy("SIGUSR2", /Proxy (site|clients) stopped/),
+  args: ({ path }: Place) => ["-db", "-f", path],
+  // Without a master process: that executes itself again, which fails for a HAProxy of another Debian release.
+  async reload(old: Program, place: Place) {
+    launch(haproxy.server, [...haproxy.args(place), "-sf", `${old.pid}`], place);
+    await until(() => /Proxy (site|clients) stopped/.test(old.stderr), "the old process stops listening");
+  },
 };
 
 export const proxies = {
@@ -68,7 +72,14 @@ export const proxies = {
        fastcgi_temp_path ${folder}/f; uwsgi_temp_path ${folder}/u; scgi_temp_path ${folder}/s;
        ${config.replace("listen 8080", `listen 127.0.0.1:${port}`)} }`,
     args: ({ folder, path }) => ["-e", "stderr", "-p", folder, "-c", path],
-    reload: reloadBy("SIGHUP", /gracefully shutting down/),
+    async reload(master) {
+      const { length } = master.stderr;
+      master.child.kill("SIGHUP");
+      await until(
+        () => master.stderr.includes("gracefully shutting down", length),
+        "the old worker stops listening",
+      );
+    },
   },
   caddy: {
     server: caddy,
@@ -124,7 +135,14 @@ export async function startProxy(name: ProxyName, config: string, readyPath = "/
   const folder = mkdtempSync(join(tmpdir(), "simurgh-proxy-"));
   // Traefik chooses the format by the extension. The others ignore it.
   const path = join(folder, "config.yml");
-  const place: Place = { folder, path, port: await freePort(), adminPort: await freePort(), reloads: 0 };
+  const place: Place = {
+    folder,
+    path,
+    port: await freePort(),
+    adminPort: await freePort(),
+    reloads: 0,
+    programs: [],
+  };
 
   function write(text: string): void {
     writeFileSync(`${path}.new`, kind.file(text, place));
@@ -132,18 +150,20 @@ export async function startProxy(name: ProxyName, config: string, readyPath = "/
   }
 
   write(config);
-  const program = startProgram(kind.server.path, kind.args(place), { HOME: folder });
+  const program = launch(kind.server, kind.args(place), place);
 
   async function reload(changed: string): Promise<void> {
     place.reloads += 1;
     write(changed);
-    await kind.reload(program, place);
+    await kind.reload(place.programs.at(-1) ?? program, place);
   }
 
   async function stop(): Promise<void> {
-    // SIGKILL would leave the workers of nginx and HAProxy behind. After SIGTERM, the others would wait for their clients.
-    program.child.kill(name === "caddy" || name === "traefik" ? "SIGKILL" : "SIGTERM");
-    await program.ended;
+    for (const { child, ended } of place.programs) {
+      // SIGKILL would leave the workers of nginx behind.
+      child.kill(name === "nginx" ? "SIGTERM" : "SIGKILL");
+      await ended;
+    }
     rmSync(folder, { recursive: true });
   }
 
