@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { ask as askHaproxy } from "../../src/cli/balancer/haproxy/runtime-socket.js";
 import { type ProxyName, proxies } from "../support/proxies.js";
 import { type NodeName, type Site, startSite } from "../support/proxy-site.js";
+import { requireProxy } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
 /** The line of a node in each config. Caddy has all nodes in one line. */
@@ -156,10 +157,11 @@ async function reload(site: Site, serving: readonly NodeName[]): Promise<void> {
 }
 
 describe.each([...ofGuide, "production.cfg"] as const)("%s, with a reload and a crash afterwards", (name) => {
-  const { server, config } = proxies[name];
+  const { program, config } = proxies[name];
+  const { missing } = requireProxy(program);
 
   for (const operation of operations.filter((one) => one.proxies.includes(name))) {
-    it.skipIf(server.missing)(operation.name, async () => {
+    it.skipIf(missing)(operation.name, async () => {
       const { before, after } = operation;
       const site = await startSite(name, before.includes("n3") ? withN3(config) : config, before);
       await site.expectServing(before);

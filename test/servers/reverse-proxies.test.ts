@@ -9,6 +9,7 @@ import { ask } from "../support/http.js";
 import { memoryEngine } from "../support/memory-engine.js";
 import { MemoryLogger } from "../support/node.js";
 import { proxies, startProxy } from "../support/proxies.js";
+import { requireProxy } from "../support/servers.js";
 import { until } from "../support/wait.js";
 import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../support/wire-client.js";
 
@@ -58,7 +59,7 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
   return { port, nodes, logger };
 }
 
-describe.skipIf(proxies.nginx.server.missing)("the publisher behind nginx, which decodes the path", () => {
+describe.skipIf(requireProxy("nginx").missing)("the publisher behind nginx, which decodes the path", () => {
   it("reads the history of topics with slashes and dots", async () => {
     const key = "key-of-at-least-20-bytes";
     const kept = channel<{ said: { topic: string } }>()
@@ -98,7 +99,7 @@ async function joined(client: WireClient): Promise<WireClient> {
 }
 
 describe.each(["nginx", "caddy", "haproxy", "traefik"] as const)("the config for %s", (name) => {
-  const { missing } = proxies[name].server;
+  const { missing } = requireProxy(name);
 
   it.skipIf(missing)(
     "accepts WebSockets and long polls from pages of the site, and refuses other origins",
@@ -157,7 +158,7 @@ describe.each(["nginx", "caddy", "haproxy", "traefik"] as const)("the config for
   });
 });
 
-it.skipIf(proxies.nginx.server.missing)("nginx accepts more clients than with its defaults", async () => {
+it.skipIf(requireProxy("nginx").missing)("nginx accepts more clients than with its defaults", async () => {
   const { port } = await startSite("nginx");
   const clients: WireClient[] = [];
   toFree.push(() => {
@@ -167,7 +168,7 @@ it.skipIf(proxies.nginx.server.missing)("nginx accepts more clients than with it
     clients.push(await openWire(port, "/socket/websocket?vsn=2.0.0", { headers }));
 });
 
-it.skipIf(proxies.nginx.server.missing)(
+it.skipIf(requireProxy("nginx").missing)(
   "without the Host header, the server logs both hosts and the fix",
   async () => {
     const { port, logger } = await startSite("nginx", (config) =>

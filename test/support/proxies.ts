@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { deployText } from "./deployment/files.js";
 import { ask, freePort } from "./http.js";
 import { type Program, startProgram } from "./program.js";
-import { requireServer, requireTraefik, type Server } from "./servers.js";
+import { type ProxyProgram, requireProxy } from "./servers.js";
 import { until } from "./wait.js";
 
 const page = readFileSync(new URL("../../docs/guides/reverse-proxies.md", import.meta.url), "utf8");
@@ -32,7 +32,7 @@ interface Place {
 }
 
 interface ProxyKind {
-  readonly server: Server;
+  readonly program: ProxyProgram;
   /** As it is shipped. */
   readonly config: string;
   /** Adapts a config to this machine. */
@@ -43,28 +43,27 @@ interface ProxyKind {
 }
 
 /** Starts a process of the proxy. */
-function launch(server: Server, args: readonly string[], place: Place): Program {
-  const program = startProgram(server.path, args, { HOME: place.folder });
+function launch(name: ProxyProgram, args: readonly string[], place: Place): Program {
+  const program = startProgram(requireProxy(name).path, args, { HOME: place.folder });
   place.programs.push(program);
   return program;
 }
 
-const caddy = requireServer("caddy");
 const caddyArgs = (path: string) => ["--adapter", "caddyfile", "--config", path];
 
 const haproxy = {
-  server: requireServer("haproxy"),
+  program: "haproxy" as const,
   args: ({ path }: Place) => ["-db", "-f", path],
   // Without a master process: that executes itself again, which fails for a HAProxy of another Debian release.
   async reload(old: Program, place: Place) {
-    launch(haproxy.server, [...haproxy.args(place), "-sf", `${old.pid}`], place);
+    launch("haproxy", [...haproxy.args(place), "-sf", `${old.pid}`], place);
     await until(() => /Proxy (site|clients) stopped/.test(old.stderr), "the old process stops listening");
   },
 };
 
 export const proxies = {
   nginx: {
-    server: requireServer("nginx"),
+    program: "nginx",
     config: printed("nginx"),
     file: (config, { folder, port }) =>
       `daemon off; pid ${folder}/nginx.pid; error_log stderr notice; ${printed("nginx settings")}
@@ -82,14 +81,14 @@ export const proxies = {
     },
   },
   caddy: {
-    server: caddy,
+    program: "caddy",
     config: printed("caddy"),
     // Without HTTPS: Caddy would request a certificate.
     file: (config, { port, adminPort }) =>
       `{\nadmin 127.0.0.1:${adminPort}\n}\n${config.replace("chat.example {", `http://:${port} {\nbind 127.0.0.1`)}`,
     args: ({ path }) => ["run", ...caddyArgs(path)],
-    async reload(_program, { folder, path }) {
-      const command = startProgram(caddy.path, ["reload", "--force", ...caddyArgs(path)], { HOME: folder });
+    async reload(_program, place) {
+      const command = launch("caddy", ["reload", "--force", ...caddyArgs(place.path)], place);
       if ((await command.ended).code !== 0) throw new Error(command.stderr);
     },
   },
@@ -111,7 +110,7 @@ export const proxies = {
         .replaceAll(/(_rate\(0\) gt) \d+/g, "$1 1000000"),
   },
   traefik: {
-    server: requireTraefik(),
+    program: "traefik",
     config: printed("yaml"),
     // Without HTTPS, and for requests with any host. The one path that gets 404 shows which file Traefik has loaded.
     file: (config, { reloads }) =>
@@ -150,7 +149,7 @@ export async function startProxy(name: ProxyName, config: string, readyPath = "/
   }
 
   write(config);
-  const program = launch(kind.server, kind.args(place), place);
+  const program = launch(kind.program, kind.args(place), place);
 
   async function reload(changed: string): Promise<void> {
     place.reloads += 1;

@@ -84,8 +84,12 @@ export function requireKubectl(): { readonly path: string; readonly missing: boo
   return { path: path ?? "kubectl", missing: path === undefined };
 }
 
-/** Finds Traefik, which `npm run test:all` installs with micromamba. Without both, its tests are skipped, also with `CI=true`. */
-export function requireTraefik(): Server {
+export type ProxyProgram = "nginx" | "caddy" | "haproxy" | "traefik";
+
+/** Like `requireServer`. Debian has no package of Traefik, so without micromamba its tests are skipped, also with `CI=true`. */
+export function requireProxy(name: ProxyProgram): Server {
+  if (name !== "traefik") return requireServer(name);
+
   const path = findProgram("traefik");
   if (path === undefined)
     note("traefik is not installed: npm run test:all installs it if micromamba is in PATH");
