@@ -71,7 +71,7 @@ export const drainDefaults = {
 export type DrainOptions = Partial<Readonly<typeof drainDefaults>>;
 
 export const fleetDefaults = {
-  /** Milliseconds between two statuses of a node. Default: 1 000. */
+  /** Milliseconds between two statuses of a node. A quiet node with a store skips some. Default: 1 000. */
   statusPeriodMs: 1_000,
   /**
    * Whether a node with more connections than the mean closes the surplus with 1012, for example after a scale-out. The
