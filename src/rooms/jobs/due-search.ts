@@ -29,13 +29,15 @@ class Duration {
  * Lists due rooms, and skips the past times at which none was due. Beside a long transaction, PostgreSQL keeps every earlier due time
  * of a room in its index, so a search from time 0 costs more with each commit.
  *
- * Only a full search finds a room that gets a due time long ago, as from an import. While that search is cheap, every round has one.
+ * Only a full search finds a room that gets a due time long ago, as from an import. While that search is cheap, at least every
+ * third round has one.
  */
 export class DueSearch {
   readonly #store: Pick<RoomStore, "due">;
   readonly #clock: Clock;
   readonly #fullSearch = new Duration();
-  readonly #recentSearch = new Duration();
+  /** Measured anew after each full search. Otherwise one slow moment could make full searches look cheap for good. */
+  #recentSearch = new Duration();
   /** Monotonic. */
   #fullSearchAtMs = 0;
   #round: { readonly beganAtMs: number; readonly known: Known | undefined } = {
@@ -68,6 +70,7 @@ export class DueSearch {
       if (fromMs > 0) return this.#store.due(fromMs, untilMs, limit);
 
       this.#fullSearchAtMs = this.#clock.monotonic();
+      this.#recentSearch = new Duration();
       return this.#measure(this.#fullSearch, () => this.#store.due(0, untilMs, limit));
     }
 
