@@ -38,8 +38,9 @@ vi.mock("pg", () => {
     async connect(): Promise<void> {
       if (refusal !== undefined) throw refusal;
     }
-    query(text: string): Promise<unknown> {
-      if (text.includes("pg_stat_activity")) return Promise.resolve({ rows: [] });
+    query(text: string | object): Promise<unknown> {
+      // The search for earlier sessions, which finds none.
+      if (typeof text !== "string") return Promise.resolve({ rows: [] });
 
       return new Promise((answer) => {
         pending.push({ text, answer });
