@@ -75,6 +75,19 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     await until(() => user.write("after").then(() => true), "an action counts");
   });
 
+  it("keeps a message whose table is locked for longer than the node retries", {
+    timeout: 60_000,
+  }, async () => {
+    const { url, client } = await newDatabase();
+    const user = await startUser((await startNotesNode(postgresStore({ url }))).port);
+
+    await client.query("begin; lock table simurgh.messages in share mode");
+    await Promise.all([user.say("first"), user.say("second"), client.query("select pg_sleep(12); commit")]);
+
+    await until(() => user.heard.length >= 2, "both arrive");
+    expect(user.heard).toEqual(["first", "second"]);
+  });
+
   it("shows nothing of a former primary that stays up, read-only, with its connections", async () => {
     const [oldPort, newPort] = [await freePort(), await freePort()];
     const listenAt = (port: number) => [

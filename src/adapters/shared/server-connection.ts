@@ -10,7 +10,7 @@ import type { ErrorClass } from "./error-class.js";
 /** How long an attempt to connect to Redis or NATS, or a request to them, may take. */
 export const SERVER_TIMEOUT_MS = 5_000;
 
-/** How often and how long a request that collides with others is retried. Then it counts as refused. */
+/** How often and how long a request that collides with others is retried. Then it fails as in an outage, but the link stays. */
 const AGAIN = { attemptsMax: 100, forMs: 8_000 };
 
 /** What a {@link ServerConnection} needs to know about one kind of server. */
@@ -52,7 +52,7 @@ export class ServerConnection<Link extends { destroy(): void }> {
 
   /**
    * Runs requests on the link. `work` MUST be safe to retry. Rejects with `store_refused` if the server refuses it, and with any other
-   * error if the server is unreachable.
+   * error if the server is unreachable, or the request keeps colliding.
    */
   async use<Result>(work: (link: Link) => Promise<Result>): Promise<Result> {
     const untilMs = this.#clock.monotonic() + AGAIN.forMs;
@@ -73,11 +73,12 @@ export class ServerConnection<Link extends { destroy(): void }> {
         }
 
         this.#failures = 0;
-        const mayRetry = attempts < AGAIN.attemptsMax && this.#clock.monotonic() < untilMs;
-        if (errorClass === "refused" || !mayRetry)
-          throw new SimurghError("store_refused", this.#connector.explain?.(cause) ?? reasonOf(cause), {
-            cause,
-          });
+        if (errorClass === "refused") {
+          const reason = this.#connector.explain?.(cause) ?? reasonOf(cause);
+          throw new SimurghError("store_refused", reason, { cause });
+        }
+
+        if (attempts >= AGAIN.attemptsMax || this.#clock.monotonic() >= untilMs) throw cause;
       }
     }
   }

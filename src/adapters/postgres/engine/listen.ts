@@ -13,6 +13,24 @@ const NOTIFY_MS = 1_000;
 /** How long a trial notification may take after its commit. */
 const TRIAL_MS = 200;
 
+/** Why the engine has to poll. */
+export interface Obstacle {
+  readonly reason: string;
+  readonly fix: string;
+}
+
+const transactionMode: Obstacle = {
+  reason: "notifications do not arrive, as through PgBouncer in transaction mode",
+  fix: "for less delay, connect directly, or through a pooler in session mode",
+};
+
+function withoutTrial(cause: unknown): Obstacle {
+  return {
+    reason: `a second connection could not try notifications: ${reasonOf(cause)}`,
+    fix: "let the pooler allow one more connection, and restart this node",
+  };
+}
+
 /**
  * Listens for the notifications of the engine, or resolves with the reason why they would not arrive. A pooler in transaction mode
  * accepts `LISTEN`, and gives the notifications to whoever has its connection next. If a full pooler allows no trial, `hasListened` tells
@@ -23,11 +41,11 @@ export async function listenIfPossible(
   dialOther: () => Promise<Client>,
   clock: Clock,
   hasListened: boolean,
-): Promise<string | undefined> {
+): Promise<Obstacle | undefined> {
   const obstacle = (await isDirect(client))
     ? undefined
     : await tryNotification(client, dialOther, clock).catch((cause) =>
-        hasListened ? undefined : reasonOf(cause),
+        hasListened ? undefined : withoutTrial(cause),
       );
 
   if (obstacle === undefined) await client.query(`listen ${WAKE_CHANNEL}`);
@@ -39,7 +57,7 @@ async function tryNotification(
   client: Client,
   dialOther: () => Promise<Client>,
   clock: Clock,
-): Promise<string | undefined> {
+): Promise<Obstacle | undefined> {
   const channel = `${WAKE_CHANNEL}_${randomBytes(8).toString("hex")}`;
   const heard = new Promise<void>((resolve) => {
     client.on("notification", (notification: Notification) => {
@@ -57,5 +75,5 @@ async function tryNotification(
 
   const hasArrived = await settlesWithin(clock, TRIAL_MS, heard);
   await client.query(`unlisten ${channel}`);
-  return hasArrived ? undefined : "notifications do not arrive, as through PgBouncer in transaction mode";
+  return hasArrived ? undefined : transactionMode;
 }

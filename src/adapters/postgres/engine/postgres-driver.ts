@@ -78,13 +78,11 @@ export class PostgresDriver implements BrokerDriver {
 
     const isListening = obstacle === undefined;
     this.#isListening = isListening;
-    if (!isListening) {
+    if (!isListening)
       request.logger?.warn("postgres engine polls for messages", {
-        reason: obstacle,
+        ...obstacle,
         everyMs: this.#quietPollMsMax,
-        fix: "for less delay, connect directly, or through a pooler in session mode",
       });
-    }
 
     const times = { interestTimeoutMs: this.#interestTimeoutMs, quietPollMsMax: this.#quietPollMsMax };
     return new PostgresLink({ client, sender: this.#sender, isListening, first, closed, ...times }, request);
