@@ -1,6 +1,6 @@
 /** The stores. Their servers answer a write only when it would survive their death. No split separates a node from them. */
 
-import { mkdtempSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Broker, startNats, startRedis } from "../../support/brokers.js";
@@ -40,6 +40,8 @@ const files: Setup = {
       async restart(downMs) {
         journal.note(`take the folder of the store away for ${downMs} ms`);
         journal.storeStopsFor(downMs);
+        // Nodes without rooms have not created it.
+        mkdirSync(folder, { recursive: true });
         renameSync(folder, elsewhere);
         await lasting(downMs);
 
