@@ -65,11 +65,23 @@ describe("while a search from time 0 is slow", () => {
     expect(await round()).toEqual(["late"]);
   });
 
-  it("a room that gets a due time long ago is found within 30 s", async () => {
-    const { clock, round, setDue } = await startSearch(5_000);
+  it.each([20, 100, 1_000])("by %i ms, such searches take a 500th of the time", async (fullSearchMs) => {
+    const { clock, round, rangesMs } = await startSearch(fullSearchMs);
+    const untilMs = clock.monotonic() + 2_000_000;
+
+    let fullSearches = 0;
+    while (clock.monotonic() < untilMs) {
+      await round();
+      if (Math.max(...rangesMs) > 3_600_000) fullSearches++;
+    }
+    expect((fullSearches * fullSearchMs) / 2_000_000).toBeCloseTo(1 / 500, 3);
+  });
+
+  it("a room that gets a due time long ago is found by the next of them", async () => {
+    const { clock, round, setDue } = await startSearch(100);
 
     setDue("imported", 600_000);
-    clock.pass(25_000);
+    clock.pass(50_000);
     expect(await round()).toEqual(["imported"]);
   });
 

@@ -4,8 +4,11 @@ import type { DueRoom, RoomStore } from "../store.js";
 /** How far each round looks back. It covers slow commits and admin requests, whose due times have passed when they become visible. */
 const RECENT_MS = 5_000;
 
-/** The pause between two full searches: a multiple of what one costs more than a search of the recent times, up to a maximum. */
-const PAUSE = { factor: 500, maxMs: 30_000 };
+/**
+ * The pause between two full searches, as a multiple of what one costs more than a search of the recent times. So they take the same
+ * share of the store's time, however slow they get.
+ */
+const PAUSE_FACTOR = 500;
 
 /** What a complete list has shown. */
 interface Known {
@@ -55,7 +58,7 @@ export class DueSearch {
   /** Call it before the pages of a round. A round without a call of `complete` is followed by a full search. */
   begin(mustSearchAll: boolean): void {
     const extraMs = this.#fullSearch.ms - this.#recentSearch.ms;
-    const pauseMs = Math.min(PAUSE.factor * extraMs, PAUSE.maxMs);
+    const pauseMs = PAUSE_FACTOR * extraMs;
     const isPauseOver = this.#clock.monotonic() >= this.#fullSearchAtMs + pauseMs;
 
     const known = mustSearchAll || isPauseOver ? undefined : this.#known;
