@@ -1,11 +1,10 @@
 import { fileURLToPath } from "node:url";
-import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** What a browser loads of a module with everything that it exports, minified and gzipped. */
+/** A module with everything that it exports, minified. It is not gzipped, because that size depends on the zlib of each build of Node. */
 async function bundle(path: string) {
   const { outputFiles, metafile } = await build({
     entryPoints: [path],
@@ -17,15 +16,15 @@ async function bundle(path: string) {
     write: false,
     metafile: true,
   });
-  return { bytes: gzipSync(outputFiles[0]?.contents ?? "").length, inputs: Object.keys(metafile.inputs) };
+  return { bytes: outputFiles[0]?.contents.length ?? Number.NaN, inputs: Object.keys(metafile.inputs) };
 }
 
 /** The browser build of `socket.io-client`, which the server's package contains. */
 const socketIo = "node_modules/socket.io/client-dist/socket.io.esm.min.js";
 
-it("simurgh/client is at most 12 % larger than the client of Socket.IO", async () => {
+it("simurgh/client is at most 6 % larger than the client of Socket.IO", async () => {
   const [ours, theirs] = await Promise.all([bundle("src/client.ts"), bundle(socketIo)]);
-  expect(ours.bytes).toBeLessThan(theirs.bytes * 1.12);
+  expect(ours.bytes).toBeLessThan(theirs.bytes * 1.06);
 });
 
 /** The client itself, and what it shares with the server. */

@@ -30,9 +30,11 @@ function compare(text: string, pieceLength: number): void {
 }
 
 const space = fc.constantFrom("", "", " ", "\n\t   ");
-const strings = fc
-  .constantFrom("a", "b", "1", "__proto__", "\\", '",', "]}", "[{")
-  .map((text) => JSON.stringify(text));
+const quoted = (...texts: string[]) => fc.constantFrom(...texts).map((text) => JSON.stringify(text));
+
+// No key has a backslash: `JSON.parse` itself can misread later keys then, in Node 24.16 and 26.10.
+const keys = quoted("a", "b", "1", "__proto__", '",', "]}", "[{");
+const strings = fc.oneof({ arbitrary: keys, weight: 7 }, { arbitrary: quoted("\\"), weight: 1 });
 const joined = (...parts: fc.Arbitrary<string>[]) => fc.tuple(...parts).map((texts) => texts.join(""));
 
 const { json } = fc.letrec<{ json: string }>((tie) => {
@@ -41,7 +43,7 @@ const { json } = fc.letrec<{ json: string }>((tie) => {
     { maxDepth: 4 },
     fc.oneof(strings, fc.constantFrom("null", "true", "-0", "1e400", "12.5")),
     items(tie("json")).map((text) => `[${text}]`),
-    items(joined(strings, space, fc.constant(":"), tie("json"))).map((text) => `{${text}}`),
+    items(joined(keys, space, fc.constant(":"), tie("json"))).map((text) => `{${text}}`),
   );
   return { json: joined(space, value, space) };
 });
