@@ -158,6 +158,7 @@ export type { MountOptions } from "./sockets/mount-options.js";
 export {
   type AnySocket,
   type AuthenticatedSocketOptions,
+  type RefuseOptions,
   refuse,
   type Socket,
   type SocketOptions,

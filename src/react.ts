@@ -5,8 +5,10 @@ export type {
   /** @deprecated Use `BoundChannel`. */
   BoundChannel as Room,
 } from "./client/bindings/channel-binding.js";
+export type { EventList } from "./client/bindings/event-list.js";
 export {
   useChannel,
+  useClient,
   useConnectionError,
   useConnectionStatus,
   useEvent,

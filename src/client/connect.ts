@@ -1,4 +1,5 @@
 import { type ClientChannel, createChannel } from "./channel.js";
+import type { ConnectError } from "./errors.js";
 import type { ConnectOptions } from "./options.js";
 import { addressOf, isServer } from "./page.js";
 import { Socket, type SocketStatus } from "./socket.js";
@@ -10,15 +11,16 @@ export type ConnectionStatus = SocketStatus;
 /** A connection to a server, which is restored when it breaks. `App` is the type of the server's socket. */
 export interface Client<App = unknown> {
   readonly status: ConnectionStatus;
-  /** Why there has been no connection for some seconds. Undefined while there is one. */
-  readonly error: Error | undefined;
+  /** Why the server has refused the client, or why there has been no connection for some seconds. Undefined while there is one. */
+  readonly error: ConnectError | undefined;
   /** The topic as the server defines it. Call `join` on it. */
   channel<Topic extends TopicOf<ChannelsOf<App>>>(
     topic: Topic,
   ): ClientChannel<ChannelAt<ChannelsOf<App>, Topic>>;
   /**
    * Call it when the user changes. Fetches a new token; without the option `token`, reconnects with the current cookies. Refused topics
-   * are joined again. Resolves when the server knows the user, or when a new connection is on its way.
+   * are joined again. If there is no token, the previous user's connection closes. Resolves when the server knows the user, or when a
+   * new connection is on its way.
    */
   renewToken(): Promise<void>;
   /** Closes the connection for good. */
@@ -45,16 +47,23 @@ export function createClient<App>(
   options: ConnectOptions,
   defaultTransport: ConnectOptions["transport"],
 ): Client<App> {
-  if (typeof options.token === "string") throw new TypeError("`token` must be a function that returns it");
-  if (typeof options.params === "function") console.warn("simurgh: `params` must be an object");
-
   const transport = options.transport ?? defaultTransport;
-  const socket = new Socket(addressOf(url, options.params), { ...options, ...(transport && { transport }) });
+  const socket = createSocket(url, { ...options, ...(transport && { transport }) });
 
   // A server may only be rendering a page, which makes a client and never uses it. A program that brings a transport is not such a server.
   const mayBeRendering = isServer() && options.transport === undefined;
   if (!mayBeRendering) socket.activate();
 
+  return clientOf(socket);
+}
+
+/** It does not connect yet. */
+export function createSocket(url: string, options: ConnectOptions): Socket {
+  if (typeof options.token === "string") throw new TypeError("`token` must be a function that returns it");
+  return new Socket(addressOf(url), options);
+}
+
+export function clientOf<App>(socket: Socket): Client<App> {
   // A plain object with bound functions, so that it can be destructured, and wrapped by Vue.
   const client: object = {
     get status() {

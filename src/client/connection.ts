@@ -1,11 +1,13 @@
+import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
 import { Backoff } from "./backoff.js";
+import type { ConnectError } from "./errors.js";
 import { Fallback, probeWebSockets } from "./fallback.js";
 import { Liveness } from "./liveness.js";
 import { LongPoll } from "./long-poll.js";
 import type { ConnectOptions } from "./options.js";
 import { after, type Cancel } from "./timer.js";
 import { TokenRequest } from "./token.js";
-import { heartbeat, openWebSocket, type SocketLike } from "./transport.js";
+import { heartbeat, openWebSocket, type SocketLike, urlOf } from "./transport.js";
 import type { Frame } from "./wire.js";
 
 /** Milliseconds without a connection until the client says why. */
@@ -19,12 +21,15 @@ const tryLater = { code: 1013, delayMs: 5_000 };
 
 /** The user of a connection. */
 export interface ConnectionOwner {
+  /** Messages can be sent. The server may still refuse the client. */
   opened(): void;
+  /** The server has answered. */
+  established(): void;
   received(data: string | ArrayBuffer): void;
   /** An open connection has ended. */
   lost(): void;
-  /** Why there is no connection. Undefined: there is one. */
-  setError(error: Error | undefined): void;
+  /** Why there is no connection. */
+  setError(error: ConnectError): void;
   hasPendingJoins(): boolean;
   hasPendingPushes(): boolean;
   /** The messages that leave all topics. */
@@ -66,7 +71,7 @@ type State =
 export class Connection {
   /** The latest token. The probes for a WebSocket use it. */
   token = "";
-  readonly #url: string;
+  readonly #address: string;
   readonly #options: ConnectOptions;
   readonly #owner: ConnectionOwner;
   readonly #backoff = new Backoff(200, 10_000);
@@ -79,8 +84,8 @@ export class Connection {
   /** Ends the previous session of long polling, if the first try has not reached the server. */
   #leavePreviousSession: (() => Promise<unknown>) | undefined;
 
-  constructor(url: string, options: ConnectOptions, owner: ConnectionOwner) {
-    this.#url = url;
+  constructor(address: string, options: ConnectOptions, owner: ConnectionOwner) {
+    this.#address = address;
     this.#options = options;
     this.#owner = owner;
     this.#fallback = new Fallback(options.longPollFallbackMs);
@@ -177,7 +182,7 @@ export class Connection {
 
     let socket: SocketLike;
     try {
-      socket = this.isPolling ? new LongPoll(this.#url, token) : this.#openWebSocket();
+      socket = this.isPolling ? new LongPoll(this.#currentUrl(), token) : this.#openWebSocket();
     } catch (cause) {
       this.#fail(String(cause));
       return;
@@ -189,7 +194,11 @@ export class Connection {
   }
 
   #openWebSocket(): SocketLike {
-    return openWebSocket(this.#options.transport, this.#url, this.token);
+    return openWebSocket(this.#options.transport, this.#currentUrl(), this.token);
+  }
+
+  #currentUrl(): string {
+    return urlOf(this.#address, this.#options.params);
   }
 
   #listenTo(socket: SocketLike): void {
@@ -208,7 +217,10 @@ export class Connection {
       if (isCurrent()) this.#fail(message);
     };
     socket.onclose = ({ code, reason }) => {
-      if (isCurrent()) this.#fail(reason, code);
+      if (!isCurrent()) return;
+
+      if (code === REFUSED_CODE) this.#refused(reason || undefined);
+      else this.#fail(reason, code);
     };
   }
 
@@ -246,7 +258,7 @@ export class Connection {
     this.#backoff.succeeded();
     this.#fallback.succeeded();
     this.#forgetOutage();
-    this.#owner.setError(undefined);
+    this.#owner.established();
   }
 
   /** Ends long polling when a WebSocket works and no reply would be lost. */
@@ -266,6 +278,18 @@ export class Connection {
     const backoffMs = this.#backoff.nextDelayMs() + (code === tryLater.code ? tryLater.delayMs : 0);
     const cancel = after(hasSwitched ? 0 : backoffMs, () => this.connect());
     this.#enter({ kind: "waiting", cancel });
+  }
+
+  #refused(reason: string | undefined): void {
+    // The transport works, and the server has given the explanation.
+    this.#fallback.succeeded();
+    this.#forgetOutage();
+    this.#fail();
+
+    // A listener of the application may have ended or replaced the attempt.
+    if (this.#state.kind !== "waiting") return;
+    const message = `${this.#address} has refused the connection: ${reason ?? "see the server log"}`;
+    this.#owner.setError(Object.assign(new Error(message), { isRefused: true, reason }));
   }
 
   #leaveSession(session: LongPoll): void {
@@ -288,8 +312,7 @@ export class Connection {
     const state = this.#state;
     const waitsForToken = state.kind === "authenticating" && Date.now() - state.sinceMs > staleMs;
     const detail = waitsForToken ? "the function `token` has not returned" : this.#failure;
-    const [address] = this.#url.split("?");
-    const message = `cannot connect to ${address} (${detail}): check address, checkOrigin, token and server log`;
+    const message = `cannot connect to ${this.#address} (${detail}): check address, checkOrigin, token and server log`;
 
     console.warn(`simurgh: ${message}`);
     this.#owner.setError(new Error(message));

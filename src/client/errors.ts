@@ -5,6 +5,14 @@ export interface Issue {
   readonly path: readonly (string | number)[];
 }
 
+/** Why a client has no connection. */
+export interface ConnectError extends Error {
+  /** True if the server has refused the client or its token. The client still tries again. */
+  readonly isRefused?: boolean;
+  /** What the server has passed to `refuse`. */
+  readonly reason?: string | undefined;
+}
+
 /** A join or push that was not answered with `ok`. */
 export class ChannelError extends Error {
   /**

@@ -24,6 +24,9 @@ interface HistoryPayload extends HistoryEvent {
 /** Without a listener of `onHistory`, a `HistoryEvent` arrives under this name, unless the application has such an event itself. */
 export const fallbackEvent = "history";
 
+/** The event of a channel after the earlier messages that it has asked for, or after its join. Servers do not send it. */
+export const caughtUp = "phx_caught_up";
+
 /** How far one subscriber is. Only a live one receives the topic's kept events. */
 type Progress =
   | { readonly kind: "live" }
@@ -48,6 +51,8 @@ export class TopicHistory {
   position: string | undefined;
   readonly #topic: HistoryTopic;
   readonly #subscribers = new Map<Subscriber, Progress>();
+  /** The subscribers that have not had the event `caughtUp`. */
+  readonly #loading = new Set<Subscriber>();
   readonly #backoff = new Backoff(1_000, 10_000);
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
   #earlierLeft = 0;
@@ -65,6 +70,8 @@ export class TopicHistory {
   }
 
   add(subscriber: Subscriber): void {
+    this.#loading.add(subscriber);
+
     if (startOf(subscriber)) {
       this.#subscribers.set(subscriber, { kind: "behind" });
       if (this.#topic.isJoined) this.#catchUp(subscriber);
@@ -83,6 +90,21 @@ export class TopicHistory {
     if (progress?.kind === "live") subscriber.position = this.position;
     if (this.#replay?.subscriber === subscriber) this.#replay.subscriber = undefined;
     this.#subscribers.delete(subscriber);
+    this.#loading.delete(subscriber);
+  }
+
+  /** Call it after each change of the topic. */
+  announceCaughtUp(): void {
+    if (this.#loading.size === 0 || !this.#topic.isJoined) return;
+
+    const awaitsEarlier = Boolean(this.#joinedSince) || this.#earlierLeft > 0;
+    for (const subscriber of this.#loading) {
+      const isLive = this.#subscribers.get(subscriber)?.kind === "live";
+      if (!isLive || (awaitsEarlier && startOf(subscriber))) continue;
+
+      this.#loading.delete(subscriber);
+      subscriber.deliver(caughtUp, undefined);
+    }
   }
 
   /** A join is about to be sent. Returns its `since`. In a topic without history, that is a param of the application. */

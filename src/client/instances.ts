@@ -17,10 +17,11 @@ type ModuleVersions = ReadonlyMap<string, string>;
 /** The clients of each address that are not disconnected, oldest first, with the modules that made them. */
 const instances = new Map<string, Map<Instance, ModuleVersions>>();
 
-/** Makes a client the latest one of its address. Call the result when it disconnects. */
-export function register(instance: Instance, address: string): Cancel {
-  const siblings = instances.get(address) ?? new Map<Instance, ModuleVersions>();
-  instances.set(address, siblings);
+/** Makes a client the latest one of its address and params. Call the result when it disconnects. */
+export function register(instance: Instance, address: string, params: unknown): Cancel {
+  const key = address + JSON.stringify(params);
+  const siblings = instances.get(key) ?? new Map<Instance, ModuleVersions>();
+  instances.set(key, siblings);
 
   // A script can have many clients on purpose, and reloads no modules.
   const callers = isServer() ? new Map() : modulesOnStack();
@@ -40,7 +41,7 @@ export function register(instance: Instance, address: string): Cancel {
 
   return () => {
     siblings.delete(instance);
-    if (siblings.size === 0 && instances.get(address) === siblings) instances.delete(address);
+    if (siblings.size === 0 && instances.get(key) === siblings) instances.delete(key);
   };
 }
 
@@ -55,7 +56,6 @@ function modulesOnStack(): ModuleVersions {
 }
 
 function warn(address: string): void {
-  const [url] = address.split("?");
   const fix = "call connect() once, outside of components, and share the client";
-  console.warn(`simurgh: this page has made ${suspiciousCount} clients for ${url}: ${fix}`);
+  console.warn(`simurgh: this page has made ${suspiciousCount} clients for ${address}: ${fix}`);
 }

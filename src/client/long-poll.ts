@@ -1,3 +1,4 @@
+import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
 import { toBytes, toCharacters } from "./text.js";
 import { after } from "./timer.js";
 import type { SocketLike } from "./transport.js";
@@ -18,6 +19,8 @@ interface PollAnswer {
   readonly status: number;
   readonly token?: string;
   readonly messages?: readonly string[];
+  /** The reason of a refused connection. */
+  readonly refused?: string;
 }
 
 /** One session of long polling, with the interface of a `WebSocket`. */
@@ -82,6 +85,8 @@ export class LongPoll implements SocketLike {
   async #poll(): Promise<void> {
     const { signal } = this.#polls;
     const first = await this.#request(signal);
+    if (first.refused !== undefined) return this.#fail(first.refused, REFUSED_CODE);
+
     expectStatus(first, statuses.newSession);
     this.#session = first.token ?? "";
     this.onopen?.();
@@ -118,11 +123,11 @@ export class LongPoll implements SocketLike {
     return answer as PollAnswer; // The protocol has no other answers.
   }
 
-  #fail(cause: unknown): void {
+  #fail(cause: unknown, code?: number): void {
     if (this.#polls.signal.aborted) return;
 
     this.close();
-    this.onclose?.({ reason: String(cause) });
+    this.onclose?.({ code, reason: String(cause) });
   }
 }
 

@@ -1,17 +1,20 @@
 /** Has no effect: topics with history are always resumed after a lost connection. */
 export function history(): void {}
 
+/** Parameters of a connection. Those that are `null` or `undefined` are left out. */
+export type ConnectParams = Readonly<Record<string, string | null | undefined>>;
+
 /** Options of `connect`. */
 export interface ConnectOptions {
   /**
-   * Returns the token that proves who the client is. It is called before each connection and before the token expires. The
-   * token is sent as a WebSocket subprotocol, so it does not appear in logs of URLs.
+   * Returns the token that proves who the client is, or nothing if nobody is signed in. It is called before each connection and before
+   * the token expires. The token is sent as a WebSocket subprotocol, so it does not appear in logs of URLs.
    */
-  readonly token?: () => string | Promise<string>;
+  readonly token?: () => string | null | undefined | Promise<string | null | undefined>;
   /** Needed only with servers of version 0.1.0, so that the client does not receive its own `broadcastFrom` after a lost connection. */
   readonly history?: typeof history;
-  /** Parameters that `connect` of the server receives. */
-  readonly params?: Readonly<Record<string, string>>;
+  /** Parameters that `connect` of the server receives. A function is called for each connection. */
+  readonly params?: ConnectParams | (() => ConnectParams);
   /**
    * Milliseconds without a WebSocket after which long polling is used, until WebSockets work again. Default: long polling is never
    * used.

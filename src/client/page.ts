@@ -1,6 +1,5 @@
 /** All that the client knows of the page that it runs in. */
 
-import type { ConnectOptions } from "./options.js";
 import type { Cancel } from "./timer.js";
 
 interface PageEvent {
@@ -29,19 +28,15 @@ export function isServer(): boolean {
   return page.location === undefined && page.navigator?.product !== "ReactNative";
 }
 
-/** The address of the WebSocket. Undefined for a path on a server, which has no origin to complete it. */
-export function addressOf(url: string, params: ConnectOptions["params"]): string | undefined {
+/** The address of the WebSocket, without a query. Undefined for a path on a server, which has no origin to complete it. */
+export function addressOf(url: string): string | undefined {
   const hasScheme = /^\w+:/.test(url);
   if (!hasScheme && isServer()) return undefined;
 
   // Some frames have no origin of their own: then the browser completes the path, or says that it cannot.
   const origin = page.location?.origin;
   const base = hasScheme || !origin || origin === "null" ? url : new URL(url, origin).href;
-
-  // React Native's `URLSearchParams` does not escape the values.
-  const pairs = Object.entries({ ...params, vsn: "2.0.0" });
-  const query = pairs.map((pair) => pair.map(encodeURIComponent).join("=")).join("&");
-  return `${base.replace(/^http/, "ws").replace(/\/*$/, "/websocket")}?${query}`;
+  return base.replace(/^http/, "ws").replace(/\/*$/, "/websocket");
 }
 
 /** Checks the connection when the network may have changed, and closes it when the user leaves the page. */

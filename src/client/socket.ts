@@ -1,5 +1,6 @@
 import { phx } from "../channels/protocol/message.js";
 import { Connection, type ConnectionOwner } from "./connection.js";
+import type { ConnectError } from "./errors.js";
 import { IncomingQueue } from "./incoming-queue.js";
 import { register } from "./instances.js";
 import { Listeners } from "./listeners.js";
@@ -23,7 +24,7 @@ const helloRef = "hello";
 export class Socket implements ConnectionOwner {
   status: SocketStatus = "connecting";
   /** Why there is no connection. */
-  error: Error | undefined;
+  error: ConnectError | undefined;
   /** What the server of the current connection can do. */
   features = featuresOf({});
   /** Whether the server of the current connection has told its features. */
@@ -46,6 +47,7 @@ export class Socket implements ConnectionOwner {
   readonly #refused = new Map<Subscriber, string>();
   /** Ends what ties the socket to its page. Undefined until the first attempt to connect. */
   #detach: readonly Cancel[] | undefined;
+  #isPaused = false;
   #refs = 0;
 
   constructor(address: string | undefined, options: ConnectOptions) {
@@ -66,11 +68,26 @@ export class Socket implements ConnectionOwner {
 
   /** Replaces the connection or the attempt. */
   reconnect(): void {
-    if (this.status === "closed" || this.address === undefined) return;
-    this.#detach ??= [register(this, this.address), followPage(this.connection)];
+    if (this.status === "closed" || this.#isPaused || this.address === undefined) return;
+    this.#detach ??= [register(this, this.address, this.options.params), followPage(this.connection)];
 
     this.connection.connect();
     this.#setStatus("connecting");
+  }
+
+  /** Closes the connection, and keeps the topics. Nothing connects again before `resume`. */
+  pause(): void {
+    this.#isPaused = true;
+    for (const detach of this.#detach ?? []) detach();
+    this.#detach = undefined;
+
+    this.connection.stop();
+    this.#setStatus("connecting");
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.activate();
   }
 
   /** Closes the connection for good. */
@@ -147,7 +164,11 @@ export class Socket implements ConnectionOwner {
     this.send(JSON.stringify([null, helloRef, phx.topic, phx.heartbeat, { client: this.name }]));
 
     for (const topic of [...this.#topics.values()]) topic.sendJoin();
-    if (this.connection.isOpen) this.#setStatus("open");
+  }
+
+  established(): void {
+    this.error = undefined;
+    this.#setStatus("open");
   }
 
   received(data: string | ArrayBuffer): void {
@@ -166,8 +187,11 @@ export class Socket implements ConnectionOwner {
     if (!this.connection.isStopped) this.#setStatus("connecting");
   }
 
-  setError(error: Error | undefined): void {
-    if (this.error === error) return;
+  setError(error: ConnectError | undefined): void {
+    const isSameRefusal = error?.isRefused && error.message === this.error?.message;
+    if (this.error === error || isSameRefusal) return;
+
+    if (error?.isRefused) console.warn(`simurgh: ${error.message}`);
     this.error = error;
     this.statusListeners.call();
   }

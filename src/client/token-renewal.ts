@@ -47,6 +47,9 @@ export class TokenRenewal {
     const { connection, options } = this.#socket;
     if (options.token && connection.isOpen) this.#fetch(renewal);
     else this.#reconnect(renewal);
+
+    // The refusal was that of the previous user.
+    if (this.#socket.error?.isRefused) this.#socket.setError(undefined);
     return finished;
   }
 
@@ -73,8 +76,15 @@ export class TokenRenewal {
 
   #fetch(renewal: Renewal): void {
     const request = new TokenRequest(this.#socket.options.token, {
-      received: (token) => this.#send(renewal, token),
-      failed: (error) => this.#socket.setError(error),
+      received: (token) => {
+        if (token === "" && renewal.cause === "sign-in") this.#reconnect(renewal);
+        else this.#send(renewal, token);
+      },
+      failed: (error) => {
+        // The user may have signed out, and must then lose the connection.
+        if (renewal.cause === "sign-in") this.#reconnect(renewal);
+        this.#socket.setError(error);
+      },
     });
     renewal.cancelStep = () => request.cancel();
     request.start();

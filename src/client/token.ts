@@ -33,7 +33,7 @@ export class TokenRequest {
     const timeout = `the function \`token\` has not returned within ${tokenTimeoutMs / 1_000} seconds`;
     this.#cancelTimer = after(tokenTimeoutMs, () => this.#retry(0, new Error(timeout)));
 
-    new Promise<string | undefined>((resolve) => resolve(this.#getToken?.())).then(
+    new Promise<string | null | undefined>((resolve) => resolve(this.#getToken?.())).then(
       (token) => this.#finish(token ?? ""),
       (cause) => this.#retry(tokenRetryMs, new Error(`the function \`token\` failed: ${cause}`, { cause })),
     );

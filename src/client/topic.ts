@@ -131,6 +131,7 @@ export class Topic implements PushTopic {
   subscribe(subscriber: Subscriber): void {
     this.subscribers.add(subscriber);
     this.#history.add(subscriber);
+    this.#history.announceCaughtUp();
     if (this.room.state !== undefined) subscriber.stateChanged();
   }
 
@@ -273,6 +274,7 @@ export class Topic implements PushTopic {
     // Kept events that precede the reply to a join come again after it.
     if (position && !this.isJoined) return;
     this.#history.receive(message);
+    this.#history.announceCaughtUp();
 
     if (!this.presences.receive(event, payload)) return;
     for (const subscriber of [...this.subscribers]) subscriber.deliver(presenceChanged, undefined);
@@ -282,6 +284,7 @@ export class Topic implements PushTopic {
   receiveReply(ref: string | null, reply: ServerReply): void {
     if (ref !== this.joinRef) {
       this.#history.receiveReply(ref, reply);
+      this.#history.announceCaughtUp();
       return;
     }
 
@@ -383,6 +386,7 @@ export class Topic implements PushTopic {
 
     this.#socket.pushes.resume(this);
     this.#history.joined();
+    this.#history.announceCaughtUp();
     this.#announce();
   }
 

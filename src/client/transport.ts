@@ -1,3 +1,5 @@
+import { REFUSAL_PARAM } from "../channels/protocol/refused-connect.js";
+import type { ConnectOptions } from "./options.js";
 import { toBytes, toCharacters } from "./text.js";
 
 /** What the client uses of a `WebSocket`. Long polling has the same interface. */
@@ -7,7 +9,7 @@ export interface SocketLike {
   onopen: (() => void) | null;
   onmessage: ((event: { readonly data: string | ArrayBuffer }) => void) | null;
   onerror: ((event: { readonly message?: string }) => void) | null;
-  onclose: ((event: { readonly code?: number; readonly reason?: string }) => unknown) | null;
+  onclose: ((event: { readonly code?: number | undefined; readonly reason?: string }) => unknown) | null;
   send(data: string | Uint8Array): void;
   close(): void;
 }
@@ -16,6 +18,16 @@ export type Transport = new (url: string, protocols?: string[]) => SocketLike;
 
 /** A heartbeat whose reply nobody waits for. Every server answers it. */
 export const heartbeat = '[null,"","phoenix","heartbeat",{}]';
+
+/** The URL of one attempt to connect. Throws what the application's function throws. */
+export function urlOf(address: string, params: ConnectOptions["params"]): string {
+  const given = typeof params === "function" ? params() : params;
+  const pairs = Object.entries({ ...given, [REFUSAL_PARAM]: "1", vsn: "2.0.0" });
+
+  // React Native's `URLSearchParams` does not escape the values.
+  const sent = pairs.filter(([, value]) => value !== undefined && value !== null);
+  return `${address}?${sent.map((pair) => pair.map(encodeURIComponent).join("=")).join("&")}`;
+}
 
 /** Opens a WebSocket. Throws if the address is not valid, or if the runtime has no `WebSocket`. */
 export function openWebSocket(custom: object | undefined, url: string, token: string): SocketLike {

@@ -28,11 +28,15 @@ export class Stop<Answer = unknown> {
 /** The result of `connect` for a connection that may not open. */
 export class Refuse {
   readonly answer: Partial<HttpAnswer>;
+  readonly reason?: string | undefined;
 
-  constructor(answer: Partial<HttpAnswer>) {
+  constructor(answer: Partial<HttpAnswer>, reason?: string) {
     if (typeof (answer.body ?? "") !== "string")
       throw new TypeError("the body of refuse(…) must be text: use JSON.stringify(…)");
+    if (typeof (reason ?? "") !== "string") throw new TypeError("the reason of refuse(…) must be text");
+
     this.answer = answer;
+    this.reason = reason;
   }
 }
 

@@ -1,5 +1,7 @@
 import type { Credential, RefusedToken } from "../auth/mount-auth.js";
 import type { TokenRefusal } from "../auth/token.js";
+import { REASON_BYTES_MAX } from "../channels/protocol/close-codes.js";
+import { REFUSAL_PARAM } from "../channels/protocol/refused-connect.js";
 import { negotiateVsn, type Vsn } from "../channels/protocol/vsn.js";
 import { traced, traces } from "../metrics/tracing.js";
 import { stackOf } from "../shared/errors.js";
@@ -18,6 +20,8 @@ export interface RefusedConnect {
   readonly token?: TokenRefusal;
   /** What a callback of the application has thrown. */
   readonly cause?: unknown;
+  /** After `refuse`: what a client that asks is told instead of `answer`. Empty: only that it is refused. Undefined: it gets `answer`, too. */
+  readonly reason?: string | undefined;
 }
 
 export interface AcceptedConnect {
@@ -115,7 +119,7 @@ function accept(
 ): ConnectDecision {
   if (assigns instanceof Refuse) {
     const answer = { status: 403, ...assigns.answer };
-    return refuse(mount, "connect refused it", { kind: "refused", answer });
+    return refuse(mount, "connect refused it", { kind: "refused", answer, reason: reasonOf(assigns) });
   }
 
   const isError = assigns instanceof Reply || assigns instanceof Error;
@@ -147,6 +151,12 @@ function accept(
   return { kind: "accepted", transport, vsn, assigns, id, user, userId, address, subprotocol, credential };
 }
 
+/** Without a reason, a temporary failure is no refusal, and the application's own headers or body must arrive. */
+function reasonOf({ reason, answer: { status = 403, headers, body } }: Refuse): string | undefined {
+  const isFinal = status >= 400 && status < 500 && status !== 429;
+  return reason ?? (isFinal && headers === undefined && body === undefined ? "" : undefined);
+}
+
 function refuseToken(
   { auth, counters, logger, path }: Mount,
   { transport }: Handshake,
@@ -162,6 +172,18 @@ function refuseToken(
   }
 
   return { kind: "refused", answer: answerOf(reason), token: reason, cause };
+}
+
+/** The reason that a client is told, cut to fit into a close frame. Undefined: it gets the HTTP response. */
+export function toldReason({ reason, token }: RefusedConnect, handshake: Handshake): string | undefined {
+  if (!queryOf(handshake).has(REFUSAL_PARAM)) return undefined;
+
+  // What is wrong with a token stays in the log.
+  if (token !== undefined) return token === "unavailable" ? undefined : "";
+  if (reason === undefined) return undefined;
+
+  const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX));
+  return reason.slice(0, read);
 }
 
 function callConnect(
@@ -181,6 +203,7 @@ function connectParams({ auth }: Mount, handshake: Handshake): Params {
   const query = queryOf(handshake);
   const tokenParam = auth?.settings.param;
   if (tokenParam !== undefined) query.delete(tokenParam);
+  query.delete(REFUSAL_PARAM);
 
   const params: Record<string, string> = Object.create(null);
   for (const [name, value] of query) params[name] = value;

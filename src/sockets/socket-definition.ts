@@ -7,18 +7,25 @@ import type { HttpAnswer } from "../shared/http-answer.js";
 import { type MaybePromise, Refuse } from "../shared/result.js";
 import type { AuthenticatedRequest, ConnectRequest } from "./connect-request.js";
 
+/** Options of `refuse`: the HTTP response, and what the page learns. */
+export interface RefuseOptions extends Partial<HttpAnswer> {
+  /** Becomes `client.error.reason` in `simurgh/client`, cut to 123 bytes. Other clients get only the HTTP response. */
+  readonly reason?: string | undefined;
+}
+
 /**
- * Refuses a connection with an HTTP response. Default: 403 with an empty body. Browsers hide it from the page.
+ * Refuses a connection. Default: 403 with an empty body.
  *
  * @example
  * ```ts
  * socket({
- *   connect: ({ params }) => (params.version === "2" ? {} : refuse({ status: 426 })),
+ *   connect: ({ params }) => (params.version === "2" ? {} : refuse({ reason: "outdated page" })),
  * });
  * ```
  */
-export function refuse(answer: Partial<HttpAnswer> = {}): Refuse {
-  return new Refuse(answer);
+export function refuse(options: RefuseOptions = {}): Refuse {
+  const { reason, ...answer } = options;
+  return new Refuse(answer, reason);
 }
 
 interface CommonSocketOptions<Assigns extends object, Request> {

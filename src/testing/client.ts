@@ -122,6 +122,12 @@ function createChannel(connection: Connection, topic: string) {
     join: (params?: object) => request("phx_join", params),
     push: request,
     leave: () => request("phx_leave"),
+    /** The first call of `useChannel`. */
+    onStatus() {
+      throw new TypeError(
+        "components need a client of simurgh/client: give it the transport webSocketTo(endpoint)",
+      );
+    },
     async state() {
       await connection.idle();
       if (!connection.states.has(topic))

@@ -1,12 +1,8 @@
 import type { PushTypes } from "../channels/channel-definition.js";
-import type { EndpointCore } from "../endpoint/endpoint.js";
-import { pathOf } from "../shared/request-path.js";
-import { connect as decide } from "../sockets/connect.js";
-import type { Handshake } from "../sockets/connect-request.js";
 import { TOKEN_PREFIX } from "../sockets/connect-token.js";
-import type { Mount } from "../sockets/mount.js";
 import { createClient, RefusedError, type TestClient } from "./client.js";
-import { Connection, turn } from "./connection.js";
+import { Connection } from "./connection.js";
+import { shakeHands } from "./handshake.js";
 import { TestedEndpoint } from "./tested-endpoint.js";
 
 /** Options of `connect`. */
@@ -53,12 +49,12 @@ export async function connect<Channels = AnyChannels>(
   options: ConnectOptions = {},
 ): Promise<TestClient<Channels>> {
   const tested = TestedEndpoint.of(endpoint, "connect");
-  await start(tested.core);
-  tested.time.wake();
+  const { path = tested.core.mounts[0]?.path ?? "", params, token, headers } = options;
 
-  const { mount, handshake } = handshakeOf(tested.core.mounts, options);
+  const query = new URLSearchParams({ ...params, vsn: "2.0.0" });
+  const protocols = token === undefined ? [] : ["phoenix", TOKEN_PREFIX + btoa(token)];
+  const { mount, decision } = await shakeHands(tested, { path, query: String(query), protocols, headers });
 
-  const decision = await decide(mount, handshake);
   if (decision.kind === "refused") {
     if (decision.cause !== undefined) throw decision.cause;
     throw new RefusedError(`connect to ${mount.path}`, decision.answer.status, decision.answer);
@@ -67,39 +63,4 @@ export async function connect<Channels = AnyChannels>(
   const client = createClient(new Connection(tested, mount, decision));
   // The types of the channels only restrict the callers.
   return client as unknown as TestClient<Channels>;
-}
-
-async function start(endpoint: EndpointCore): Promise<void> {
-  if (endpoint.state === "idle") await endpoint.start();
-  while (endpoint.state === "starting") await turn();
-  if (!endpoint.serving) throw new Error("the endpoint is stopped");
-}
-
-/** The request that a browser would send, and the socket that it belongs to. */
-function handshakeOf(mounts: readonly Mount[], options: ConnectOptions) {
-  const { path = mounts[0]?.path ?? "", params, token, headers = {} } = options;
-  for (const mount of mounts) {
-    const pathParams = mount.websocket?.match(pathOf(path + mount.websocket.path));
-    if (pathParams === undefined) continue;
-
-    const handshake: Handshake = {
-      transport: "websocket",
-      method: "GET",
-      target: `${path}${mount.websocket?.path}?${new URLSearchParams({ ...params, vsn: "2.0.0" })}`,
-      headers: {
-        host: "localhost",
-        ...(token !== undefined && { "sec-websocket-protocol": `phoenix, ${TOKEN_PREFIX}${btoa(token)}` }),
-        ...Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])),
-      },
-      peer: { address: "127.0.0.1", port: 0 },
-      secure: false,
-      gone: new AbortController().signal,
-      pathParams,
-    };
-    return { mount, handshake };
-  }
-
-  throw new Error(
-    `no WebSocket at ${path}: the endpoint has ${mounts.map((mount) => mount.path).join(", ")}`,
-  );
 }

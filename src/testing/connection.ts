@@ -1,12 +1,11 @@
-import type { Frame, FrameBatch } from "../channels/frame.js";
 import { roomEvents } from "../channels/protocol/room.js";
 import type { Session } from "../channels/session.js";
-import type { Sink } from "../channels/transport.js";
 import { bytesOf, decode, encode, type ServerMessage } from "../client/wire.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { openSession } from "../sockets/connect.js";
 import type { AcceptedConnect } from "../sockets/connect-decision.js";
 import type { Mount } from "../sockets/mount.js";
+import { LocalSink } from "./local-sink.js";
 
 // Fake timers of a test runner may replace the global function later.
 const { setImmediate } = globalThis;
@@ -56,9 +55,7 @@ export interface CloseFrame {
 }
 
 /** A client's end of a connection in the same process. */
-export class Connection implements Sink {
-  readonly queuedBytes = 0;
-  readonly incompleteBytes = 0;
+export class Connection {
   closed: CloseFrame | undefined = undefined;
   /** The latest state of each room, by topic. */
   readonly states = new Map<string, unknown>();
@@ -69,19 +66,18 @@ export class Connection implements Sink {
   readonly #replies = new Map<string | null, unknown>();
   #messages: ServerMessage[] = [];
   #lastRef = 0;
-  #pongs = 0;
 
   constructor(endpoint: Host, mount: Mount, accepted: AcceptedConnect) {
-    mount.crashes ??= [];
     this.#endpoint = endpoint;
     this.#mount = mount;
-    this.#session = openSession(mount, accepted, this);
-  }
 
-  /** Each check finds a pong. During a rest, the checks are too rare to send their ping before the timeout. */
-  get bytesReceived(): number {
-    if (this.#mount.websocket?.pings) this.#pongs += 1;
-    return this.#pongs;
+    const sink = new LocalSink(mount, {
+      received: (data) => this.#receive(decode(data)),
+      closed: (code, reason) => {
+        this.closed ??= { code, reason };
+      },
+    });
+    this.#session = openSession(mount, accepted, sink);
   }
 
   /** Sends a message. Resolves with the payload of the reply; undefined: there is none. */
@@ -126,31 +122,11 @@ export class Connection implements Sink {
     this.#session.onClose();
   }
 
-  write({ text, binary }: Frame): boolean {
-    const message = decode(text ?? new Uint8Array(binary ?? []).buffer);
+  #receive(message: ServerMessage): void {
     const [, ref, topic, event, payload] = message;
     if (event === roomEvents.state) this.states.set(topic, Object(payload).state);
 
     if (event === "phx_reply" && this.#replies.has(ref)) this.#replies.set(ref, payload);
     else this.#messages.push(message);
-    return true;
   }
-
-  writeAll({ frames }: FrameBatch): boolean {
-    for (const frame of frames) this.write(frame);
-    return true;
-  }
-
-  close(code: number, reason: string): void {
-    this.closed ??= { code, reason };
-  }
-
-  terminate(): void {
-    this.close(1006, "");
-  }
-
-  ping(): void {}
-  countQueue(): void {}
-  pause(): void {}
-  resume(): void {}
 }

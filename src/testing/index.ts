@@ -10,3 +10,4 @@ export {
 } from "./history-store.js";
 export { type OpenRoomStores, type RoomStoreCase, roomStoreCases } from "./room-store.js";
 export { takeErrors } from "./tested-endpoint.js";
+export { type WebSocketOptions, webSocketTo } from "./web-socket.js";

@@ -61,21 +61,12 @@ const CLIENT_ERRORS: Readonly<Record<string, number>> = {
 /** Milliseconds that a client has to read the response before its connection is closed. */
 const LINGER_MS = 1_000;
 
-/**
- * Responds on a socket that Node's HTTP server no longer handles, and closes it. Data that the client still sends is read and
- * dropped for a moment: unread data would reset the connection, and the client could lose the response. Throws for an invalid
- * header.
- */
+/** Responds on a socket that Node's HTTP server no longer handles, and closes it. Throws for an invalid header. */
 export function answerAndClose(
   socket: Socket,
   nodeName: string,
   { status, headers, body = "" }: HttpAnswer,
 ): void {
-  if (!socket.writable) {
-    socket.destroy();
-    return;
-  }
-
   const length = String(Buffer.byteLength(body));
   const defaults = { Date: new Date().toUTCString(), [NODE_HEADER]: nodeName };
   const framing = { "content-length": length, connection: "close" };
@@ -85,12 +76,22 @@ export function answerAndClose(
     return `${name}: ${value}\r\n`;
   });
 
+  writeAndClose(socket, `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n${body}`);
+}
+
+/** Data that the client still sends is read and dropped for a moment: unread data would reset the connection, and lose the response. */
+export function writeAndClose(socket: Socket, response: string | Uint8Array): void {
+  if (!socket.writable) {
+    socket.destroy();
+    return;
+  }
+
   // Listeners of Node's parser, if it has failed.
   socket.removeAllListeners("data");
   for (const event of ["end", "error"]) socket.on(event, () => socket.destroy());
   socket.on("data", () => {}).resume();
 
-  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n${body}`);
+  socket.end(response);
   const deadline = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once("close", () => clearTimeout(deadline));
 }

@@ -5,8 +5,9 @@ import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { pathOf } from "../shared/request-path.js";
 import { andThen, type MaybePromise } from "../shared/result.js";
 import { connect, countRefusal } from "../sockets/connect.js";
-import type { AcceptedConnect } from "../sockets/connect-decision.js";
+import { type AcceptedConnect, type RefusedConnect, toldReason } from "../sockets/connect-decision.js";
 import type { Handshake, PublicRequest } from "../sockets/connect-request.js";
+import { offeredToken } from "../sockets/connect-token.js";
 import type { Mount } from "../sockets/mount.js";
 import { compilePath } from "../sockets/mount-path.js";
 
@@ -62,18 +63,40 @@ export function findSocket(
   return undefined;
 }
 
+/** A refused WebSocket that is opened only to be closed with a reason. */
+export interface ToldRefusal {
+  readonly kind: "told";
+  readonly reason: string;
+  readonly subprotocol: string | undefined;
+}
+
+export type UpgradeDecision = AcceptedConnect | ToldRefusal | HttpAnswer;
+
+function toldRefusal(refused: RefusedConnect, handshake: Handshake): ToldRefusal | undefined {
+  const reason = toldReason(refused, handshake);
+  if (reason === undefined) return undefined;
+
+  // A browser that has offered subprotocols needs one of them in the response.
+  const subprotocol = offeredToken(handshake).subprotocols?.find((name) => name === "phoenix");
+  return { kind: "told", reason, subprotocol };
+}
+
 /** Decides about the handshake of a WebSocket. Returns the response if it is refused. As in Phoenix, `connect` is called first. */
 export function decide(
   core: EndpointCore,
   mount: Mount,
   handshake: Handshake,
   faultOf = handshakeFault,
-): MaybePromise<AcceptedConnect | HttpAnswer> {
+): MaybePromise<UpgradeDecision> {
   if (handshake.method !== "GET") return { status: 400 };
   if (!core.acceptsClients) return NOT_SERVING;
 
   return andThen(connect(mount, handshake), (decision) => {
-    if (decision.kind === "refused") return decision.answer;
+    if (decision.kind === "refused") {
+      const canUpgrade = faultOf(handshake) === undefined;
+      return (canUpgrade ? toldRefusal(decision, handshake) : undefined) ?? decision.answer;
+    }
+
     // The endpoint may have stopped while the application decided.
     if (!core.serving) return NOT_SERVING;
 

@@ -67,6 +67,7 @@ describe.skipIf(chromium.missing).each([
     await until(() => endpoint.stats().connections === 0, "both tabs are disconnected");
     await isRefused();
     expect([await tab.status(), await otherTab.status()]).toEqual(["connecting", "connecting"]);
+    await until(() => otherTab.run("return client.error?.isRefused"), "the page knows of the refusal");
   });
 
   test("lasts while the page refreshes it, and then expires", async () => {

@@ -126,32 +126,6 @@ describe("the connection of a client", () => {
     expect(endpoint.stats()).toMatchObject({ connects_total: 1, token_refreshes_total: 1 });
   });
 
-  it("stays the same while the application has no new token", async () => {
-    const { port } = await start({ sockets: { "/socket": withAuth } });
-    const sent: unknown[] = [];
-    class Recorder extends WebSocket {
-      override send(data: string): void {
-        sent.push(data);
-        super.send(data);
-      }
-    }
-    const token = vi.fn(() => "Ada");
-    const client = connect<App>(`ws://127.0.0.1:${port}/socket`, { transport: Recorder, token });
-    ends.push(() => client.disconnect());
-    await client.channel("room:lobby").join();
-    const consoleError = vi.spyOn(console, "error").mockImplementation(() => {});
-    token.mockImplementationOnce(() => {
-      throw new Error("offline");
-    });
-    void client.renewToken();
-    await until(() => client.error !== undefined, "the error");
-    consoleError.mockRestore();
-    expect(client.status).toBe("open");
-    expect(sent.filter((data) => String(data).includes("access_token"))).toEqual([]);
-    await client.renewToken();
-    expect(client.error).toBeUndefined();
-  });
-
   it("does not collect listeners while the application has no token", async () => {
     vi.useFakeTimers();
     const consoleError = vi.spyOn(console, "error").mockImplementation(() => {});

@@ -65,7 +65,7 @@ describe("the typed client renews its token", () => {
 describe("the typed client with a token that the server refuses", () => {
   const start = useEndpoints();
 
-  it("keeps its join waiting, says that it cannot connect, and joins with a better token", async () => {
+  it("keeps its join waiting, says that it is refused, and joins with a better token", async () => {
     const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const tokens = phoenixToken({ secret: "a secret of enough bytes for a token", salt: "user" });
@@ -79,8 +79,8 @@ describe("the typed client with a token that the server refuses", () => {
     const lobby = client.channel("room:lobby");
     const joined = lobby.join();
 
-    const error = await until(() => client.error, "the client explains the outage");
-    expect(error.message).toMatch(/^cannot connect to .*401.*token/);
+    const error = await until(() => client.error, "the refusal");
+    expect(error).toMatchObject({ isRefused: true, reason: undefined });
     expect([client.status, lobby.status, lobby.error]).toEqual(["connecting", "joining", undefined]);
 
     token = tokens.sign("Ada");

@@ -11,6 +11,7 @@ const bun = requireBun();
 const suites = [
   ["channels/conformance", 60],
   ["transports/handshake", 25],
+  ["transports/told-refusals", 10],
   ["endpoint/listen", 5],
   ["transports/unusual-requests", 5],
   ["channels/channel-end", 20],

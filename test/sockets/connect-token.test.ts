@@ -260,6 +260,7 @@ describe("a socket with auth", () => {
     expect(await tryConnect(node, handshake({ headers }))).toEqual({
       kind: "refused",
       answer: { status: 403 },
+      reason: "",
     });
     expect(node.core.counters.refused_tokens_total).toBe(0);
   });

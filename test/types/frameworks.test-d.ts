@@ -21,7 +21,9 @@ const app = socket().channel("room:*", room).channel("news", news);
 const client = connect<typeof app>("/socket");
 const params = { name: "Ada", password: "" };
 declare const id: string | undefined;
-type Said = readonly { at: string }[];
+type Said = react.EventList<{ at: string }>;
+expectTypeOf<Said>().toExtend<readonly { at: string }[]>();
+expectTypeOf<readonly { at: string }[]>().toExtend<Said>();
 
 {
   const lobby = bindChannel(client, "room:lobby", params);

@@ -21,7 +21,8 @@ const SHAPES = {
   "2.0.0": "[join_ref,ref,topic,event,payload]",
 };
 
-const REASON_BYTES_MAX = 123;
+/** Of a close frame. */
+export const REASON_BYTES_MAX = 123;
 
 /** Returns the close reason for an invalid message. `what` MUST be ASCII. */
 export function badMessage(what: string, vsn: keyof typeof SHAPES): string {

@@ -15,7 +15,7 @@ import type {
 } from "../types.js";
 import { type Binding, constantBinding, createBinding, emptyList, stopAll } from "./binding.js";
 import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
-import { createEventList } from "./event-list.js";
+import { createEventList, type EventList } from "./event-list.js";
 
 /** The names of the events that the server sends in a channel. */
 export type EventName<Types> = keyof Sends<Types> & string;
@@ -65,7 +65,7 @@ export interface ChannelBinding<Types> extends Binding<BoundChannel<Types>>, Cha
   eventList<Event extends EventName<Types>>(
     event: Event,
     max?: number,
-  ): Binding<readonly EventPayload<Types, Event>[]>;
+  ): Binding<EventList<EventPayload<Types, Event>>>;
   /** Who is present in the topic. */
   presence<Meta = PresenceMeta, Fields = unknown>(): Binding<PresentEntries<Meta, Fields>>;
 }
@@ -76,7 +76,7 @@ export interface ChannelMethods {
   rejoin(params?: object): Promise<unknown>;
   on(event: string, listener: (payload: unknown) => void): () => void;
   onHistory(listener: (event: HistoryEvent) => void): () => void;
-  eventList(event: string, max?: number): Binding<readonly unknown[]>;
+  eventList(event: string, max?: number): Binding<EventList<unknown>>;
   presence(): Binding<readonly unknown[]>;
 }
 

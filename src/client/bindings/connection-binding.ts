@@ -1,11 +1,12 @@
 import type { Client, ConnectionStatus } from "../connect.js";
+import type { ConnectError } from "../errors.js";
 import { type Binding, createBinding } from "./binding.js";
 
 /** Whether a client is connected. */
 export interface ConnectionState {
   readonly status: ConnectionStatus;
-  /** Why there has been no connection for some seconds. Undefined while there is one. */
-  readonly error: Error | undefined;
+  /** Why the server has refused the client, or why there has been no connection for some seconds. Undefined while there is one. */
+  readonly error: ConnectError | undefined;
 }
 
 /** What a binding needs of a client, whatever its application. */

@@ -1,6 +1,16 @@
+import { caughtUp } from "../history.js";
 import { Listeners } from "../listeners.js";
 import { type Binding, createBinding, emptyList, stopAll } from "./binding.js";
 import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
+
+/** The payloads of events, the oldest first. */
+export interface EventList<Payload> extends ReadonlyArray<Payload> {
+  /** True while the list is empty only because the join, or the messages that `since` asks for, have not arrived. */
+  readonly isLoading?: boolean;
+}
+
+/** The property is not enumerable, so that the list still equals `[]`. */
+const loadingList: EventList<never> = Object.defineProperty([], "isLoading", { value: true });
 
 interface EventListOptions {
   readonly client: UntypedClient;
@@ -12,11 +22,12 @@ interface EventListOptions {
 }
 
 /** The latest events of a topic with one name. The list has no gaps: after a gap it starts again. */
-export function createEventList(options: EventListOptions): Binding<readonly unknown[]> {
+export function createEventList(options: EventListOptions): Binding<EventList<unknown>> {
   const { client, parent, getParams, event, max } = options;
   const changes = new Listeners();
   let received: unknown[] = [];
-  let published: readonly unknown[] = emptyList;
+  let hasCaughtUp = false;
+  let published: EventList<unknown> = loadingList;
   let isPublishing = false;
 
   /** Publishes one list for all events that arrive together. */
@@ -27,15 +38,17 @@ export function createEventList(options: EventListOptions): Binding<readonly unk
     setTimeout(() => {
       isPublishing = false;
       received = received.slice(-max);
-      published = received.length > 0 ? [...received] : emptyList;
+      if (received.length > 0) published = [...received];
+      else published = hasCaughtUp ? emptyList : loadingList;
       changes.call();
     }, 0);
   }
 
   function clear(): void {
-    if (received.length === 0) return;
+    if (received.length === 0 && !hasCaughtUp) return;
 
     received = [];
+    hasCaughtUp = false;
     publishSoon();
   }
 
@@ -54,14 +67,24 @@ export function createEventList(options: EventListOptions): Binding<readonly unk
     publishSoon();
   });
 
+  channel.on(caughtUp, () => {
+    hasCaughtUp = true;
+    if (received.length === 0) publishSoon();
+  });
+
   channel.onHistory(({ recovered }) => {
     if (!recovered && received.length > 0) lease.restart();
   });
 
+  function get(): EventList<unknown> {
+    const isClosed = lease.state === "active" && lease.shown.status === "closed";
+    return isClosed && published === loadingList ? emptyList : published;
+  }
+
   return createBinding({
-    initial: emptyList,
-    get: () => published,
+    initial: loadingList,
+    get,
     // The channel joins first, so that the join has its params unchanged.
-    watch: (changed) => stopAll(changes.add(changed), parent.hold(), lease.hold()),
+    watch: (changed) => stopAll(changes.add(changed), channel.onStatus(changed), parent.hold(), lease.hold()),
   });
 }

@@ -9,9 +9,46 @@ import {
   type TypesAt,
 } from "../bindings/channel-binding.js";
 import { initialConnection } from "../bindings/connection-binding.js";
-import type { Client, ConnectionStatus } from "../connect.js";
+import type { EventList } from "../bindings/event-list.js";
+import { type Client, type ConnectionStatus, clientOf, createSocket } from "../connect.js";
+import type { ConnectError } from "../errors.js";
+import type { ConnectOptions } from "../options.js";
 import type { PresenceMeta } from "../presence.js";
-import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
+import type { Socket } from "../socket.js";
+import type { AnyChannels, ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
+
+/**
+ * A client that is connected while the component is mounted. Use it instead of `connect` if the token comes from a hook: `token` and
+ * `params` are those of the latest render. Give the component the user's id as its `key`, so that each user gets a new client.
+ */
+export function useClient<App extends object = AnyChannels>(
+  url: string,
+  options: ConnectOptions = {},
+): Client<App> {
+  const latestOptions = useLatest(options);
+  const socket = useMemo(() => createPausedSocket(url, latestOptions), [url, latestOptions]);
+
+  useEffect(() => {
+    socket.resume();
+    return () => socket.pause();
+  }, [socket]);
+
+  return useMemo(() => clientOf(socket), [socket]);
+}
+
+/** React can discard a render, so only an effect may connect. */
+function createPausedSocket(url: string, latest: { readonly current: ConnectOptions }): Socket {
+  const token = () => latest.current.token?.();
+  const params = () => {
+    const given = latest.current.params ?? {};
+    return typeof given === "function" ? given() : given;
+  };
+
+  const hasToken = typeof latest.current.token === "function";
+  const socket = createSocket(url, { ...latest.current, params, ...(hasToken && { token }) });
+  socket.pause();
+  return socket;
+}
 
 /**
  * Joins a topic while the component is mounted; with `null`, it waits for a topic. Components that use the same topic share one join,
@@ -65,7 +102,7 @@ export function useEventList<Types, Event extends EventName<Types>>(
   { methods }: BoundChannel<Types>,
   event: Event,
   max?: number,
-): readonly EventPayload<Types, Event>[] {
+): EventList<EventPayload<Types, Event>> {
   const list = useMemo(() => methods.eventList(event, max), [methods, event, max]);
   return useBinding(list);
 }
@@ -87,8 +124,8 @@ export function useConnectionStatus(client: Pick<Client, "status" | "onStatus">)
   );
 }
 
-/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
-export function useConnectionError(client: Pick<Client, "error" | "onStatus">): Error | undefined {
+/** Why the server has refused the client, or why there has been no connection for some seconds. Undefined while there is one. */
+export function useConnectionError(client: Pick<Client, "error" | "onStatus">): ConnectError | undefined {
   return useSyncExternalStore(
     client.onStatus,
     () => client.error,

@@ -14,8 +14,10 @@ import {
   type UntypedChannelBinding,
 } from "../bindings/channel-binding.js";
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
+import type { EventList } from "../bindings/event-list.js";
 import { memoizeLast } from "../bindings/memoize-last.js";
 import type { Client, ConnectionStatus } from "../connect.js";
+import type { ConnectError } from "../errors.js";
 import type { PresenceMeta } from "../presence.js";
 import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
 
@@ -80,9 +82,9 @@ export function useEventList<Types, Event extends EventName<Types>>(
   channel: BoundChannel<Types>,
   event: Event,
   max?: number,
-): Readable<readonly EventPayload<Types, Event>[]> {
+): Readable<EventList<EventPayload<Types, Event>>> {
   const list = useBinding(derived(channel.current, (binding) => binding.eventList(event, max)));
-  return list as Readable<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
+  return list as Readable<EventList<EventPayload<Types, Event>>>; // The server sends this event with these payloads.
 }
 
 /** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
@@ -99,8 +101,8 @@ export function useConnectionStatus(client: Connectable): Readable<ConnectionSta
   return derived(connection, ({ status }) => status);
 }
 
-/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
-export function useConnectionError(client: Connectable): Readable<Error | undefined> {
+/** Why the server has refused the client, or why there has been no connection for some seconds. Undefined while there is one. */
+export function useConnectionError(client: Connectable): Readable<ConnectError | undefined> {
   const connection = useBinding(readable(bindConnection(client)));
   return derived(connection, ({ error }) => error);
 }

@@ -11,10 +11,11 @@ import {
   type UntypedChannelBinding,
 } from "../bindings/channel-binding.js";
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
+import type { EventList } from "../bindings/event-list.js";
 import { memoizeLast } from "../bindings/memoize-last.js";
 import type { ChannelStatus } from "../channel.js";
 import type { Client, ConnectionStatus } from "../connect.js";
-import type { ChannelError } from "../errors.js";
+import type { ChannelError, ConnectError } from "../errors.js";
 import type { PresenceMeta } from "../presence.js";
 import type { ChannelsOf, HistoryEvent, JoinArguments, Joined, StateOf, TopicOf } from "../types.js";
 
@@ -97,10 +98,10 @@ export function useEventList<Types, Event extends EventName<Types>>(
   channel: BoundChannel<Types>,
   event: Event,
   max?: number,
-): ComputedRef<readonly EventPayload<Types, Event>[]> {
+): ComputedRef<EventList<EventPayload<Types, Event>>> {
   const listOf = memoizeLast((binding: UntypedChannelBinding) => binding.eventList(event, max));
   const list = useBinding(() => listOf(channel.getBinding()));
-  return list as ComputedRef<readonly EventPayload<Types, Event>[]>; // The server sends this event with these payloads.
+  return list as ComputedRef<EventList<EventPayload<Types, Event>>>; // The server sends this event with these payloads.
 }
 
 /** Who is present in a topic. `Meta` is what the server tracks for each presence, `Fields` what its `fetch` adds to each key. */
@@ -118,8 +119,8 @@ export function useConnectionStatus(client: Connectable): ComputedRef<Connection
   return computed(() => connection.value.status);
 }
 
-/** Why there has been no connection for some seconds, to show it on the page. Undefined while there is one. */
-export function useConnectionError(client: Connectable): ComputedRef<Error | undefined> {
+/** Why the server has refused the client, or why there has been no connection for some seconds. Undefined while there is one. */
+export function useConnectionError(client: Connectable): ComputedRef<ConnectError | undefined> {
   const connection = useBinding(() => bindConnection(client));
   return computed(() => connection.value.error);
 }

@@ -1,6 +1,7 @@
 import cluster from "node:cluster";
 import type { RequestListener } from "node:http";
 import type { Socket } from "node:net";
+import { REFUSED_CODE } from "../../channels/protocol/refused-connect.js";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { bindFailed } from "../../shared/errors.js";
 import type { HttpAnswer } from "../../shared/http-answer.js";
@@ -136,7 +137,12 @@ export class BunServer implements HttpServer {
     const decision = await decide(this.#core, mount, call);
     if ("status" in decision) return this.#refuse(decision);
 
-    const data = new BunSink(mount, (sink) => openSession(mount, decision, sink));
+    const data = new BunSink(mount, (sink) => {
+      if (decision.kind === "accepted") return openSession(mount, decision, sink);
+
+      sink.close(REFUSED_CODE, decision.reason);
+      return undefined;
+    });
     // If the header were missing, Bun would select the client's first subprotocol.
     const headers = { [NODE_HEADER]: this.#core.name, "sec-websocket-protocol": decision.subprotocol ?? "" };
     if (listener.upgrade(call.request, { headers, data })) return undefined;

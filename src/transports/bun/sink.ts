@@ -50,8 +50,8 @@ function send(
 export class BunSink implements Sink {
   readonly #mount: SinkMount;
   #socket: BunSocket | undefined = undefined;
-  /** Opens the session. Undefined after the handshake. */
-  #open: ((sink: Sink) => SinkHandler) | undefined;
+  /** Opens the session, or closes a refused client. Undefined after the handshake. */
+  #open: ((sink: Sink) => SinkHandler | undefined) | undefined;
   #handler: SinkHandler | undefined = undefined;
   /** Bytes that a paused client may still send. Undefined: it is not paused. */
   #pausedAllowance: number | undefined = undefined;
@@ -61,7 +61,7 @@ export class BunSink implements Sink {
   /** Bun does not report it. */
   readonly incompleteBytes = 0;
 
-  constructor(mount: SinkMount, open: (sink: Sink) => SinkHandler) {
+  constructor(mount: SinkMount, open: (sink: Sink) => SinkHandler | undefined) {
     this.#mount = mount;
     this.#open = open;
   }

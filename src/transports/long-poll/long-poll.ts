@@ -3,7 +3,7 @@ import { webSocketDefaults } from "../../options/option-groups.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
 import { connect, countRefusal } from "../../sockets/connect.js";
-import type { AcceptedConnect, RefusedConnect } from "../../sockets/connect-decision.js";
+import { type AcceptedConnect, type RefusedConnect, toldReason } from "../../sockets/connect-decision.js";
 import { type Handshake, header } from "../../sockets/connect-request.js";
 import type { Mount } from "../../sockets/mount.js";
 import { ENDED, HANDLED, NO_SESSION } from "./poll-answer.js";
@@ -98,7 +98,7 @@ export class LongPoll {
     if (!this.#parts.acceptsClients()) return UNAVAILABLE;
 
     const decision = await connect(this.mount, request);
-    if (decision.kind === "refused") return refusalOf(decision);
+    if (decision.kind === "refused") return refusalOf(decision, toldReason(decision, request));
 
     const session = this.#openSession(decision, request.gone);
     if (session === undefined) {
@@ -161,14 +161,14 @@ export class LongPoll {
   }
 }
 
-function refusalOf({ answer: { status, headers }, token }: RefusedConnect): HttpAnswer {
+function refusalOf({ answer: { status, headers }, token }: RefusedConnect, refused?: string): HttpAnswer {
   // After a 403 in the body clients give up, so a temporary refusal has a 500 there.
   const isTemporary = status >= 500 || status === 429;
-  if (isTemporary) return reply({ status: 500 }, status, headers);
+  if (isTemporary) return reply({ status: 500, refused }, status, headers);
 
   // The status and the headers say what is wrong with the user's token.
-  if (token !== undefined) return reply({ status: 403 }, status, headers);
-  return FORBIDDEN;
+  if (token !== undefined) return reply({ status: 403, refused }, status, headers);
+  return reply({ status: 403, refused });
 }
 
 function reply(body: object, status = 200, headers: HttpAnswer["headers"] = {}): HttpAnswer {

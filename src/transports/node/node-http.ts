@@ -1,14 +1,23 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setImmediate as endOfTurn } from "node:timers/promises";
+import { REFUSED_CODE } from "../../channels/protocol/refused-connect.js";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { stackOf } from "../../shared/errors.js";
 import type { HttpAnswer } from "../../shared/http-answer.js";
 import { andThen, isPromise } from "../../shared/result.js";
 import { countRefusal } from "../../sockets/connect.js";
-import type { AcceptedConnect } from "../../sockets/connect-decision.js";
+import { header } from "../../sockets/connect-request.js";
 import type { Mount } from "../../sockets/mount.js";
-import { answerAndClose, answerClientError, fail, guardListener, send } from "../http-responses.js";
+import {
+  answerAndClose,
+  answerClientError,
+  fail,
+  guardListener,
+  send,
+  writeAndClose,
+} from "../http-responses.js";
+import type { ToldRefusal, UpgradeDecision } from "../http-routes.js";
 import {
   decide,
   findSocket,
@@ -22,7 +31,9 @@ import { NodeRequest, UpgradeRequest } from "./node-request.js";
 import { addHandler } from "./shared-server.js";
 import { readWith, release } from "./socket-reader.js";
 import { readUpgrade } from "./upgrade-head.js";
+import { upgradeResponse } from "./upgrade-response.js";
 import { WaitingConnections } from "./waiting-connections.js";
+import { closeFrame } from "./websocket-frames.js";
 import { WsTransport } from "./ws.js";
 
 /** Adds the endpoint to a Node HTTP server. Other requests go to the application. */
@@ -96,6 +107,14 @@ export class NodeHttp {
     answerAndClose(socket, this.#core.name, answer);
   }
 
+  #tellRefusal(socket: Socket, handshake: UpgradeRequest, { reason, subprotocol }: ToldRefusal): void {
+    const key = header(handshake, "sec-websocket-key");
+    const head = upgradeResponse({ key, subprotocol, extension: undefined, nodeName: this.#core.name });
+
+    release(socket);
+    writeAndClose(socket, Buffer.concat([Buffer.from(head), closeFrame(REFUSED_CODE, reason)]));
+  }
+
   #send(response: ServerResponse, answer: HttpAnswer): void {
     try {
       send(response, answer);
@@ -141,10 +160,11 @@ export class NodeHttp {
   }
 
   #connect(mount: Mount, handshake: UpgradeRequest, socket: Socket, head: Buffer): void {
-    const open = (decision: AcceptedConnect | HttpAnswer): void => {
+    const open = (decision: UpgradeDecision): void => {
       try {
         // The application may have refused it with a response that cannot be written.
         if ("status" in decision) this.#refuse(socket, decision);
+        else if (decision.kind === "told") this.#tellRefusal(socket, handshake, decision);
         else this.#transports.get(mount)?.upgrade(handshake, socket, head, decision);
       } catch (cause) {
         mount.logger.error("connection could not be opened", { path: mount.path, error: stackOf(cause) });
@@ -167,7 +187,7 @@ export class NodeHttp {
   }
 
   /** For a client that may have left while it waited. Node reads the end of a connection one turn after its data. */
-  async #decideUnlessGone(mount: Mount, handshake: UpgradeRequest): Promise<AcceptedConnect | HttpAnswer> {
+  async #decideUnlessGone(mount: Mount, handshake: UpgradeRequest): Promise<UpgradeDecision> {
     await endOfTurn();
     await endOfTurn();
     if (!handshake.gone.aborted) return decide(this.#core, mount, handshake);

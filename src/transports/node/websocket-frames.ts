@@ -3,6 +3,7 @@ import type { Frame, FrameBatch } from "../../channels/frame.js";
 
 const FIN_TEXT = 0x81;
 const FIN_BINARY = 0x82;
+const FIN_CLOSE = 0x88;
 const COMPRESSED = 0x40;
 
 /** Returns the frame with its RFC 6455 header. The result is cached in the frame. */
@@ -40,4 +41,10 @@ export function encodeWire(frame: Frame, compressed?: Uint8Array): Buffer {
 export function wireOfBatch(batch: FrameBatch): Uint8Array {
   batch.wire ??= Buffer.concat(batch.frames.map(wireOf));
   return batch.wire;
+}
+
+/** `reason` MUST fit into a close frame. */
+export function closeFrame(code: number, reason: string): Buffer {
+  const text = Buffer.from(reason);
+  return Buffer.concat([Buffer.of(FIN_CLOSE, 2 + text.length, code >> 8, code & 0xff), text]);
 }

@@ -1,0 +1,140 @@
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { WebSocket } from "ws";
+import { type ConnectOptions, connect } from "../../src/client.js";
+import { channel, refuse, socket, type TokenVerifier } from "../../src/index.js";
+import { useEndpoints } from "../support/endpoints.js";
+import { until } from "../support/wait.js";
+
+const start = useEndpoints();
+
+const verifier: TokenVerifier = {
+  verify: (token) => {
+    const issuedAtS = Date.now() / 1_000;
+    const expiresAtS = issuedAtS + (token === "brief" ? 8 : 3_600);
+    return { ok: true, token: { subject: token, issuedAtS, expiresAtS, claims: {} } };
+  },
+};
+const inbox = channel<object, { user: string }>()
+  .join((ch) => ({ user: ch.assigns.user }))
+  .on("never", () => new Promise<void>(() => {}));
+
+const bySession = socket({
+  connect: ({ params: { session = "guest" } }) =>
+    session.startsWith("bad") ? refuse({ reason: `${session} has expired` }) : { user: session },
+  id: () => "all",
+}).channel("inbox", inbox);
+const byToken = socket({
+  auth: { verifier, warningLeadMs: 60_000 },
+  connect: ({ token }) => ({ user: token.subject ?? "" }),
+}).channel("inbox", inbox);
+
+async function open(path: "/session" | "/token", options: ConnectOptions) {
+  const { port, endpoint } = await start({
+    sockets: { "/session": { socket: bySession, longpoll: true }, "/token": byToken },
+    secretKeyBase: "a".repeat(64),
+  });
+  const client = connect<typeof byToken>(`ws://127.0.0.1:${port}${path}`, {
+    transport: WebSocket,
+    ...options,
+  });
+  onTestFinished(() => client.disconnect());
+
+  const changes: string[] = [];
+  client.onStatus(() => changes.push(`${client.status} ${client.error?.reason ?? ""}`.trim()));
+  const handle = client.channel("inbox");
+  return { endpoint, client, changes, handle, joined: handle.join() };
+}
+
+beforeEach(() => {
+  const spies = [vi.spyOn(console, "warn"), vi.spyOn(console, "error")];
+  for (const spy of spies) spy.mockImplementation(() => {});
+  return () => vi.restoreAllMocks();
+});
+
+class Blocked {
+  constructor() {
+    throw new Error("no WebSockets");
+  }
+}
+
+describe("a client that the server refuses", () => {
+  it.each([
+    ["a WebSocket", {}],
+    ["long polling", { transport: Blocked, longPollFallbackMs: 1_000 }],
+  ])("tells each reason once, and keeps trying, over %s", async (_way, options) => {
+    let session = "bad 1";
+    const params = () => ({ session });
+    const { endpoint, client, changes, joined } = await open("/session", { ...options, params });
+
+    await until(() => endpoint.stats().refused_connects_total >= 2 && client.error, "two attempts");
+    expect(client.error).toMatchObject({ isRefused: true, reason: "bad 1 has expired" });
+
+    session = "bad 2";
+    await until(() => client.error?.reason === "bad 2 has expired", "the next reason", 10_000);
+
+    session = "ada";
+    await client.renewToken();
+    expect(await joined).toEqual({ user: "ada" });
+    expect(changes).toEqual([
+      "connecting bad 1 has expired",
+      "connecting bad 2 has expired",
+      "connecting",
+      "open",
+    ]);
+  });
+
+  it("does not take a later outage for a refusal", async () => {
+    const { endpoint, client } = await open("/session", { params: { session: "bad" } });
+    await until(() => client.error?.isRefused, "the refusal");
+
+    await endpoint.stop();
+    await until(() => client.error?.message.startsWith("cannot connect"), "the outage", 10_000);
+    expect(client.error?.isRefused).toBeUndefined();
+  });
+});
+
+it("the function `params` is called for each connection, and leaves out what it does not know", async () => {
+  let session: string | undefined;
+  const { endpoint, handle, joined } = await open("/session", { params: () => ({ session }) });
+  expect(await joined).toEqual({ user: "guest" });
+
+  session = "ada";
+  endpoint.disconnect("all");
+  await until(() => handle.reply?.user === "ada", "the next connection has the session");
+});
+
+describe("a sign-out", () => {
+  function noSession(): never {
+    throw new Error("no session");
+  }
+
+  it.each([
+    ["throws", noSession],
+    ["returns null", () => null],
+    ["returns undefined", () => undefined],
+  ])("closes the user's connection if the function `token` %s", async (_how, signedOut) => {
+    const token = vi.fn<NonNullable<ConnectOptions["token"]>>(() => "ada");
+    const { endpoint, client, handle, joined } = await open("/token", { token });
+    await joined;
+    const ofAda = handle.push("never");
+
+    token.mockImplementation(signedOut);
+    await client.renewToken();
+    expect(client.status).toBe("connecting");
+    await expect(ofAda).rejects.toMatchObject({ reason: "another user has signed in" });
+    await until(() => endpoint.stats().connections === 0 && client.error, "the connection is closed");
+
+    token.mockImplementation(() => "omar");
+    await client.renewToken();
+    await until(() => handle.reply?.user === "omar", "the next user has joined");
+  });
+
+  it("is not assumed if the function fails before the token expires", async () => {
+    const token = vi.fn<() => string>(noSession).mockReturnValueOnce("brief");
+    const { endpoint, client, joined } = await open("/token", { token });
+    await joined;
+
+    await until(() => client.error, "the renewal has failed");
+    expect([client.status, endpoint.stats().connections]).toEqual(["open", 1]);
+  });
+});
