@@ -88,6 +88,7 @@ export interface RouteTarget {
 
 /** A channel that a socket can route topics to. */
 export interface AnyChannel {
+  /** @internal */
   readonly callbacks: ChannelCallbacks;
   readonly types?: ChannelTypes;
 }

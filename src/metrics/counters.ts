@@ -1,3 +1,4 @@
+/** The counters of a node in `endpoint.stats()`. */
 export class Counters {
   connections = 0;
   channels = 0;

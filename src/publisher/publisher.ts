@@ -10,7 +10,7 @@ import { type PublisherOptions, type RequestOptions, requester } from "./request
 const CALL_RETRY_MS = 90_000;
 
 /** An application without declared types: any topic, event and payload. */
-interface AnyApp {
+export interface AnyApp {
   readonly types?: { readonly "*": { readonly sends: never } };
 }
 
@@ -26,7 +26,8 @@ export type PublisherMessage<App = AnyApp, Channels = ChannelsOf<App>> = {
   [Pattern in keyof Channels]: MessagesOf<Channels, TopicsOf<Pattern>>;
 }[keyof Channels];
 
-interface BroadcastOptions extends RequestOptions {
+/** Options of `broadcast` and `broadcastAll`. */
+export interface BroadcastOptions extends RequestOptions {
   /**
    * Calls with the same key and the same messages are done once. Give the id of the job if your queue can run it twice. Default: a
    * random key, which covers the retries of this call.

@@ -1,3 +1,4 @@
+/** The parts of the header `Origin`. */
 export interface OriginParts {
   readonly scheme: string | undefined;
   readonly host: string | undefined;

@@ -68,6 +68,7 @@ export interface AnySocket {
     | undefined;
   readonly id: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
   readonly user: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
+  /** @internal */
   readonly routes: readonly (readonly [pattern: string, target: RouteTarget])[];
 }
 

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import type { Logger } from "../../shared/logger.js";
 
+/** The certificates for TLS between the nodes of a mesh. */
 export interface MeshTls {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;

@@ -4,7 +4,7 @@ import { SimurghError } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
 import { decodeTerm, encodeTuple } from "./term.js";
 
-/** Options of {@link createPhoenixToken}. */
+/** Options of a signer of Phoenix tokens. */
 export interface PhoenixTokenOptions {
   /** Phoenix's `secret_key_base`, at least 20 bytes. With a list, the first signs and all verify. */
   readonly secret: string | readonly string[];

@@ -8,6 +8,7 @@ export interface SignalTarget {
   readonly target: number;
 }
 
+/** The signals that a fleet scales by, each with its target. */
 export type Signals = { readonly [Name in SignalName]?: SignalTarget };
 
 /** When the fleet grows and shrinks. See `docs/autoscaling.md`. */
