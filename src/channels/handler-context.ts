@@ -74,11 +74,12 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
 
   socketRef(): SocketRef | undefined {
     const { call } = this.#channel;
-    const ref = call?.message?.ref ?? null;
-    if (call === undefined || ref === null) return undefined;
+    if (call?.message === undefined || call.message.ref === null) return undefined;
 
+    // Without the payload, which a late reply would keep in memory.
+    const push = { ref: call.message.ref, event: call.message.event };
     call.repliesLater = true;
-    return { reply: (answer) => this.#channel.replyLater(ref, toReply(answer) ?? OK) };
+    return { reply: (answer) => this.#channel.replyLater(push, toReply(answer) ?? OK) };
   }
 
   send(message: unknown): void {

@@ -62,6 +62,8 @@ const TERMINATE_MS = 5_000;
 
 const CONNECTION_CLOSED: TerminateReason = { kind: "closed" };
 
+type AnsweredPush = Pick<Message, "ref" | "event">;
+
 /** What a channel needs of its session. */
 export interface ChannelSession extends AttachedSession {
   readonly mount: SessionHost;
@@ -164,6 +166,8 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     this.#transition("ask");
 
     return andThen(callJoin(this, params), (reply) => {
+      this.session.mount.pubsub.binaryFields.checkReply("join reply", this.route.pattern, reply);
+
       if (reply.status === "ok") this.#accept();
       else this.#refuse();
       return reply;
@@ -343,7 +347,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     const reply = toReply(isStop ? result.answer : result) ?? this.#defaultReply(call);
     if (reply !== undefined && call.message !== undefined && this.#state === "joined") {
       // A stop has waited for the conditions already.
-      this.#reply(call.message.ref, reply, isStop ? undefined : call.conditions);
+      this.#reply(call.message, reply, isStop ? undefined : call.conditions);
     }
   }
 
@@ -452,12 +456,14 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   }
 
   /** A reply through `socketRef`. Any work of this channel may belong to its push, so it waits for all that is open. */
-  replyLater(ref: Ref, reply: Reply): void {
-    this.#reply(ref, reply, this.#openConditions);
+  replyLater(push: AnsweredPush, reply: Reply): void {
+    this.#reply(push, reply, this.#openConditions);
   }
 
   /** Only the reply waits for the conditions. The mailbox continues with the next item. */
-  #reply(ref: Ref, reply: Reply, conditions: Iterable<ReplyCondition> | undefined): void {
+  #reply({ ref, event }: AnsweredPush, reply: Reply, conditions: Iterable<ReplyCondition> | undefined): void {
+    this.session.mount.pubsub.binaryFields.checkReply("reply", event, reply);
+
     // Encoded now, so that an error ends the channel like any other error of the callback.
     const frame = this.writer.encodeReply(this, ref, reply);
     if (conditions === undefined) {
@@ -474,12 +480,14 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
 
   push(event: string, payload: object): void {
     this.requireJoined("push");
+    this.session.mount.pubsub.checkFields("push", event, payload);
     if (reachesClient(this.#state)) this.writer.push(this, event, payload);
   }
 
   /** Sends to all clients in a topic, except the channel `from`. */
   broadcast(topic: string, event: string, payload: object, from: object | undefined): void {
     checkBroadcast(this, topic, event);
+    this.session.mount.pubsub.checkFields("broadcast", event, payload);
 
     for (const attachment of this.#attachments) {
       if (attachment.publish?.(this, topic, event, payload, from) === true) return;

@@ -3,11 +3,18 @@ import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel
 import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
+import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { PublishError } from "./publish-error.js";
 import { type PublisherOptions, type RequestOptions, requester } from "./requests.js";
 
 /** A room remembers a call for 120 s. The rest is left for the last attempt to reach it. */
 const CALL_RETRY_MS = 90_000;
+
+/** For all publishers, because an application may create one for each request. */
+const binaryFields = new BinaryFieldWarnings(
+  { warn: (message, fields) => console.warn(`simurgh: ${message}`, fields) },
+  ENCODE_AS_TEXT,
+);
 
 /** An application without declared types: any topic, event and payload. */
 export interface AnyApp {
@@ -139,12 +146,16 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 
     const { signal, idempotencyKey = randomKey() } = given;
     const body = { messages: messages.map(toJsonMessage) };
+    for (const { event, payload } of messages) binaryFields.check("broadcast", event, payload);
+
     await request({ path: "broadcast", body, idempotencyKey, signal });
   }
 
   function room(topic: string, { signal }: RequestOptions = {}) {
     return {
       async call(action: string, payload?: unknown, { id = randomKey(), assigns, only }: CallOptions = {}) {
+        binaryFields.check("call", action, payload);
+
         const body = { action, payload: requireJson(payload), assigns, only };
         const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
         const path = topicPath("call", topic);

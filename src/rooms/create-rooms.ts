@@ -1,6 +1,7 @@
 import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { SessionHost } from "../channels/host.js";
 import type { NodeHistory } from "../history/node-history.js";
+import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { RoomMemory } from "./limits/memory.js";
 import { TaskBudget } from "./limits/task-budget.js";
 import { NodeRooms } from "./node-rooms.js";
@@ -34,6 +35,7 @@ export function createRooms(
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
+    binaryFields: new BinaryFieldWarnings(logger, ENCODE_AS_TEXT),
     crashes: undefined,
   });
 }

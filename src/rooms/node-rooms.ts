@@ -338,6 +338,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
   encode({ id, name, payload, assigns, epoch, member, only }: ActionRequest): EncodedAction | Reply {
     if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
+    this.context.binaryFields.check("call", name, payload);
 
     return {
       kind: "action",

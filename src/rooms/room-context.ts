@@ -1,5 +1,6 @@
 import type { ClusterClock } from "../cluster/cluster-clock.js";
 import type { RoomOptions } from "../options/room-options.js";
+import type { BinaryFieldWarnings } from "../shared/binary-field-warnings.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import { type Random, randomText } from "../shared/random.js";
@@ -36,6 +37,7 @@ export interface RoomContext {
   readonly pacer: Pacer;
   readonly memory: RoomMemory;
   readonly taskBudget: TaskBudget;
+  readonly binaryFields: BinaryFieldWarnings;
   /** Whether the application has set `stateBytesMax`. Otherwise the limit follows the format of the store. */
   readonly hasOwnStateLimit: boolean;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */

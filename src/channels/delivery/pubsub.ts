@@ -5,11 +5,13 @@ import type { HistoryListener, HistoryStore } from "../../history/store.js";
 import { traced, traces } from "../../metrics/tracing.js";
 import type { HistoryLimits } from "../../options/history-limits.js";
 import { invalid } from "../../options/option-checks.js";
+import { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { stackOf } from "../../shared/errors.js";
 import { Fifo } from "../../shared/fifo.js";
 import type { Logger } from "../../shared/logger.js";
 import { onRejection } from "../../shared/result.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
+import { asUserBytes } from "./binary-message.js";
 import type { BroadcastEvent } from "./broadcast.js";
 import { Broadcast } from "./broadcast.js";
 import { ReservedNames } from "./reserved-names.js";
@@ -55,6 +57,8 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   readonly nodeName: string;
   /** `publish` and `publishLocally` check their names. The other methods also serve the nodes, so their callers must check. */
   readonly names = new ReservedNames();
+  /** For all that the application sends on this node, except from rooms. */
+  readonly binaryFields: BinaryFieldWarnings;
   readonly #adapter: PubSubAdapter;
   readonly #context: PubSubContext;
   /** For lines of this registry; the adapter has its own logger. */
@@ -81,6 +85,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     this.#context = context;
     this.#logger = new ThrottledLogger(context.logger, context.clock);
     this.nodeName = context.nodeName;
+    this.binaryFields = new BinaryFieldWarnings(context.logger);
   }
 
   /** Starts the adapter. Rejects with its `SimurghError`. */
@@ -229,6 +234,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** Sends an event of the application, and keeps it if the topic has history for it. */
   publish(topic: string, event: string, payload: object): void {
     this.names.checkMessage(topic, event);
+    this.checkFields("broadcast", event, payload);
 
     if (this.history?.keeps(topic, event) === true) this.history.broadcast(topic, event, payload);
     else this.broadcast(topic, event, payload);
@@ -237,7 +243,13 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** Sends an event of the application to the subscribers on this node. */
   publishLocally(topic: string, event: string, payload: object): void {
     this.names.checkMessage(topic, event);
+    this.checkFields("broadcast", event, payload);
     this.localBroadcast(topic, event, payload);
+  }
+
+  /** Warns about bytes in a field, unless they go to Supabase's clients, which have a frame for them. */
+  checkFields(kind: "broadcast" | "push", event: string, payload: object): void {
+    if (asUserBytes(event, payload) === undefined) this.binaryFields.check(kind, event, payload);
   }
 
   /** Sends to all subscribers on all nodes except `from`. Throws if the payload cannot be sent. */

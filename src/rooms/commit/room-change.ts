@@ -2,6 +2,7 @@ import { bytesOf, toObjectJson } from "../../channels/delivery/payload.js";
 import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
 import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
+import type { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { SimurghError } from "../../shared/errors.js";
 import { requireSync } from "../../shared/result.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "../jobs/attempts.js";
@@ -38,12 +39,14 @@ export class RoomChange implements UntypedRoom {
   state: unknown;
   readonly #definition: RoomDefinition;
   readonly #scene: Scene;
+  readonly #binaryFields: BinaryFieldWarnings;
   /** Undefined after the callback has returned. */
   #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), left: [], endsRoom: false };
   /** Undefined until the callback reads them. */
   #members: readonly Member[] | undefined = undefined;
 
-  constructor(scene: Scene, state: unknown) {
+  constructor(scene: Scene, state: unknown, binaryFields: BinaryFieldWarnings) {
+    this.#binaryFields = binaryFields;
     this.#scene = scene;
     this.#definition = scene.definition;
     this.topic = scene.topic;
@@ -86,6 +89,7 @@ export class RoomChange implements UntypedRoom {
     }
 
     this.#open("broadcast").broadcasts.push({ event, payload: toObjectJson(payload) });
+    this.#binaryFields.check("broadcast", event, payload);
   }
 
   after(delayMs: number, timer: string, key = ""): void {

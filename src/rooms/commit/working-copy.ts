@@ -203,6 +203,7 @@ export class WorkingCopy {
     if (before === failures.loadCrashed && kind !== "state") return failures.crashed;
     if (before instanceof Reply) return before;
 
+    const { binaryFields } = this.#context;
     const { result, change } = edit({
       state: before,
       input: [topic, ...input, member === undefined ? "" : JSON.stringify(member)],
@@ -210,10 +211,12 @@ export class WorkingCopy {
       choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
       callback(state) {
-        const room = new RoomChange(scene, state);
+        const room = new RoomChange(scene, state, binaryFields);
         const returned = requireSync("an action or timer", callback(room));
         const effects = room.finish();
         const { reply, bytes: replyBytes } = storableReply(returned);
+        if (kind === "action" && name !== undefined)
+          binaryFields.checkReply("reply", name, toReply(returned));
 
         return { result: { effects, reply, replyBytes }, change: reply.status === "ok" ? room : undefined };
       },

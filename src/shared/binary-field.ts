@@ -1,0 +1,12 @@
+/** The name of the first top-level field that holds bytes, which JSON cannot carry. Calls no getter. */
+export function binaryFieldOf(payload: unknown): string | undefined {
+  // A payload with `toJSON` decides by itself what is sent.
+  if (typeof payload !== "object" || payload === null || isBinary(payload) || "toJSON" in payload)
+    return undefined;
+
+  return Object.keys(payload).find((name) => isBinary(Object.getOwnPropertyDescriptor(payload, name)?.value));
+}
+
+function isBinary(value: unknown): boolean {
+  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+}
