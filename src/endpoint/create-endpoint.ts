@@ -13,7 +13,7 @@ import { invalid, requireMethod } from "../options/option-checks.js";
 import type { FleetOptions } from "../options/option-groups.js";
 import { optionTables } from "../options/option-tables.js";
 import { checkNames } from "../options/read-options.js";
-import { adminHostOf, storedRooms } from "../rooms/admin/stored-rooms.js";
+import { storedRoomsOf } from "../rooms/admin/stored-rooms.js";
 import type { StoredRooms } from "../rooms/admin/stored-rooms-types.js";
 import { roomHandle } from "../rooms/room-handle.js";
 import type { RoomHandle } from "../rooms/room-types.js";
@@ -277,7 +277,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
   }
 
   get storedRooms(): StoredRooms {
-    return storedRooms(() => adminHostOf(this.rooms));
+    return storedRoomsOf(this.rooms, this.pubsub.history);
   }
 
   room(topic: string): RoomHandle {

@@ -4,7 +4,7 @@ import { requireExactJson } from "../rooms/admin/exact-json.js";
 import { exportPage } from "../rooms/admin/export.js";
 import { invalidInput, requireText, requireWhole } from "../rooms/admin/input-checks.js";
 import { roomNotFound } from "../rooms/admin/set-state.js";
-import { adminHostOf, storedRooms } from "../rooms/admin/stored-rooms.js";
+import { adminHostOf, storedRoomsOf } from "../rooms/admin/stored-rooms.js";
 import type { StoredRooms } from "../rooms/admin/stored-rooms-types.js";
 import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
@@ -38,7 +38,7 @@ function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) =>
   async function handle(call: Call): Promise<HttpAnswer> {
     if (call.caller.kind === "user") throw new ApiFailure(403, "forbidden", "this request takes only keys");
 
-    const rooms = storedRooms(() => adminHostOf(call.core.rooms));
+    const rooms = storedRoomsOf(call.core.rooms, call.core.pubsub.history);
     return run(call, rooms).catch((cause: unknown) => {
       if (cause instanceof ApiFailure) throw cause;
 

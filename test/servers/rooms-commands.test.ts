@@ -122,6 +122,15 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     expect(await content()).toContain("of another room");
   });
 
+  it("says how to erase a history if no node has kept rooms", async () => {
+    const { tryRun } = await startStore(kind);
+
+    expect(await tryRun("erase chat:1")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("POST /api/rooms/erase/TOPIC"),
+    });
+  });
+
   it("erases the idle rooms of a pattern, over several pages", async () => {
     const { run } = await startStore(kind);
     const topics = Array.from({ length: 130 }, (_, n) => `notes:${n}`).sort();

@@ -248,13 +248,18 @@ async function eraseIdle(
 }
 
 function eraseTopic(topic: string, options: Options): Promise<void> {
-  return withRooms(options, async (rooms) => {
-    const result = await rooms.erase(topic);
+  async function work(host: AdminHost): Promise<void> {
+    const result = await storedRooms(() => host).erase(topic);
     const outcome = result.hadRoom
       ? "is erased"
       : "had no open room; whatever was left of this exact topic is erased";
     print(options, result, `${topic} ${outcome}\n`);
-  });
+  }
+
+  // Nodes without rooms leave no mark in the store, and read no requests from it.
+  const advice =
+    ". If the application has no rooms, erase the history with endpoint.storedRooms.erase or POST /api/rooms/erase/TOPIC";
+  return withUsedStore(options, work, advice);
 }
 
 function retry(pattern: string, options: Options & RetryJobsOptions): Promise<void> {

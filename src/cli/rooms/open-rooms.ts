@@ -23,18 +23,18 @@ const REQUEST_WAIT = { looks: 30, pauseMs: 100 };
 
 type Work = (host: AdminHost) => Promise<void>;
 
-/** Rejects if no node has used the store: an export from a wrong address must not pass for a backup. */
-export async function withUsedStore(options: StoreOptions, work: Work): Promise<void> {
+/** Rejects if no node has used the store: an export from a wrong address must not pass for a backup. `advice` ends the message. */
+export async function withUsedStore(options: StoreOptions, work: Work, advice = ""): Promise<void> {
   if (options.store === "files" && !existsSync(join(storeFolder(), "store"))) {
     const fix = `run the command in the folder of the nodes, or set ${variables.storeFolder}`;
-    throw new SimurghError("store_unusable", `there is no store in ${storeFolder()}: ${fix}`);
+    throw new SimurghError("store_unusable", `there is no store in ${storeFolder()}: ${fix}${advice}`);
   }
 
   await withStore(createStore(options.store, { ...options, createTables: false }), async (host) => {
     if (await isUsed(host.store)) return work(host);
 
     const fix = "use the address and the prefix of the nodes";
-    throw new SimurghError("store_unusable", `no node has kept rooms in this store: ${fix}`);
+    throw new SimurghError("store_unusable", `no node has kept rooms in this store: ${fix}${advice}`);
   });
 }
 

@@ -1,3 +1,4 @@
+import type { NodeHistory } from "../../history/node-history.js";
 import { pause } from "../../shared/pause.js";
 import { isLastRecord } from "../instances.js";
 import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
@@ -58,13 +59,28 @@ export async function eraseTopic(host: AdminHost, topic: string): Promise<{ hadR
   }
   await nodes.eraseHistory(topic);
 
-  // A real topic can end with `*`, so this check comes after the erase has found no room.
-  if (base === undefined && topic.endsWith("*"))
+  if (base === undefined) refusePattern(topic);
+
+  return { hadRoom: base?.status === "open" };
+}
+
+/** The erase of an application without rooms, whose nodes have not opened the rooms of their store. */
+export async function eraseOnlyHistory(
+  history: Pick<NodeHistory, "erase">,
+  topic: string,
+): Promise<{ hadRoom: boolean }> {
+  await history.erase(topic);
+  refusePattern(topic);
+
+  return { hadRoom: false };
+}
+
+/** A real topic can end with `*`, so this check comes after the erase has found no room. */
+function refusePattern(topic: string): void {
+  if (topic.endsWith("*"))
     throw invalidInput(
       "erase takes one topic, not a pattern: list the rooms and erase each, or select idle rooms",
     );
-
-  return { hadRoom: base?.status === "open" };
 }
 
 /**

@@ -15,7 +15,10 @@ export interface StoredRooms {
   import(input: ImportInput, options?: ImportOptions): Promise<ImportResult>;
   /** Replaces the state of a room, in a commit that its clients see. Rejects with `room_not_found` or `room_changed`. */
   set(topic: string, state: unknown, options?: SetStateOptions): Promise<{ readonly revision: number }>;
-  /** Removes the room of a topic, its log, its history, and what earlier rooms of the topic have left. It can run again. */
+  /**
+   * Removes the room of a topic, its log, its history, and what earlier rooms of the topic have left. It can run again. In an application
+   * without rooms, it removes only the history.
+   */
   erase(topic: string): Promise<{ readonly hadRoom: boolean }>;
   /** Erases the rooms of the page that `list` gives for these arguments, and resolves with them. A room that changes meanwhile stays. */
   eraseIdle(pattern: string, options: RoomPageOptions & { readonly idleForMs: number }): Promise<RoomPage>;

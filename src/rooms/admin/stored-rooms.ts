@@ -1,7 +1,8 @@
+import type { NodeHistory } from "../../history/node-history.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { AdminHost } from "./admin-host.js";
 import { listRooms, showRoom } from "./describe.js";
-import { eraseTopic } from "./erase.js";
+import { eraseOnlyHistory, eraseTopic } from "./erase.js";
 import { exportRooms } from "./export.js";
 import { eraseIdleRooms, listIdleRooms } from "./idle-rooms.js";
 import { Import } from "./import.js";
@@ -23,6 +24,17 @@ export function storedRooms(host: () => AdminHost): StoredRooms {
     eraseIdle: async (pattern, options) => eraseIdleRooms(host(), pattern, { ...options }),
     retry: async (pattern, options = {}) => retryJobs(host(), pattern, options),
   };
+}
+
+/** The commands on a node. If it has history but no rooms, only `erase` works. */
+export function storedRoomsOf(
+  rooms: { adminHost(): AdminHost } | undefined,
+  history: Pick<NodeHistory, "erase"> | undefined,
+): StoredRooms {
+  const commands = storedRooms(() => adminHostOf(rooms));
+  if (rooms !== undefined || history === undefined) return commands;
+
+  return { ...commands, erase: async (topic) => eraseOnlyHistory(history, requireTopic(topic)) };
 }
 
 /** The host of a node's commands. */
