@@ -7,5 +7,16 @@ export {
   type BoundChannel as Room,
   bindChannel,
   type ChannelBinding,
+  type EventName,
+  type EventPayload,
+  type PresentEntries,
+  type TypesAt,
 } from "./client/bindings/channel-binding.js";
-export { bindConnection, type ConnectionState } from "./client/bindings/connection-binding.js";
+export {
+  bindConnection,
+  type Connectable,
+  type ConnectionState,
+} from "./client/bindings/connection-binding.js";
+export type { EventList } from "./client/bindings/event-list.js";
+// Through the entry, so that a build with declarations also finds the names of its other types.
+export type { Client } from "./client.js";

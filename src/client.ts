@@ -1,7 +1,7 @@
 /** The typed client for browsers, workers, Node, Bun and React Native. */
 
-export type { ChannelStatus, ClientChannel } from "./client/channel.js";
-export { type Client, type ConnectionStatus, connect } from "./client/connect.js";
+export type { ClientChannel } from "./client/channel.js";
+export { type Client, connect } from "./client/connect.js";
 export { ChannelError, type ConnectError, type Issue } from "./client/errors.js";
 export {
   type ConnectOptions,
@@ -11,4 +11,21 @@ export {
   type RoomPushOptions,
 } from "./client/options.js";
 export { type PresenceList, type PresenceMeta, type PresentEntry, presenceList } from "./client/presence.js";
-export type { HistoryEvent, Received } from "./client/types.js";
+export type { ConnectionStatus } from "./client/socket.js";
+export type { ChannelStatus } from "./client/topic.js";
+export type {
+  AnyChannels,
+  ChannelAt,
+  ChannelsOf,
+  HistoryEvent,
+  JoinArguments,
+  Joined,
+  PushArguments,
+  Pushes,
+  Received,
+  RejoinArguments,
+  ReplyTo,
+  Sends,
+  StateOf,
+  TopicOf,
+} from "./client/types.js";

@@ -1,5 +1,7 @@
 /** Stores for components of Svelte, on `simurgh/client`. */
 
+// Through the entry, so that a build with declarations also finds the names of its other types.
+export type { EventList } from "./bindings.js";
 export {
   type BoundChannel,
   /** @deprecated Use `BoundChannel`. */

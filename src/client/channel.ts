@@ -2,7 +2,7 @@ import type { ChannelError } from "./errors.js";
 import { type GivenParams, Handle } from "./handle.js";
 import type { PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
-import type { TopicStatus } from "./topic.js";
+import type { ChannelStatus } from "./topic.js";
 import type {
   HistoryEvent,
   Joined,
@@ -14,9 +14,6 @@ import type {
   Sends,
   StateOf,
 } from "./types.js";
-
-/** `errored`: the connection or the join has failed, and the client tries again. `closed`: it does not. */
-export type ChannelStatus = TopicStatus;
 
 /**
  * A handle for a topic, with the types that the server defines. Handles of the same topic share one join. Each has its own listeners,

@@ -2,11 +2,8 @@ import { type ClientChannel, createChannel } from "./channel.js";
 import type { ConnectError } from "./errors.js";
 import type { ConnectOptions } from "./options.js";
 import { addressOf, isServer } from "./page.js";
-import { Socket, type SocketStatus } from "./socket.js";
+import { type ConnectionStatus, Socket } from "./socket.js";
 import type { AnyChannels, ChannelAt, ChannelsOf, TopicOf } from "./types.js";
-
-/** `connecting`: for the first time, or again after the connection was lost. */
-export type ConnectionStatus = SocketStatus;
 
 /** A connection to a server, which is restored when it breaks. `App` is the type of the server's socket. */
 export interface Client<App = unknown> {

@@ -6,7 +6,7 @@ import type { RoomPushOptions } from "./options.js";
 import { Presences } from "./presence.js";
 import type { Socket } from "./socket.js";
 import type { Params, Subscriber } from "./subscriber.js";
-import type { Topic, TopicStatus } from "./topic.js";
+import type { ChannelStatus, Topic } from "./topic.js";
 import type { HistoryEvent } from "./types.js";
 
 /** The params of a join, or a function that returns them for each join. */
@@ -46,7 +46,7 @@ export class Handle implements Subscriber {
     this.#name = name;
   }
 
-  get status(): TopicStatus {
+  get status(): ChannelStatus {
     return this.#subscribedTopic?.status ?? "closed";
   }
 

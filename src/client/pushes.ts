@@ -1,10 +1,14 @@
 import { OPTIMISTIC_SUFFIX } from "../channels/protocol/room.js";
+import { binaryFieldOf } from "../shared/binary-field.js";
 import { ChannelError } from "./errors.js";
 import { MessageRate } from "./message-rate.js";
 import type { PushOptions } from "./options.js";
 import { isOutage, retryAfterMsOf } from "./refusals.js";
 import { after, type Cancel } from "./timer.js";
 import { bytesOf, encode, type Frame, faultOf, type ServerReply } from "./wire.js";
+
+/** Event names can contain ids. Further events are not checked for bytes in a field. */
+const checkedEventsMax = 1_000;
 
 /** Milliseconds that a push waits for a connection, and then for its reply. */
 const replyMs = 10_000;
@@ -75,6 +79,7 @@ export class Pushes {
   readonly #held = new Map<Push, ServerReply>();
   /** For each topic, the `sequence` of the last push that may have committed ahead of those before it. */
   readonly #overtaking = new WeakMap<PushTopic, number>();
+  readonly #checkedEvents = new Set<string>();
   #sequence = 0;
   #cancelFlush: Cancel | undefined;
 
@@ -93,6 +98,7 @@ export class Pushes {
     const { timeoutMs, signal } = options;
     const id = this.#sender.createPushId() + (observer ? OPTIMISTIC_SUFFIX : "");
     let abort = () => {};
+    this.#checkFirstPayload(event, payload);
 
     const reply = new Promise((resolve, reject) => {
       const nowMs = Date.now();
@@ -134,6 +140,16 @@ export class Pushes {
     const pending = this.#pending.get(id);
     if (pending) observer?.added(pending);
     return reply;
+  }
+
+  #checkFirstPayload(event: string, payload: unknown): void {
+    if (this.#checkedEvents.has(event) || this.#checkedEvents.size >= checkedEventsMax) return;
+    this.#checkedEvents.add(event);
+
+    const field = binaryFieldOf(payload);
+    if (field === undefined) return;
+    const fix = "send the bytes as the whole payload, or encode the field as text, such as base64";
+    console.warn(`simurgh: the bytes in the field ${field} of the push ${event} do not arrive: ${fix}`);
   }
 
   /** The pending pushes of one topic, or of all. */

@@ -15,14 +15,15 @@ import { TokenRenewal } from "./token-renewal.js";
 import { Topic } from "./topic.js";
 import { decode, type Frame, type ServerReply } from "./wire.js";
 
-export type SocketStatus = "connecting" | "open" | "closed";
+/** `connecting`: for the first time, or again after the connection was lost. */
+export type ConnectionStatus = "connecting" | "open" | "closed";
 
 /** The ref of the first heartbeat of a connection. */
 const helloRef = "hello";
 
 /** The inside of a `Client`. It multiplexes topics and pushes over one connection. */
 export class Socket implements ConnectionOwner {
-  status: SocketStatus = "connecting";
+  status: ConnectionStatus = "connecting";
   /** Why there is no connection. */
   error: ConnectError | undefined;
   /** What the server of the current connection can do. */
@@ -237,7 +238,7 @@ export class Socket implements ConnectionOwner {
     for (const topic of [...this.#topics.values()]) if (topic.room.epoch) topic.sendJoin();
   }
 
-  #setStatus(status: SocketStatus): void {
+  #setStatus(status: ConnectionStatus): void {
     if (this.status === "closed" || this.status === status) return;
     this.status = status;
     this.statusListeners.call();

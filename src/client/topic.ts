@@ -28,7 +28,8 @@ const afterTimeoutMs = 7_000;
 
 const roomEnded: ServerReply = { status: "error", response: { reason: "room ended" }, code: "room_ended" };
 
-export type TopicStatus = "closed" | "joining" | "joined" | "errored";
+/** `errored`: the connection or the join has failed, and the client tries again. `closed`: it does not. */
+export type ChannelStatus = "closed" | "joining" | "joined" | "errored";
 
 /** The server has accepted the join, and a call of `join` waits for the state of the room. */
 interface Loading {
@@ -69,7 +70,7 @@ export class Topic implements PushTopic {
   readonly room: TopicRoom = new TopicRoom(this);
   readonly subscribers = new Set<Subscriber>();
   /** What the application sees. It stays `errored` through all attempts after a failure. */
-  status: TopicStatus = "joining";
+  status: ChannelStatus = "joining";
   /** The reply to the latest accepted join. */
   reply: unknown;
   /** Why the latest join failed. */
@@ -436,7 +437,7 @@ export class Topic implements PushTopic {
     if (next.kind === "joining") this.#socket.pendingJoins.add(this);
   }
 
-  #setStatus(status: TopicStatus): void {
+  #setStatus(status: ChannelStatus): void {
     if (this.status === status) return;
     this.status = status;
     this.#announce();

@@ -16,7 +16,7 @@ type DeclaredPushes<Handlers> = {
 };
 
 /** The channel of a server that is not written with Simurgh: `join`, `on`, `push` and `state` are those of the client. */
-interface DeclaredChannel<Declared> {
+type DeclaredChannel<Declared> = {
   readonly params: Declared extends { join: infer Join } ? TakenBy<Join> : object | undefined;
   readonly joined: Declared extends { join: (...values: never[]) => infer Reply } ? Reply : unknown;
   readonly sends: Declared extends { on: infer Events } ? Events : Readonly<Record<never, never>>;
@@ -24,7 +24,7 @@ interface DeclaredChannel<Declared> {
     ? DeclaredPushes<Handlers>
     : Readonly<Record<never, never>>;
   readonly room: Declared extends { state: infer View } ? { readonly view: View } : undefined;
-}
+};
 
 /** Any topics and events, for servers without declared types. Listeners declare what they take. */
 export interface AnyChannels {
@@ -97,9 +97,9 @@ export interface HistoryEvent {
 }
 
 /** A channel that keeps events. */
-interface WithHistory {
+type WithHistory = {
   readonly history: true;
-}
+};
 
 /** An event `history` of the application has its own type. */
 type WithHistoryEvent<Events> = "history" extends keyof Events
@@ -107,14 +107,14 @@ type WithHistoryEvent<Events> = "history" extends keyof Events
   : Events & { readonly history: HistoryEvent };
 
 /** A channel with state. */
-interface WithRoom<View = unknown> {
+type WithRoom<View = unknown> = {
   readonly room: { readonly view: View };
-}
+};
 
-interface RoomEvents {
+type RoomEvents = {
   /** The client may have missed broadcasts of the room, or the room has begun anew or lost changes. Its state is the current one. */
   readonly room_gap: Readonly<Record<never, never>>;
-}
+};
 
 /** The state of a channel, as a client sees it. */
 export type StateOf<Channel> = Channel extends WithRoom<infer View> ? Received<View> : never;

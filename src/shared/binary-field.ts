@@ -8,5 +8,6 @@ export function binaryFieldOf(payload: unknown): string | undefined {
 }
 
 function isBinary(value: unknown): boolean {
-  return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+  // Not `instanceof`: a test runner can have another `ArrayBuffer` than this module.
+  return ArrayBuffer.isView(value) || /^(ArrayBuffer|Blob|File)$/.test(Object(value)[Symbol.toStringTag]);
 }

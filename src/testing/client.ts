@@ -30,7 +30,7 @@ export class RefusedError extends Error {
 }
 
 /** Events that a client can receive in each topic. */
-interface CommonEvents {
+type CommonEvents = {
   readonly presence_state: Presences<object>;
   readonly presence_diff: { readonly joins: Presences<object>; readonly leaves: Presences<object> };
   /** A reply that was sent after the handler had settled. */
@@ -39,7 +39,7 @@ interface CommonEvents {
   readonly phx_close: object;
   /** The channel has failed. */
   readonly phx_error: object;
-}
+};
 
 type RoomEvents<State> = [State] extends [never]
   ? unknown

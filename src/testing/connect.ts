@@ -18,14 +18,14 @@ export interface ConnectOptions {
 }
 
 /** The channels of an endpoint whose type does not tell them, such as `Endpoint`. */
-interface AnyChannels {
+type AnyChannels = {
   readonly "*": {
     readonly params: object | undefined;
     readonly joined: unknown;
     readonly sends: { readonly [event: string]: unknown };
     readonly pushes: { readonly [event: string]: PushTypes<unknown, unknown> };
   };
-}
+};
 
 /**
  * Connects to an endpoint in the same process, which needs no port. Starts the endpoint unless it runs. Rejects with a

@@ -1,5 +1,6 @@
 /** Tests of channels, without a port, and of stores. */
 
+export type { RoomStatePayload } from "../channels/protocol/room.js";
 export { RefusedError, type TestChannel, type TestClient } from "./client.js";
 export { type ConnectOptions, connect } from "./connect.js";
 export type { CloseFrame } from "./connection.js";

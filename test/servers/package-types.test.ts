@@ -32,8 +32,22 @@ export const lobby = client.channel("room:lobby");
 export const people = presenceList(lobby);
 export const four: Promise<{ n: number }> = lobby.push("double", { n: 2 });
 export const useLobby = () => useChannel(client, "room:lobby");
+export const usePush = () => useLobby().push;
 // @ts-expect-error: the event is misspelt
 lobby.push("duoble", { n: 2 });
+`;
+
+/** It imports no other entry. */
+const hooks = `
+import { useChannel, useClient, useEventList } from "simurgh/react";
+interface App {
+  lobby: { state: { n: number }; on: { said: { body: string } }; push: { add(payload: { n: number }): void } };
+}
+export function useLobby() {
+  const client = useClient<App>("/socket");
+  const lobby = useChannel(client, "lobby");
+  return { client, state: lobby.state, push: lobby.push, said: useEventList(lobby, "said") };
+}
 `;
 
 /** Without `skipLibCheck`, so that the declarations of the package are checked, too. */
@@ -80,6 +94,10 @@ describe("the types of the package", () => {
     expect(await compile({ "server.ts": server, "client.ts": client }, options, layout)).not.toContain(
       "error",
     );
+  });
+
+  it("can be named in the declarations of a custom hook", async () => {
+    expect(await compile({ "hooks.ts": hooks }, node)).not.toContain("error");
   });
 
   it("compile in a JavaScript project, and report a misspelt method", async () => {

@@ -16,16 +16,16 @@ import {
 import { MessageChunks } from "./message-chunks.js";
 
 /** What the transport uses of the result of `useChat`. */
-interface Chat<Shown> {
+type Chat<Shown> = {
   readonly status: string;
   readonly messages: readonly unknown[];
   setMessages(messages: Shown[]): void;
   resumeStream(): Promise<void>;
-}
+};
 
-interface Abortable {
+type Abortable = {
   readonly abortSignal?: AbortSignal | undefined;
-}
+};
 
 /** A `ChatTransport` of the AI SDK. `never` stands for the SDK's own types, which this package does not import. */
 export interface RoomChatTransport {

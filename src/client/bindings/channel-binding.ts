@@ -1,7 +1,8 @@
-import type { ChannelStatus, ClientChannel } from "../channel.js";
+import type { ClientChannel } from "../channel.js";
 import type { Client } from "../connect.js";
 import { ChannelError } from "../errors.js";
 import { type PresenceMeta, type PresentEntry, presenceList } from "../presence.js";
+import type { ChannelStatus } from "../topic.js";
 import type {
   ChannelAt,
   ChannelsOf,

@@ -1,6 +1,6 @@
 import { Backoff } from "../backoff.js";
-import type { ChannelStatus } from "../channel.js";
 import type { ChannelError } from "../errors.js";
+import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 
 /** Milliseconds that a topic stays joined without a holder: long enough for a page change and for React's StrictMode. */

@@ -1,5 +1,6 @@
-import type { Client, ConnectionStatus } from "../connect.js";
+import type { Client } from "../connect.js";
 import type { ConnectError } from "../errors.js";
+import type { ConnectionStatus } from "../socket.js";
 import { type Binding, createBinding } from "./binding.js";
 
 /** Whether a client is connected. */

@@ -10,11 +10,11 @@ import {
 } from "../bindings/channel-binding.js";
 import { initialConnection } from "../bindings/connection-binding.js";
 import type { EventList } from "../bindings/event-list.js";
-import { type Client, type ConnectionStatus, clientOf, createSocket } from "../connect.js";
+import { type Client, clientOf, createSocket } from "../connect.js";
 import type { ConnectError } from "../errors.js";
 import type { ConnectOptions } from "../options.js";
 import type { PresenceMeta } from "../presence.js";
-import type { Socket } from "../socket.js";
+import type { ConnectionStatus, Socket } from "../socket.js";
 import type { AnyChannels, ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
 
 /**

@@ -16,9 +16,10 @@ import {
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
 import type { EventList } from "../bindings/event-list.js";
 import { memoizeLast } from "../bindings/memoize-last.js";
-import type { Client, ConnectionStatus } from "../connect.js";
+import type { Client } from "../connect.js";
 import type { ConnectError } from "../errors.js";
 import type { PresenceMeta } from "../presence.js";
+import type { ConnectionStatus } from "../socket.js";
 import type { ChannelsOf, HistoryEvent, RejoinArguments, TopicOf } from "../types.js";
 
 /** A value, a store, or in Svelte 5 a function that reads state. */

@@ -13,10 +13,11 @@ import {
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
 import type { EventList } from "../bindings/event-list.js";
 import { memoizeLast } from "../bindings/memoize-last.js";
-import type { ChannelStatus } from "../channel.js";
-import type { Client, ConnectionStatus } from "../connect.js";
+import type { Client } from "../connect.js";
 import type { ChannelError, ConnectError } from "../errors.js";
 import type { PresenceMeta } from "../presence.js";
+import type { ConnectionStatus } from "../socket.js";
+import type { ChannelStatus } from "../topic.js";
 import type { ChannelsOf, HistoryEvent, JoinArguments, Joined, StateOf, TopicOf } from "../types.js";
 
 /** A value, a ref or a getter. Vue has this type and `toValue` only since 3.3. */
