@@ -1,5 +1,6 @@
 /** The typed client for browsers, workers, Node, Bun and React Native. */
 
+export type { PushTypes } from "./channels/channel-definition.js";
 export type { ClientChannel } from "./client/channel.js";
 export { type Client, connect } from "./client/connect.js";
 export { ChannelError, type ConnectError, type Issue } from "./client/errors.js";
