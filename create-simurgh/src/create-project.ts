@@ -54,7 +54,8 @@ function copyTemplate(folder: string, react: boolean): void {
   if (!react) renameSync(join(folder, "plain.html"), join(folder, "index.html"));
   // npm does not publish files with the name .gitignore.
   for (const name of [".gitignore", ".dockerignore"]) {
-    if (!existsSync(join(folder, name))) writeFileSync(join(folder, name), "node_modules/\ndist/\n");
+    if (!existsSync(join(folder, name)))
+      writeFileSync(join(folder, name), "node_modules/\ndist/\n.simurgh/\n");
   }
 }
 

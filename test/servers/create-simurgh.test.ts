@@ -2,10 +2,10 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { answerOf, payloadsOf } from "../support/chat-client.js";
-import { ask } from "../support/http.js";
+import { ask, freePort } from "../support/http.js";
 import { createProject, install, root, runIn } from "../support/installed-package.js";
 import { phoenixVariants } from "../support/phoenix-clients.js";
-import { startProgram } from "../support/program.js";
+import { type Program, startProgram } from "../support/program.js";
 import { until } from "../support/wait.js";
 
 describe("create-simurgh", () => {
@@ -46,11 +46,11 @@ describe("create-simurgh", () => {
   }
 
   /** Starts the project with the command in its Dockerfile. */
-  async function startServer(folder: string) {
+  async function startServer(folder: string, env: NodeJS.ProcessEnv = {}) {
     const [, command = ""] =
       /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(folder, "Dockerfile"), "utf8")) ?? [];
     const [, ...args]: string[] = JSON.parse(command);
-    const program = startProgram(process.execPath, args, { PORT: "0" }, folder);
+    const program = startProgram(process.execPath, args, { PORT: "0", ...env }, folder);
     const port = Number((await program.line("n1@127.0.0.1 listens")).split(":").at(-1));
     return { program, port };
   }
@@ -76,6 +76,49 @@ describe("create-simurgh", () => {
     socket.disconnect();
     program.child.kill();
     expect(await program.ended).toMatchObject({ code: 0 });
+  });
+
+  /** Starts what `npm run dev` starts. */
+  async function startDevServer(folder: string) {
+    const port = await freePort();
+    const args = [join(root, "node_modules/.bin/vite"), "--host", "127.0.0.1", "--port", String(port)];
+    const program = startProgram(process.execPath, args, {}, folder);
+    await until(() => program.stdout.includes("ready in"), "Vite is ready");
+    return { program, port };
+  }
+
+  /** Calls the action `add` of the room `count`, and kills the server. Returns the reply. */
+  async function addAndKill({ program, port }: { program: Program; port: number }) {
+    const authToken = (await ask(port, "/session?name=Ada")).body;
+    const socket = phoenixVariants[0]?.connect(port, { authToken });
+    if (!socket) throw new Error("no official client");
+
+    try {
+      const count = socket.channel("count");
+      await answerOf(count.join());
+      return await answerOf(count.push("add", {}));
+    } finally {
+      socket.disconnect();
+      program.child.kill("SIGKILL");
+      await program.ended;
+    }
+  }
+
+  test("creates a project whose rooms are in files during development, and then in the operator's store", async () => {
+    const folder = await createInstalled("rooms", "--no-react");
+    const server = join(folder, "src/server.ts");
+    const room = `channel().state(() => ({ n: 0 })).join(() => {}).action("add", (room) => ({ n: ++room.state.n }))`;
+    const withRoom = readFileSync(server, "utf8").replace('"chat:*", chat)', `$&.channel("count", ${room})`);
+    writeFileSync(server, withRoom);
+
+    expect(await addAndKill(await startDevServer(folder))).toMatchObject({ response: { n: 1 } });
+    expect(await addAndKill(await startDevServer(folder))).toMatchObject({ response: { n: 2 } });
+    expect(readFileSync(join(folder, ".dockerignore"), "utf8")).toContain(".simurgh/");
+
+    await runScript(folder, "build");
+    const env = { SIMURGH_STORE: "files", SIMURGH_STORE_FOLDER: join(home, "volume") };
+    expect(await addAndKill(await startServer(folder, env))).toMatchObject({ response: { n: 1 } });
+    expect(await addAndKill(await startServer(folder, env))).toMatchObject({ response: { n: 2 } });
   });
 
   test("creates a project without React that compiles", async () => {

@@ -2,7 +2,15 @@ import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { fileURLToPath } from "node:url";
 import serveStatic from "serve-static";
-import { channel, createEndpoint, phoenixToken, phoenixTokenVerifier, presence, socket } from "simurgh";
+import {
+  channel,
+  createEndpoint,
+  type NodeContext,
+  phoenixToken,
+  phoenixTokenVerifier,
+  presence,
+  socket,
+} from "simurgh";
 import { z } from "zod";
 
 const people = presence<{ typing: boolean }>();
@@ -30,8 +38,10 @@ const files: Page = serveStatic(fileURLToPath(new URL("web", import.meta.url)));
 const builtPage: Page = (request, response, next) =>
   files(request, response, () => files(Object.assign(request, { url: "/" }), response, next));
 
-/** Creates the endpoint of one node. `simurgh` passes the secret, which is the same on all nodes. */
-export default function app({ secretKeyBase }: { secretKeyBase: string }, page = builtPage) {
+type Settings = Pick<NodeContext, "secretKeyBase" | "store">;
+
+/** Creates the endpoint of one node. `simurgh` passes the secret and the store, which are the same on all nodes. */
+export default function app({ secretKeyBase, store }: Settings, page = builtPage) {
   const tokens = phoenixToken({ secret: secretKeyBase, salt: "user" });
   const users = socket({
     auth: { verifier: phoenixTokenVerifier({ tokens }) },
@@ -39,6 +49,7 @@ export default function app({ secretKeyBase }: { secretKeyBase: string }, page =
   });
   return createEndpoint({
     sockets: { "/socket": users.channel("chat:*", chat) },
+    store,
     presence: people,
     history: { ttlMs: 86_400_000 }, // one day
     http: (request, response) => {
