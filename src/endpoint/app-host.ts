@@ -66,6 +66,13 @@ export interface HostStore {
   readonly folder: string;
 }
 
+/** What the operator has set with a flag or variable. A setting that is missing here is a default of the command. */
+export interface ChosenSettings {
+  readonly store?: string | undefined;
+  readonly engine?: string | undefined;
+  readonly hasSecret?: boolean;
+}
+
 /** The command that runs this program: `simurgh up`, `simurgh node` or `simurgh schema`. */
 export interface AppHost {
   /** Defaults for the options of `createEndpoint`. */
@@ -73,6 +80,7 @@ export interface AppHost {
   /** How `listen` waits for an unreachable store. */
   readonly storeWait?: StoreWait | undefined;
   readonly storeSource?: HostStore | undefined;
+  readonly chosen?: ChosenSettings | undefined;
   /** The `secretKeyBase` of nodes whose secret this node accepts. They sign long-poll sessions that it must pass on. */
   readonly acceptedKeyBases?: readonly string[] | undefined;
   /** From the policy file of `simurgh up`. They replace the option `fleet.signals`. */
@@ -94,6 +102,12 @@ export function setAppHost(host: AppHost): void {
 /** Returns the host of a new endpoint. Further endpoints of the program have none. */
 export function claimAppHost(): AppHost | undefined {
   const host = holder[key];
-  holder[key] = undefined;
+  // The property stays: see `isRunByCommand`.
+  if (host !== undefined) holder[key] = undefined;
   return host;
+}
+
+/** Whether a command runs this process, also after an endpoint has claimed the host. */
+export function isRunByCommand(): boolean {
+  return key in holder;
 }

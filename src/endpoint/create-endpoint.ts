@@ -51,6 +51,7 @@ import type {
   TypedEndpoint,
 } from "./endpoint-types.js";
 import { type EndpointHealthPort, openHealthPort } from "./health-port.js";
+import { warnAboutIgnoredSettings } from "./ignored-settings.js";
 import { warnAboutStore } from "./store-warnings.js";
 
 /**
@@ -74,7 +75,8 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
   const logger = log === true ? lineLogger() : log ? guardLogger(log) : silentLogger;
   const adapter = options.pubsub || local();
   requireMethod("pubsub", adapter, "start", "a PubSub engine, such as mesh({ … })");
-  if (options.store) requireMethod("store", options.store, "rooms", "a store, such as memoryStore()");
+  if (options.store)
+    requireMethod("store", options.store, "rooms", "a store, such as postgresStore({ url })");
   if (options.outbox) requireMethod("outbox", options.outbox, "start", "postgres({ … })");
   if (options.http) requireMethod("http", options.http, "apply", LISTENERS);
   const lone =
@@ -83,6 +85,8 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
   warnOutdatedNodeJs(logger);
   if (isWsBroken()) logger.error(BROKEN_WS.message, { fix: BROKEN_WS.fix });
   if (lone !== undefined) warnSeparateWorkers(logger);
+  const store = options.store || memoryStore();
+  warnAboutIgnoredSettings({ store, pubsub: adapter, secretKeyBase: options.secretKeyBase }, host, logger);
   const secret =
     host !== undefined && options.secretKeyBase === host.context.secretKeyBase
       ? [host.context.secretKeyBase, ...(host.acceptedKeyBases ?? [])]
@@ -94,7 +98,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     host: options.url?.host ?? undefined,
     outbox: options.outbox || undefined,
     adapter,
-    store: options.store || memoryStore(),
+    store,
     fleet: adapter.engine === "local" ? undefined : { ...fleet, processLoad: systemLoad() },
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),

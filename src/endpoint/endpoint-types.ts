@@ -33,7 +33,10 @@ export interface EndpointOptions<Sockets extends SocketsByPath = SocketsByPath> 
   readonly sockets: Sockets;
   /** The PubSub engine that connects nodes. Default: `local()`, a single node. */
   readonly pubsub?: PubSubAdapter;
-  /** Keeps the state of rooms. All nodes need the same. Default: `memoryStore()`, which serves a single node until it ends. */
+  /**
+   * Keeps the state of rooms. All nodes need the same. It overrides `--store` and `SIMURGH_STORE`. Default: the store of the command, and
+   * without a command the memory, which serves a single node until it ends.
+   */
   readonly store?: Store | undefined;
   /** The name of this node in the cluster, such as `n1@10.0.0.1`. Default: a random name. */
   readonly name?: string;

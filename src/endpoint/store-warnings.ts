@@ -30,12 +30,11 @@ export async function warnAboutStore(
     const isChosen = isOfCommand ? host.isChosen : store !== undefined;
     if (isChosen) return;
 
-    const [files, memory] = isOfCommand
-      ? ["--store files", "--store memory"]
-      : ["fileStore()", "memoryStore()"];
-    logger.warn("rooms are kept in memory, and are lost when this node stops", {
-      fix: `${useServer}, or use ${files} on one machine. If rooms may be lost, say so with ${memory}`,
-    });
+    // No advice to name the memory in the code: it would override the store that an operator sets later.
+    const fix = isOfCommand
+      ? `${USE_SERVER}, or use --store files on one machine. If rooms may be lost, say so with --store memory`
+      : `start the program with simurgh dev, or with simurgh node and --store. Or ${USE_SERVER_IN_CODE}`;
+    logger.warn("rooms are kept in memory, and are lost when this node stops", { fix });
   }
 
   try {

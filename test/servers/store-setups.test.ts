@@ -61,7 +61,10 @@ describe("a start warns", () => {
     const { program, kill } = run([fixture("task-app.mjs")]);
     await program.line("started");
 
-    expect(await kill()).toMatch(/rooms are kept in memory.*postgresStore/);
+    const log = await kill();
+    expect(log).toMatch(/rooms are kept in memory.*postgresStore/);
+    // In the code, it would override the store of the operator.
+    expect(log).not.toContain("memoryStore");
   });
 
   it("about files, but only on a platform", async () => {

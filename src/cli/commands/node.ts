@@ -5,6 +5,7 @@ import { parsePeer } from "../../adapters/mesh/options.js";
 import type { DiscoveryStrategy } from "../../cluster/discovery/strategy.js";
 import { parsed, readDiscover } from "../discover-option.js";
 import { variables } from "../fleet/messages.js";
+import { chosenSettings } from "../node/chosen-settings.js";
 import { isLinked, type NodeOptions } from "../node/node-options.js";
 import { automaticHost } from "../node/platform.js";
 import { runNode } from "../node/run-node.js";
@@ -89,7 +90,7 @@ function withDefaults(options: NodeOptions, command: Command): NodeOptions {
 
   return {
     ...options,
-    isDefaultStore: isDefault("store"),
+    chosen: chosenSettings(options, command),
     ...(needsOwnName && isDefault("name") && { name: `n${randomBytes(4).toString("hex")}@${hostname()}` }),
     ...(options.host === "auto" && { host: automaticHost() }),
     ...(isDefault("port") && { port: isDiscovered ? 0 : undefined }),

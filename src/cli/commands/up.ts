@@ -16,6 +16,7 @@ import { variables } from "../fleet/messages.js";
 import { appPath, launchContext, type Release } from "../fleet/release.js";
 import { requestHandler } from "../fleet/request-handler.js";
 import type { FleetSettings } from "../fleet/settings.js";
+import { defaultsOf } from "../node/chosen-settings.js";
 import { warnOnPlatform } from "../node/settings-check.js";
 import {
   addServerOptions,
@@ -43,6 +44,8 @@ interface UpOptions extends ServerOptions {
   readonly readyTimeout: number;
   readonly autoscale?: ScaleBounds;
   readonly policy?: string;
+  /** The settings that no flag or variable has set. */
+  readonly defaults: readonly string[];
 }
 
 const help = `
@@ -89,7 +92,7 @@ export function addUp(program: Command): void {
     .addHelpText("after", help)
     .action(async (app: string, options: UpOptions) => {
       const isChosen = command.getOptionValueSource("nodes") !== "default";
-      await up(app, { ...options, nodes: sizeOf(options, isChosen, command) });
+      await up(app, { ...options, nodes: sizeOf(options, isChosen, command), defaults: defaultsOf(command) });
     });
 }
 
@@ -209,6 +212,7 @@ async function createFleet(
   ];
   const settings: FleetSettings = {
     startEnv: release.env,
+    defaults: options.defaults,
     engine,
     store: options.store,
     prefix: options.prefix,

@@ -1,6 +1,7 @@
 import { secretBytesMin } from "../../adapters/mesh/options.js";
 import type { Signals } from "../../cluster/autoscale/policy.js";
 import type { NodeStage, SignalValues } from "../../cluster/node-report.js";
+import { ENGINE_VARIABLE, STORE_VARIABLE } from "../../endpoint/ignored-settings.js";
 import type { ApiKey } from "../../http-api/keys.js";
 import { invalid } from "../../options/option-checks.js";
 import { isRecord } from "../../shared/json.js";
@@ -15,8 +16,10 @@ export const variables = {
   apiKeys: "SIMURGH_API_KEYS",
   balancer: "SIMURGH_BALANCER",
   dashboard: "SIMURGH_DASHBOARD_TOKEN",
+  /** Which of `store`, `engine` and `secret` the command that has started the node has filled in itself, with commas between. */
+  defaults: "SIMURGH_COMMAND_DEFAULTS",
   /** The default of `--engine`. */
-  engine: "SIMURGH_ENGINE",
+  engine: ENGINE_VARIABLE,
   /** The default of `--idle-period`. */
   idlePeriod: "SIMURGH_IDLE_PERIOD",
   /** `1`: only this machine can reach the load balancer. */
@@ -30,7 +33,7 @@ export const variables = {
   /** The `signals` of the policy file of `simurgh up`, as JSON. */
   signals: "SIMURGH_POLICY_SIGNALS",
   /** The default of `--store`. A variable, because a deploy can start nodes of a release that lacks the option. */
-  store: "SIMURGH_STORE",
+  store: STORE_VARIABLE,
   /** The folder of `--store files`. */
   storeFolder: "SIMURGH_STORE_FOLDER",
   /** `1`: the node runs under `simurgh up`. */

@@ -16,6 +16,8 @@ type Variables = Release["env"];
 export interface FleetSettings extends Pick<ServerOptions, "engine" | "store" | "prefix" | "healthPort"> {
   /** The environment of `simurgh up`. Its flags may have overruled some of these variables. */
   readonly startEnv: Variables;
+  /** The settings that the operator has left to `simurgh up`. */
+  readonly defaults: readonly string[];
   readonly storeFolder: string;
   readonly memoryMbOfNode: number;
   /** Whether only this machine can reach the load balancer. */
@@ -73,6 +75,7 @@ function fixedVariables(settings: FleetSettings): Readonly<Record<string, FixedV
       otherwise: onlyForOwnNodes,
     },
 
+    [variables.defaults]: { value: settings.defaults.join(), otherwise: onlyForOwnNodes },
     [variables.idlePeriod]: { value: "", otherwise: onlyForOwnNodes },
     [variables.balancer]: { value: settings.balancerName, otherwise: onlyForOwnNodes },
     [variables.signals]: {

@@ -1,4 +1,5 @@
 import type { DiscoveryStrategy } from "../../cluster/discovery/strategy.js";
+import type { ChosenSettings } from "../../endpoint/app-host.js";
 import type { ServerOptions } from "../options.js";
 
 export interface NodeOptions extends Omit<ServerOptions, "port" | "healthPort"> {
@@ -13,7 +14,7 @@ export interface NodeOptions extends Omit<ServerOptions, "port" | "healthPort"> 
   readonly discover: readonly DiscoveryStrategy[];
   /** Default: the health port of the application, or a free port. */
   readonly healthPort?: number | undefined;
-  readonly isDefaultStore?: boolean;
+  readonly chosen?: ChosenSettings;
   /** In seconds. */
   readonly idlePeriod?: number | undefined;
 }

@@ -35,7 +35,7 @@ export async function startNode(
   logger: Logger,
   supervisor: Supervisor | undefined,
 ): Promise<StartedNode & { readonly started: Promise<void> }> {
-  const { name } = options;
+  const { name, chosen } = options;
   const { env } = process;
   const supervised = supervisor !== undefined;
   const path = appPath({ app, folder: process.cwd() });
@@ -56,7 +56,7 @@ export async function startNode(
     limitMs: STORE_WAIT_MS,
     onWaiting: () => supervisor?.send({ type: "simurgh:waiting", limitMs: STORE_WAIT_MS }),
   };
-  const storeSource = { store: context.store, isChosen: !options.isDefaultStore, folder: storeFolder() };
+  const storeSource = { store: context.store, isChosen: chosen?.store !== undefined, folder: storeFolder() };
   const acceptedKeyBases = acceptedSecretsOf(options).map(deriveKeyBase);
   const policySignals = env[variables.signals];
   // `simurgh up` has checked them.
@@ -66,7 +66,7 @@ export async function startNode(
     listenOptions: ofApp,
     onListening,
     watchStart,
-  } = await loadApp(path, context, { storeWait, storeSource, acceptedKeyBases, signals });
+  } = await loadApp(path, context, { storeWait, storeSource, chosen, acceptedKeyBases, signals });
 
   const balancer = env[variables.balancer] ?? "";
   if (balancer !== "") endpoint.behind?.({ name: balancer });

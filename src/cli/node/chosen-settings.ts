@@ -1,0 +1,35 @@
+/** Tells what the operator has set from what a command has filled in. */
+
+import type { Command } from "commander";
+import type { ChosenSettings } from "../../endpoint/app-host.js";
+import { variables } from "../fleet/messages.js";
+import { isLinked, type NodeOptions } from "./node-options.js";
+
+const settings = ["store", "engine", "secret"] as const;
+
+type Setting = (typeof settings)[number];
+
+/** The settings for which a command has got neither a flag nor a variable. */
+export function defaultsOf(command: Command): Setting[] {
+  return settings.filter((name) =>
+    name === "secret" ? !process.env[variables.secret] : command.getOptionValueSource(name) === "default",
+  );
+}
+
+/** What the operator has set, at `simurgh node` or at the command that has started it. */
+export function chosenSettings(options: NodeOptions, command: Command): ChosenSettings {
+  const isSupervised = process.env[variables.supervised] === "1";
+  // `simurgh up` of 0.4 passes all three, and does not say which are its defaults.
+  const ofParent: readonly string[] =
+    process.env[variables.defaults]?.split(",") ?? (isSupervised ? settings : []);
+  const defaults = [...defaultsOf(command), ...ofParent];
+
+  // Whoever names peers has chosen the mesh.
+  const hasEngine = !defaults.includes("engine") || (!isSupervised && isLinked(options));
+
+  return {
+    store: defaults.includes("store") ? undefined : options.store,
+    engine: hasEngine ? options.engine : undefined,
+    hasSecret: !defaults.includes("secret"),
+  };
+}
