@@ -1,5 +1,6 @@
 /** Publishes through the HTTP API from another process, a worker or an edge function. It needs only `fetch`. */
 
+export type { HistoryPage } from "./history/node-history.js";
 export { PublishError } from "./publisher/publish-error.js";
 export {
   type AnyApp,
@@ -9,3 +10,5 @@ export {
   type PublisherMessage,
 } from "./publisher/publisher.js";
 export type { PublisherOptions, RequestOptions } from "./publisher/requests.js";
+export type { AnyRoom, RoomHandle } from "./rooms/room-types.js";
+export type { Reply } from "./shared/result.js";

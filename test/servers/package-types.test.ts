@@ -100,6 +100,18 @@ describe("the types of the package", () => {
     expect(await compile({ "hooks.ts": hooks }, node)).not.toContain("error");
   });
 
+  it("compile in a project that imports only the publisher, and exports its results", async () => {
+    const worker = `
+import { createPublisher } from "simurgh/publisher";
+const publisher = createPublisher({ url: "http://localhost:4000/api", key: "key" });
+export const read = () => publisher.history("room:lobby");
+export const lobby = publisher.room("room:lobby");
+export const state = () => lobby.state();
+export const vote = () => lobby.call("vote");
+`;
+    expect(await compile({ "worker.ts": worker }, node)).not.toContain("error");
+  });
+
   it("compile in a JavaScript project, and report a misspelt method", async () => {
     const script = `
 import { channel, createEndpoint, socket } from "simurgh";
