@@ -33,7 +33,8 @@ it("erases a topic in an application without rooms, also through the HTTP API", 
     .history("new_msg")
     .join(() => {});
   const sockets = { "/socket": socket().channel("chat:*", chat) };
-  const endpoint = createEndpoint({ sockets, api: { keys: [key] }, logger: false });
+  const api = { keys: [{ key, actions: ["rooms/erase" as const] }] };
+  const endpoint = createEndpoint({ sockets, api, logger: false });
   onTestFinished(() => endpoint.stop());
   const { port } = await endpoint.listen({ host: "127.0.0.1", port: 0 });
 

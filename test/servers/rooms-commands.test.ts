@@ -123,7 +123,9 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
   });
 
   it("says how to erase a history if no node has kept rooms", async () => {
-    const { tryRun } = await startStore(kind);
+    const { tryRun, address } = await startStore(kind);
+    // A node that keeps history has these tables.
+    if (kind.name === "postgres") await psql(address, thisRelease.installSql());
 
     expect(await tryRun("erase chat:1")).toMatchObject({
       code: 1,
