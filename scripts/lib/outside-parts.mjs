@@ -200,6 +200,7 @@ export const parts = {
       "transports/handshake",
       "transports/http-listener",
       "transports/longpoll-post",
+      "servers/late-listen",
       "servers/mesh-tls",
       "servers/up-embedded",
       "servers/young-generation",

@@ -173,7 +173,7 @@ Unexpected server response: 403`,
     "an application that starts no endpoint",
     async () => seen.push((await runSimurgh(["node", fixture("no-default-app.mjs"), "--port", "0"])).stderr),
     `simurgh: app_load_failed: FOLDER/no-default-app.mjs starts no endpoint: add "await endpoint.listen({ port: 4000 })".
-Instead of "endpoint.attach(server)", pass the request listener: createEndpoint({ http: expressApp, … }).`,
+Instead of "endpoint.attach(server)" or "app.listen(…)", pass the request listener: createEndpoint({ http: expressApp, … }).`,
   ],
   [
     "an application that throws",

@@ -61,7 +61,11 @@ export function install(folder: string, others: readonly string[], layout: "npm"
 }
 
 /** Links the dependencies of the package into `own`, and other packages into the project. */
-function linkPackages(folder: string, others: readonly string[], own = join(folder, "node_modules")): void {
+export function linkPackages(
+  folder: string,
+  others: readonly string[],
+  own = join(folder, "node_modules"),
+): void {
   const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   for (const name of Object.keys(dependencies)) link(join(root, "node_modules", name), join(own, name));
   for (const name of others) link(join(root, "node_modules", name), join(folder, "node_modules", name));

@@ -1,0 +1,61 @@
+import type { Logger } from "../../shared/logger.js";
+import { explain, loadFailed, useListen } from "./load-errors.js";
+
+/** A program with a timer or a server of its own looks like one that waits for its database, so both only get a warning. */
+const WARN_AFTER_MS = 3_000;
+
+/**
+ * Waits for a program that calls `listen` after its import has ended, such as in `async function main()`. Create it before the
+ * import, because `main` can reject during it.
+ */
+export class ListenWait {
+  readonly #path: string;
+  readonly #logger: Logger;
+  #onRejection = (_cause: unknown) => {};
+  /** The first unhandled rejection. It fails the start only after `begin`: other programs survive it. */
+  readonly #rejection = new Promise<{ readonly cause: unknown }>((resolve) => {
+    this.#onRejection = (cause) => resolve({ cause });
+  });
+  #endWait = () => {};
+
+  constructor(path: string, logger: Logger) {
+    this.#path = path;
+    this.#logger = logger;
+    process.on("unhandledRejection", this.#onRejection);
+  }
+
+  /** Resolves at `end`. Rejects with `app_load_failed` where Node would end the program. */
+  begin(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      void this.#rejection.then(({ cause }) =>
+        reject(loadFailed(`${this.#path} threw an error before listen: ${explain(cause)}`, cause)),
+      );
+
+      const onIdle = () => reject(loadFailed(`${this.#path} starts no endpoint: ${useListen}`));
+      process.on("beforeExit", onIdle);
+      // The channel to `simurgh up` would keep the event loop busy.
+      process.channel?.unref();
+
+      const warning = setTimeout(() => this.#warn(), WARN_AFTER_MS).unref();
+
+      this.#endWait = () => {
+        clearTimeout(warning);
+        process.channel?.ref();
+        process.off("beforeExit", onIdle);
+        resolve();
+      };
+    });
+  }
+
+  /** Call it when the program has handed over its endpoint, or has failed. */
+  end(): void {
+    process.off("unhandledRejection", this.#onRejection);
+    this.#endWait();
+  }
+
+  #warn(): void {
+    this.#logger.warn("still waiting for the application to call endpoint.listen", {
+      fix: "if it never does, call that instead of endpoint.attach or app.listen, and pass the request listener as the option http",
+    });
+  }
+}
