@@ -202,6 +202,8 @@ export const parts = {
       "transports/longpoll-post",
       "servers/late-listen",
       "servers/mesh-tls",
+      "servers/recipe-commands",
+      "servers/typescript-apps",
       "servers/up-embedded",
       "servers/young-generation",
     ],

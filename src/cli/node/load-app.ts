@@ -1,4 +1,3 @@
-import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type { AppEndpoint, NodeContext } from "../../endpoint/app-host.js";
 import { type AppHost, type LoadedApp, setAppHost } from "../../endpoint/app-host.js";
@@ -7,6 +6,7 @@ import { settlesWithin } from "../../shared/settles-within.js";
 import { systemClock } from "../../system/clock.js";
 import { ListenWait } from "./listen-wait.js";
 import { describeError, explain, loadFailed } from "./load-errors.js";
+import { enableTypeScript } from "./typescript.js";
 
 /** A program that throws this soon after `listen` has not started. Later, it may be in an endless loop, and the node keeps its clients. */
 const START_MS = 10_000;
@@ -97,23 +97,6 @@ function defaultExportOf({ default: exported }: { readonly default?: unknown }):
 /** Classes and Express applications are functions too, but cannot be called with the settings of a node. */
 function isApp(value: unknown): value is (node: NodeContext) => unknown {
   return typeof value === "function" && !("listen" in value) && !/^class\b/.test(String(value));
-}
-
-/** Loads `tsx` from the project of the application, if this version of Node does not run TypeScript. */
-async function enableTypeScript(path: string): Promise<void> {
-  const isSupported = Reflect.get(process.features, "typescript") || process.versions.bun !== undefined;
-  if (isSupported || !/\.[cm]?tsx?$/.test(path)) return;
-
-  let tsx: string;
-  try {
-    tsx = createRequire(path).resolve("tsx");
-  } catch {
-    throw loadFailed(
-      `Node ${process.version} does not run ${path}: npm install tsx, or use Node 22.18 or newer`,
-    );
-  }
-
-  await import(pathToFileURL(tsx).href);
 }
 
 function isEndpoint(value: unknown): value is AppEndpoint {
