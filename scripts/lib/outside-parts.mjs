@@ -200,6 +200,7 @@ export const parts = {
       "transports/handshake",
       "transports/http-listener",
       "transports/longpoll-post",
+      "servers/dev-imports",
       "servers/late-listen",
       "servers/mesh-tls",
       "servers/recipe-commands",

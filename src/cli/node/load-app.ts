@@ -4,6 +4,7 @@ import { type AppHost, type LoadedApp, setAppHost } from "../../endpoint/app-hos
 import { appFrames, stackOf } from "../../shared/errors.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { systemClock } from "../../system/clock.js";
+import { flushReports, keepReportsFromChildren } from "./import-reports.js";
 import { ListenWait } from "./listen-wait.js";
 import { describeError, explain, loadFailed } from "./load-errors.js";
 import { enableTypeScript } from "./typescript.js";
@@ -25,6 +26,7 @@ export async function loadApp(
   context: NodeContext,
   ofCommand?: Omit<AppHost, "context" | "takeOver">,
 ): Promise<Program> {
+  keepReportsFromChildren();
   await enableTypeScript(path);
 
   const wait = new ListenWait(path, context.logger);
@@ -69,6 +71,8 @@ async function create(path: string, host: AppHost, wait: ListenWait): Promise<vo
     module = await import(pathToFileURL(path).href);
   } catch (cause) {
     throw loadFailed(`${path} threw an error during import: ${explain(cause)}`, cause);
+  } finally {
+    await flushReports();
   }
 
   if (host.takeOver === undefined) return;
