@@ -47,8 +47,9 @@ async function pack() {
  *
  * @param {string} name
  * @param {readonly string[]} packages
+ * @param {string} template a folder of test/frameworks
  */
-async function createProject(name, packages) {
+async function createProject(name, packages, template) {
   const folder = join(projectsFolder, name);
   mkdirSync(folder, { recursive: true });
   process.chdir(folder);
@@ -57,9 +58,9 @@ async function createProject(name, packages) {
   const outdated = [...readdirSync(".").filter((file) => file !== "node_modules"), "node_modules/simurgh"];
   for (const path of outdated) rmSync(path, { recursive: true, force: true });
 
-  cpSync(join(root, "test/frameworks/project"), ".", { recursive: true });
-  mkdirSync("out");
   writeFileSync("package.json", '{ "type": "module", "private": true }');
+  cpSync(join(root, "test/frameworks", template), ".", { recursive: true });
+  mkdirSync("out");
   await runOrThrow("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", ...packages]);
 }
 
@@ -149,11 +150,11 @@ const browser = await chromium.launch({
   args: ["--no-sandbox", "--disable-gpu"],
 });
 
-for (const [name, { packages, test }] of Object.entries(toolchains)) {
+for (const [name, { packages, template = "project", test }] of Object.entries(toolchains)) {
   if (positionals.length > 0 && !positionals.includes(name)) continue;
 
   try {
-    await createProject(name, [...packages, archive]);
+    await createProject(name, [...packages, archive], template);
     await test({ run, visit });
     console.log(`ok     ${name}`);
   } catch (error) {

@@ -1,6 +1,7 @@
 /** The bundlers and frameworks that `npm run test:frameworks` tries. Each gets its own copy of the folder `project`. */
 import assert from "node:assert/strict";
 import { checkBindings, checkEdits, checkRoom } from "./checks.mjs";
+import { checkNest, checkWorkspace } from "./servers.mjs";
 
 /**
  * @typedef {(page: import("playwright-core").Page) => Promise<void>} Check
@@ -12,6 +13,7 @@ import { checkBindings, checkEdits, checkRoom } from "./checks.mjs";
  *
  * @typedef {object} Toolchain
  * @property {readonly string[]} packages
+ * @property {string} [template] the folder to copy instead of `project`
  * @property {(project: Project) => Promise<void>} test
  */
 
@@ -116,6 +118,7 @@ async function checkAngular(page) {
 }
 
 const angular = ["core", "common", "compiler", "platform-browser"].map((name) => `@angular/${name}@latest`);
+const nest = ["core", "common", "platform-express"].map((name) => `@nestjs/${name}@latest`);
 
 /** @type {Readonly<Record<string, Toolchain>>} */
 export const toolchains = {
@@ -182,4 +185,10 @@ export const toolchains = {
   solid1: esbuild(["solid-js@1"], "solid", checkBindings),
   solid: esbuild(["solid-js@latest"], "solid2", checkBindings),
   angular: esbuild([...angular, "rxjs@7", "zone.js@latest"], "angular", checkAngular),
+  nest: {
+    template: "nest",
+    packages: [...nest, "reflect-metadata", "rxjs@7", "zod@latest", "typescript@latest", "@types/node@20"],
+    test: checkNest,
+  },
+  workspace: { template: "workspace", packages: ["tsx@latest"], test: checkWorkspace },
 };

@@ -1,0 +1,3 @@
+export enum Word {
+  greeting = "Hello",
+}
