@@ -87,6 +87,8 @@ export interface AppHost {
   readonly signals?: Signals | undefined;
   /** Takes the endpoint of a program that calls `listen`. Options of the command replace those of the program. */
   takeOver?: ((app: LoadedApp) => void) | undefined;
+  /** The program has called `attach`, so it cannot call `listen` any more. */
+  readonly onAttach?: () => void;
 }
 
 // A global symbol, because the application can have its own copy of this package.

@@ -241,6 +241,8 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     // An Express application has the methods of a server, but never emits its events.
     if (!(server instanceof NetServer))
       throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
+
+    this.#host?.onAttach?.();
     new NodeHttp(server, this, this.#app);
     onSlowClose(server, () => this.#warnAboutClose());
 

@@ -89,11 +89,16 @@ test("a program that awaits listen at its top level survives an unhandled reject
 
 describe("a program that never listens", () => {
   const idle = `${esm} setTimeout(() => ${create}, 50);`;
-  const ownServer = (port: number) => `${esm}
+  const http = 'import { createServer } from "node:http";';
+  const ownServer = (port: number) => `${http}
     import { once } from "node:events";
-    import { createServer } from "node:http";
-    const server = createServer();
-    ${create}.attach(server).then(() => once(server.listen(${port}, "127.0.0.1"), "listening"));`;
+    once(createServer().listen(${port}, "127.0.0.1"), "listening");`;
+
+  test("fails at once if it attaches its endpoint to a server of its own", async () => {
+    const source = `${esm + http} setTimeout(() => ${create}.attach(createServer().listen(0, "127.0.0.1")), 50);`;
+
+    expect(await failureOf(node, source)).toMatch(/starts no endpoint.*Instead of "endpoint\.attach/s);
+  });
 
   test("fails under simurgh up when it has nothing left to do", async () => {
     expect(await failureOf(up, idle)).toContain("starts no endpoint");
@@ -102,7 +107,7 @@ describe("a program that never listens", () => {
   test("gets a warning with the fix if it has a server of its own", async () => {
     const { program } = await new UserProject({ "app.mjs": ownServer(0) }).serve(["node", "app.mjs"]);
 
-    await until(() => /still waiting.*instead of endpoint\.attach/.test(program.stderr), "the warning");
+    await until(() => /still waiting.*instead of app\.listen/.test(program.stderr), "the warning");
   });
 
   test("fails with the fix if two nodes open the same port of their own", async () => {

@@ -52,6 +52,7 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
     [variables.store]: "files",
     ...inherited,
     [variables.dashboard]: token,
+    [variables.defaults]: fresh || inherited[variables.store] ? "" : "store",
     ...reportingEnv,
   };
 

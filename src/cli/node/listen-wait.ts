@@ -11,10 +11,10 @@ const WARN_AFTER_MS = 3_000;
 export class ListenWait {
   readonly #path: string;
   readonly #logger: Logger;
-  #onRejection = (_cause: unknown) => {};
-  /** The first unhandled rejection. It fails the start only after `begin`: other programs survive it. */
-  readonly #rejection = new Promise<{ readonly cause: unknown }>((resolve) => {
-    this.#onRejection = (cause) => resolve({ cause });
+  #fail = (_error: Error) => {};
+  /** The first sign that the program will not listen. It fails the start only after `begin`: other programs survive it. */
+  readonly #failure = new Promise<Error>((resolve) => {
+    this.#fail = resolve;
   });
   #endWait = () => {};
 
@@ -24,15 +24,18 @@ export class ListenWait {
     process.on("unhandledRejection", this.#onRejection);
   }
 
-  /** Resolves at `end`. Rejects with `app_load_failed` where Node would end the program. */
+  readonly #onRejection = (cause: unknown): void =>
+    this.#fail(loadFailed(`${this.#path} threw an error before listen: ${explain(cause)}`, cause));
+
+  /** The program has nothing left to do, or has attached its endpoint to a server of its own. */
+  readonly giveUp = (): void => this.#fail(loadFailed(`${this.#path} starts no endpoint: ${useListen}`));
+
+  /** Resolves at `end`. Rejects with `app_load_failed` if the program will not listen. */
   begin(): Promise<void> {
     return new Promise((resolve, reject) => {
-      void this.#rejection.then(({ cause }) =>
-        reject(loadFailed(`${this.#path} threw an error before listen: ${explain(cause)}`, cause)),
-      );
+      void this.#failure.then(reject);
 
-      const onIdle = () => reject(loadFailed(`${this.#path} starts no endpoint: ${useListen}`));
-      process.on("beforeExit", onIdle);
+      process.on("beforeExit", this.giveUp);
       // The channel to `simurgh up` would keep the event loop busy.
       process.channel?.unref();
 
@@ -41,7 +44,7 @@ export class ListenWait {
       this.#endWait = () => {
         clearTimeout(warning);
         process.channel?.ref();
-        process.off("beforeExit", onIdle);
+        process.off("beforeExit", this.giveUp);
         resolve();
       };
     });
@@ -55,7 +58,7 @@ export class ListenWait {
 
   #warn(): void {
     this.#logger.warn("still waiting for the application to call endpoint.listen", {
-      fix: "if it never does, call that instead of endpoint.attach or app.listen, and pass the request listener as the option http",
+      fix: "if it never does, call that instead of app.listen, and pass the request listener as the option http",
     });
   }
 }

@@ -34,6 +34,7 @@ export async function loadApp(
     const host: AppHost = {
       context,
       ...ofCommand,
+      onAttach: wait.giveUp,
       takeOver(app) {
         host.takeOver = undefined;
         resolve({ ...app, watchStart: () => watchStart(finished, context) });
