@@ -110,19 +110,19 @@ describe("the client in time", () => {
   });
 
   it("connects less and less often to a server that accepts and closes", async () => {
+    let times: readonly number[] = [];
     const { world, client } = start((world) => {
       const acceptor = new Acceptor(world);
+      times = acceptor.times;
       acceptor.received = (end, data) => {
         Acceptor.prototype.received.call(acceptor, end, data);
         end.cut(1011);
       };
       return acceptor;
     });
-    const statuses: string[] = [];
-    client.onStatus(() => client.status === "open" && statuses.push("open"));
     await world.run(60_000);
-    expect(statuses.length).toBeGreaterThan(5);
-    expect(statuses.length).toBeLessThan(25);
+    expect(times.length).toBeGreaterThan(5);
+    expect(times.length).toBeLessThan(25);
     client.disconnect();
   });
 
