@@ -163,13 +163,14 @@ describe("the connection of a client", () => {
     await lobby.join();
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
     const consoleError = vi.spyOn(console, "error").mockImplementation(() => {});
-    token.mockReturnValue("Omar").mockImplementationOnce(() => {
+    token.mockImplementation(() => {
       throw new Error("offline");
     });
     const renewed = client.renewToken();
     const ofOmar = lobby.push("who");
     await until(() => client.error !== undefined, "the error");
     consoleError.mockRestore();
+    token.mockReturnValue("Omar");
     await vi.advanceTimersByTimeAsync(5_000);
     await renewed;
     expect(await ofOmar).toEqual({ user: "Omar" });

@@ -30,8 +30,11 @@ const loose = (value: unknown) => Object(value);
 type Loose = ReturnType<typeof loose>;
 type Use = (part: Loose, other: unknown, key: string, index: number) => unknown;
 
+/** Without a replacer, Node 26 needs up to a second to notice that a value contains itself. */
+const textOf = (value: unknown) => JSON.stringify(value, (_key, part) => part);
+
 const onAny: Use[] = [
-  (part) => JSON.stringify(part),
+  (part) => textOf(part),
   (part) => structuredClone({ part, set: [...new Set([part])] }),
   (part) => Object.entries(part),
   (part) => Object.isFrozen(Object.freeze(part)),
@@ -61,7 +64,7 @@ const onLists: Use[] = [
   (list) => list.shift(),
   (list) => list.pop(),
   (list) => list.reverse(),
-  (list) => list.sort((a: unknown, b: unknown) => JSON.stringify(a).length - JSON.stringify(b).length),
+  (list) => list.sort((a: unknown, b: unknown) => textOf(a).length - textOf(b).length),
 ];
 
 const walks = fc.array(fc.nat(3), { maxLength: 3 });
@@ -95,7 +98,7 @@ function run(root: unknown, program: readonly Step[]): string[] {
     const uses = [...onAny, ...(Array.isArray(part) ? onLists : [...onObjects, ...onObjects])];
 
     try {
-      return JSON.stringify(uses[use % uses.length]?.(part, other, key, index)) ?? "";
+      return textOf(uses[use % uses.length]?.(part, other, key, index)) ?? "";
     } catch (cause) {
       return loose(cause).name;
     }
