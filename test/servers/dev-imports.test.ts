@@ -2,6 +2,7 @@
 import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { lasting } from "../support/lasting.js";
 import { requireBun } from "../support/servers.js";
 import { UserProject } from "../support/user-project.js";
 import { until } from "../support/wait.js";
@@ -67,6 +68,19 @@ test.each([
   rmSync(join(project.folder, "shared"), { recursive: true });
   setRule("2");
   await untilAnswer("b2");
+});
+
+test("simurgh dev waits for a build that has deleted the folder of the application", async () => {
+  const built = (text: string) => `import { createEndpoint } from "simurgh";
+    await createEndpoint({ sockets: {}, http: (_request, response) => response.end("${text}") }).listen(0);`;
+  const project = new UserProject({ "dist/main.mjs": built("old") });
+  const { untilAnswer } = await project.serve(["dev", "dist/main.mjs"]);
+  await untilAnswer("old");
+
+  rmSync(join(project.folder, "dist"), { recursive: true });
+  await lasting(500);
+  project.write("dist/main.mjs", built("new"));
+  await untilAnswer("new");
 });
 
 test("the child processes and threads of an application send it only their own messages", async () => {

@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once, setMaxListeners } from "node:events";
-import { lstatSync, readdirSync, realpathSync, watch, watchFile } from "node:fs";
+import { existsSync, lstatSync, readdirSync, realpathSync, watch, watchFile } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
 import { lineWriter } from "../../system/output.js";
@@ -21,7 +22,7 @@ const sourceFile = /\.[cm]?[jt]sx?$|(package|config)\.json$/;
 /** Installed packages, and hidden files such as the output of a bundler. */
 const ignoredName = /^(\.(?!\.$)|node_modules$)/;
 
-const importPollMs = 200;
+const pollMs = 200;
 
 export function addDev(program: Command): void {
   program
@@ -84,6 +85,9 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
     // Also works while the application is in an endless loop.
     node.kill("SIGKILL");
     await exited;
+
+    // A build can delete the application before it writes the new one.
+    while (!isStopped && !existsSync(path)) isStopped = await Promise.race([pause(pollMs, false), stopped]);
   }
 }
 
@@ -97,8 +101,10 @@ function abortAtChange(root: string, change: AbortController): void {
       watch(folder, { signal: change.signal }, (_event, name) => look(join(folder, name ?? ""), true));
       for (const entry of readdirSync(folder)) look(join(folder, entry), isNew);
     } catch (error) {
-      // Such as the volume of a database, which belongs to another user.
-      if (Reflect.get(Object(error), "code") !== "EACCES") throw error;
+      const { code } = Object(error);
+      if (code === "ENOENT") change.abort();
+      // A folder can belong to another user, such as the volume of a database.
+      else if (code !== "EACCES") throw error;
     }
   };
   const look = (path: string, isNew: boolean) => {
@@ -126,7 +132,7 @@ function importWatcher(root: string, onChange: () => void): (path: string) => vo
     if (!isOwnSource || names[0] !== ".." || watched.has(path)) return;
 
     watched.add(path);
-    watchFile(path, { interval: importPollMs }, (stats) => {
+    watchFile(path, { interval: pollMs }, (stats) => {
       // Vite imports a temporary file at each start, and deletes it.
       if (stats.isFile()) onChange();
     });
