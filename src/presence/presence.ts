@@ -140,7 +140,7 @@ export class PresenceDefinition {
 /** Checks that a value was returned by `presence(…)`. Throws a TypeError otherwise. */
 export function definitionOf(value: object): PresenceDefinition {
   if (value instanceof PresenceDefinition) return value;
-  throw new TypeError("expected a presence that presence(…) returned");
+  throw new TypeError("expected a presence that presence(…) returned, from this copy of simurgh");
 }
 
 /** The presences of an endpoint, or of the endpoint of `ch`. */

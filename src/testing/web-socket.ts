@@ -57,6 +57,8 @@ class LocalWebSocket implements SocketLike {
   constructor(endpoint: TestedEndpoint, url: string, protocols: string[], options: WebSocketOptions) {
     this.#endpoint = endpoint;
     this.#session = this.#open(url, protocols, options).catch((cause: unknown) => {
+      // The client would tell it only after seconds, when the test has timed out.
+      console.error("simurgh: webSocketTo cannot connect:", cause);
       this.onerror?.({ message: plainMessageOf(cause) });
       return undefined;
     });

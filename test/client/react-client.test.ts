@@ -158,6 +158,17 @@ describe("a component without a port", () => {
     expect(await takeErrors(endpoint)).toEqual([new Error("a bug")]);
   });
 
+  it("prints at once why it cannot connect", async () => {
+    const consoleError = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => consoleError.mockRestore());
+    const { transport } = await setUp();
+    const client = connect<App>("ws://localhost/sockets", { transport });
+    onTestFinished(() => client.disconnect());
+
+    const [, cause] = await until(() => consoleError.mock.calls[0], "the message");
+    expect(String(cause)).toContain("no WebSocket at /sockets");
+  });
+
   it("is told that a test client is not its client", async () => {
     const { endpoint } = await setUp();
     const client = await connectTestClient(endpoint, { token: "ada" });
