@@ -57,7 +57,13 @@ export function createClient<App>(
 /** It does not connect yet. */
 export function createSocket(url: string, options: ConnectOptions): Socket {
   if (typeof options.token === "string") throw new TypeError("`token` must be a function that returns it");
-  return new Socket(addressOf(url), options);
+
+  // A script may change its object for the next client.
+  const { params = {} } = options;
+  return new Socket(addressOf(url), {
+    ...options,
+    params: typeof params === "function" ? params : { ...params },
+  });
 }
 
 export function clientOf<App>(socket: Socket): Client<App> {

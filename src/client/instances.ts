@@ -1,7 +1,9 @@
 /** A page needs one client for each address. It gets more when a module is reloaded, or when a component calls `connect`. */
 
+import type { ConnectOptions } from "./options.js";
 import { isServer } from "./page.js";
 import type { Cancel } from "./timer.js";
+import { urlOf } from "./transport.js";
 
 /** This many clients of one address suggest that each render makes one. */
 const suspiciousCount = 10;
@@ -18,8 +20,8 @@ type ModuleVersions = ReadonlyMap<string, string>;
 const instances = new Map<string, Map<Instance, ModuleVersions>>();
 
 /** Makes a client the latest one of its address and params. Call the result when it disconnects. */
-export function register(instance: Instance, address: string, params: unknown): Cancel {
-  const key = address + JSON.stringify(params);
+export function register(instance: Instance, address: string, params: ConnectOptions["params"]): Cancel {
+  const key = typeof params === "function" ? address : urlOf(address, params);
   const siblings = instances.get(key) ?? new Map<Instance, ModuleVersions>();
   instances.set(key, siblings);
 

@@ -103,6 +103,14 @@ it("the function `params` is called for each connection, and leaves out what it 
   await until(() => handle.reply?.user === "ada", "the next connection has the session");
 });
 
+it("an object of `params` is read once", async () => {
+  const params = { session: "ada" };
+  const { joined } = await open("/session", { params });
+  params.session = "omar";
+
+  expect(await joined).toEqual({ user: "ada" });
+});
+
 describe("a sign-out", () => {
   function noSession(): never {
     throw new Error("no session");
