@@ -105,8 +105,9 @@ it("the function `params` is called for each connection, and leaves out what it 
 
 it("an object of `params` is read once", async () => {
   const params = { session: "ada" };
-  const { joined } = await open("/session", { params });
-  params.session = "omar";
+  // It runs between the call of `connect` and the connection.
+  const token = () => void Object.assign(params, { session: "omar" });
+  const { joined } = await open("/session", { params, token });
 
   expect(await joined).toEqual({ user: "ada" });
 });
