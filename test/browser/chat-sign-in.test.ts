@@ -40,7 +40,7 @@ describe.skipIf(chromium.missing)("the sign-in of the chat", () => {
     // The browser reports only the refused attempts.
     const refused = tab.problems.splice(0);
     expect(refused.length).toBeGreaterThan(0);
-    for (const problem of refused) expect(problem).toMatch(/WebSocket connection to .* failed|401/);
+    for (const problem of refused) expect(problem).toMatch(/has refused the connection|401/);
   });
 
   test("sends a new token on the open connection after a change of the name", async () => {

@@ -52,7 +52,7 @@ async function startSite(name: keyof typeof proxies, change = (config: string) =
     const node = await startNode(`n${printedPort}`, 0);
     nodes.push(node);
     const { port } = node;
-    config = config.replaceAll(`:${printedPort}`, `:${port}`);
+    config = config.replaceAll(new RegExp(`:${printedPort}\\b`, "g"), `:${port}`);
   }
   const { port, stop } = await startProxy(name, config);
   toFree.push(stop);
