@@ -4,6 +4,7 @@ import { createElement, type FunctionComponent } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import * as Y from "yjs";
 import { phoenixToken } from "../../src/index.js";
+import { lasting } from "../support/lasting.js";
 import { openReactPage } from "../support/react-page.js";
 import { RecipeCluster } from "../support/recipe-cluster.js";
 import { deferred, until } from "../support/wait.js";
@@ -103,7 +104,7 @@ describe("the recipes, on three nodes", () => {
 
   it("the quiz starts once, hides its answers, and ends a question by answers or by time", async () => {
     type View = { round: number; question: object | null; scores: { score: number }[] };
-    type Player = { quiz: RoomChannel<View>; secondsLeft(): number };
+    type Player = { quiz: RoomChannel<View>; startCountdown(): Promise<() => number> };
 
     const cluster = await RecipeCluster.start("quiz");
     const { play } = await cluster.load<{ play(game: string, name: string): Promise<Player> }>("player.ts");
@@ -120,7 +121,13 @@ describe("the recipes, on three nodes", () => {
       text: "Which planet is the largest?",
       choices: ["Mars", "Jupiter"],
     });
-    expect(eve.secondsLeft()).toBeGreaterThan(60);
+
+    // A countdown that mounts later agrees with the first one.
+    const first = await eve.startCountdown();
+    await lasting(3_000);
+    const later = await eve.startCountdown();
+    expect(first()).toBeGreaterThan(60);
+    expect(Math.abs(later() - first())).toBeLessThanOrEqual(1);
 
     await ada.quiz.push("answer", { round: 0, choice: 1 });
     await expect(ada.quiz.push("answer", { round: 0, choice: 0 })).rejects.toMatchObject({
@@ -138,7 +145,7 @@ describe("the recipes, on three nodes", () => {
     await cluster.failNode();
 
     await eventually(() => silent.quiz.state).toMatchObject({ round: 2, question: null });
-    expect(silent.secondsLeft()).toBe(0);
+    expect((await silent.startCountdown())()).toBe(0);
     for (const { quiz } of [ada, bob, eve])
       await eventually(() => quiz.state?.scores.map(({ score }) => score)).toEqual([1, 0, 1]);
   });
