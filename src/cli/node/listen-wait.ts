@@ -12,7 +12,7 @@ export class ListenWait {
   readonly #path: string;
   readonly #logger: Logger;
   #fail = (_error: Error) => {};
-  /** The first sign that the program will not listen. It fails the start only after `begin`: other programs survive it. */
+  /** The first sign that the program will not listen. It counts only after `begin`, so a program that listens during its import ignores it. */
   readonly #failure = new Promise<Error>((resolve) => {
     this.#fail = resolve;
   });
