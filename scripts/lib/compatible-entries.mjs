@@ -4,7 +4,7 @@ import { dirname, join, posix, relative } from "node:path";
 import { build } from "esbuild";
 
 /** The entries that pages import. */
-const browserEntries = ["client", "react", "vue", "svelte", "bindings", "ai-client"];
+const browserEntries = ["client", "react", "vue", "svelte", "bindings", "ai-client", "yjs-client"];
 
 /**
  * Writes a file such as `react.js` into the root of the package. Parcel, and Metro before 0.82, ignore `exports` by default and look

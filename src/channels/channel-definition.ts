@@ -79,6 +79,8 @@ export interface ChannelCallbacks {
   readonly terminate: ((ch: object, reason: TerminateReason) => MaybePromise<void>) | undefined;
   /** Undefined: the channel has no state. */
   readonly room: RoomDefinition | undefined;
+  /** A result of `presence(…)` that the callbacks use. The endpoint runs it, like those of its option `presence`. */
+  readonly presence: object | undefined;
 }
 
 export interface RouteTarget {
@@ -510,6 +512,7 @@ const noCallbacks: ChannelCallbacks = {
   latest: new Map(),
   terminate: undefined,
   room: undefined,
+  presence: undefined,
 };
 
 /**
@@ -527,8 +530,15 @@ export function channel<
   Sends extends EventMap<Sends> = Readonly<Record<never, never>>,
   Assigns extends object = Readonly<Record<never, never>>,
 >(): Channel<Sends, Assigns> {
+  return channelWith(noCallbacks);
+}
+
+/** A channel that goes on from these callbacks. */
+export function channelWith<Sends = object, Assigns extends object = object>(
+  callbacks: ChannelCallbacks,
+): Channel<Sends, Assigns> {
   // The interface has the types that ChannelBuilder leaves out.
-  return new ChannelBuilder(noCallbacks) as unknown as Channel<Sends, Assigns>;
+  return new ChannelBuilder(callbacks) as unknown as Channel<Sends, Assigns>;
 }
 
 type SchemaAndHandler = readonly [StandardSchemaV1, AnyHandler] | readonly [AnyHandler];

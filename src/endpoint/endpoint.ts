@@ -228,7 +228,10 @@ export class EndpointCore {
 
     this.outbox = options.outbox;
     this.#outboxHost = outboxHost({ ...context, messagesKept: historyLimits.messages });
-    this.presences = presencesOf(options.presence, context);
+    const ofChannels = sockets.flatMap(({ routes }) =>
+      routes.flatMap(([, route]) => route.callbacks.presence ?? []),
+    );
+    this.presences = presencesOf([...(options.presence ?? []), ...new Set(ofChannels)], context);
 
     const guards = createGuards(options, context);
     this.guards = guards;
@@ -535,10 +538,7 @@ export class EndpointCore {
   }
 }
 
-function presencesOf(
-  definitions: readonly object[] = [],
-  context: TrackerContext,
-): EndpointCore["presences"] {
+function presencesOf(definitions: readonly object[], context: TrackerContext): EndpointCore["presences"] {
   const running = new Map<PresenceDefinition, NodePresence>();
   for (const definition of definitions.map(definitionOf)) {
     const { name, settings } = definition;

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { npmPackage } from "../../scripts/lib/npm-package.mjs";
 import { createProject, installArchive, pack, root, runIn } from "../support/installed-package.js";
 
-const browserEntries = ["client", "bindings", "react", "vue", "svelte", "ai-client"];
+const browserEntries = ["client", "bindings", "react", "vue", "svelte", "ai-client", "yjs-client"];
 const program = (name: string) => join(root, "node_modules", ".bin", name);
 
 // The quick part of `npm run test:frameworks`.

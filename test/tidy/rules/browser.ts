@@ -2,11 +2,18 @@ import { isReference, nameOf, type SourceFile, walk } from "../source-file.js";
 import { importsOf, targetOf } from "./imports.js";
 
 /** The entries that pages import. */
-export const browserEntries = ["client", "react", "vue", "svelte", "bindings", "ai-client", "publisher"].map(
-  (name) => `src/${name}.ts`,
-);
+export const browserEntries = [
+  "client",
+  "react",
+  "vue",
+  "svelte",
+  "bindings",
+  "ai-client",
+  "yjs-client",
+  "publisher",
+].map((name) => `src/${name}.ts`);
 
-const frameworks = /^(react|vue|svelte)(\/|$)/;
+const pagePackages = /^(react|vue|svelte|yjs|y-protocols)(\/|$)/;
 const nodeGlobals = ["Buffer", "process", "require", "setImmediate"];
 
 /** What the code behind these entries uses of Node, or of a package that a page does not have. Each as "file:line: what". */
@@ -24,7 +31,7 @@ export function findUsesOfNode(files: readonly SourceFile[], entries: readonly s
     for (const { specifier, start, typeOnly } of importsOf(file)) {
       if (typeOnly) continue;
       if (specifier.startsWith(".")) reached.add(targetOf(path, specifier));
-      else if (!frameworks.test(specifier)) report(start, specifier);
+      else if (!pagePackages.test(specifier)) report(start, specifier);
     }
 
     walk(file.program, (node, [parent]) => {

@@ -6,7 +6,7 @@ import { importsOf, targetOf } from "./imports.js";
  * do not know each other. Types may come from anywhere: an interface lives with its feature.
  */
 const rows: readonly (readonly string[])[] = [
-  ["cli", "testing", "ai"],
+  ["cli", "testing", "ai", "yjs"],
   ["client", "publisher", "endpoint"],
   ["dashboard"],
   ["http-api"],

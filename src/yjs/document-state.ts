@@ -1,0 +1,66 @@
+/**
+ * A document as the state of a room. Clients get each change of a state, so a compaction sends them the whole document. Compactions are
+ * therefore rarer in a larger document, and their cost for each edit is the same at any size.
+ */
+
+import * as Y from "yjs";
+import { docOf, fromBase64, toBase64 } from "./protocol.js";
+
+/** A document as Yjs updates in base64. This is what clients see of the state. */
+export interface StoredUpdates {
+  /** In version 2 of Yjs's encoding, which is much denser for many edits. The first one is the result of the last compaction. */
+  merged: string[];
+  /** The latest edits, in version 1, which is shorter for a single edit. */
+  updates: string[];
+}
+
+/** The state of a document's room. Read it with `readDocument`. */
+export interface DocumentState extends StoredUpdates {
+  /** What can still be added or deleted before the next compaction. */
+  bytesLeft: number;
+  /** The edits that the option `save` has not saved yet. */
+  unsavedEdits: number;
+}
+
+/** Merging this many updates shrinks typed text to about a sixth, and keeps the lists of the state short. */
+const UPDATES_MAX = 32;
+
+/** A state is compacted when it has changed by this share. With the cost of base64, it stays within twice the document's size. */
+const CHANGED_SHARE_MAX = 1 / 3;
+
+const BASE64_PER_BYTE = 4 / 3;
+
+export function stateOf(doc: Y.Doc): DocumentState {
+  const whole = toBase64(Y.encodeStateAsUpdateV2(doc));
+  const bytesLeft = Math.floor(whole.length * CHANGED_SHARE_MAX);
+
+  return { merged: [whole], updates: [], bytesLeft, unsavedEdits: 0 };
+}
+
+/** Makes one update of all, without the deleted content. */
+export function compact(state: DocumentState): void {
+  const { merged, updates, bytesLeft } = stateOf(docOf(state));
+  Object.assign(state, { merged, updates, bytesLeft });
+}
+
+/** `deletedLength`: the characters and items that the update deletes. */
+export function append(state: DocumentState, update: string, deletedLength: number): void {
+  state.updates.push(update);
+  state.bytesLeft -= storedBytes([update]) + Math.ceil(deletedLength * BASE64_PER_BYTE);
+
+  if (state.bytesLeft < 0) compact(state);
+  else if (state.updates.length >= UPDATES_MAX) mergeLatest(state);
+}
+
+function mergeLatest(state: DocumentState): void {
+  const updates = [...state.updates];
+  const merged = toBase64(Y.convertUpdateFormatV1ToV2(Y.mergeUpdates(updates.map(fromBase64))));
+
+  state.merged.push(merged);
+  state.updates = [];
+  state.bytesLeft += storedBytes(updates) - storedBytes([merged]);
+}
+
+function storedBytes(updates: readonly string[]): number {
+  return updates.reduce((bytes, update) => bytes + update.length + '"",'.length, 0);
+}
