@@ -1,4 +1,4 @@
-/** The server holds no Yjs document between edits. So it must tell from an update alone that every document can apply it. */
+/** The server holds no Yjs document between edits, so it checks what an update alone can show. That leaves out ids that are used twice. */
 
 import * as Y from "yjs";
 import { fromBase64 } from "./protocol.js";

@@ -1,11 +1,16 @@
 /** Runs the programs in `docs/recipes` as they are printed. `test/servers/code-blocks.test.ts` checks their types. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { createElement, type FunctionComponent } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import * as Y from "yjs";
 import { phoenixToken } from "../../src/index.js";
+import { documentProvider } from "../../src/yjs-client.js";
+import { root } from "../support/installed-package.js";
 import { lasting } from "../support/lasting.js";
 import { openReactPage } from "../support/react-page.js";
+import { connect } from "../support/recipe-client.js";
 import { RecipeCluster } from "../support/recipe-cluster.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -151,6 +156,63 @@ describe("the recipes, on three nodes", () => {
   });
 
   describe("the shared document", () => {
+    async function openDocument(cluster: RecipeCluster, name: string) {
+      const provider = documentProvider(connect(cluster.url, { params: { name } }), "doc:minutes");
+      onTestFinished(() => provider.destroy());
+      provider.awareness.setLocalState({ name });
+
+      await until(() => provider.isSynced, "the document is loaded");
+      return { provider, text: provider.doc.getText() };
+    }
+
+    it("gives a late joiner the whole text and each caret once, after a failure and a deploy", async () => {
+      const cluster = await RecipeCluster.start("yjs");
+      const writers = [];
+      for (const name of ["Ada", "Bob", "Eve"]) writers.push(await openDocument(cluster, name));
+      expect(cluster.nodesInUse).toBe(3);
+
+      let isDeployed = false;
+      let typed = 0;
+      const typing = writers.map(async ({ provider, text }, index) => {
+        while (!isDeployed) {
+          text.insert(0, String(index));
+          typed++;
+          await until(() => !provider.hasUnsavedChanges, "the edit is saved", 60_000);
+        }
+      });
+      await cluster.failNode();
+      await cluster.deploy();
+      isDeployed = true;
+      await Promise.all(typing);
+
+      const late = await openDocument(cluster, "Guest");
+      expect([late.text.length, late.provider.canWrite]).toEqual([typed, false]);
+      for (const { provider, text } of [...writers, late]) {
+        const names = () => [...provider.awareness.getStates().values()].map(({ name }) => name).sort();
+        await eventually(() => text.toString()).toBe(late.text.toString());
+        await eventually(names).toEqual(["Ada", "Bob", "Eve", "Guest"]);
+      }
+    });
+
+    it("saves the whole text again after the store has lost it", async () => {
+      const cluster = await RecipeCluster.start("yjs");
+      const ada = await openDocument(cluster, "Ada");
+      ada.text.insert(0, "Hello");
+      await until(() => !ada.provider.hasUnsavedChanges, "the edit is saved");
+
+      await cluster.loseStore();
+
+      const late = await openDocument(cluster, "Lee");
+      await eventually(() => late.text.toString()).toBe("Hello");
+    });
+  });
+
+  describe("the shared document of 0.4.0, which is an ordinary room", () => {
+    const folder = join(root, "test/released/0.4.0/manual/recipes/yjs");
+    const files = Object.fromEntries(
+      readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]),
+    );
+
     interface Editor {
       readonly text: Y.Text;
       moveCursor(index: number): void;
@@ -166,7 +228,7 @@ describe("the recipes, on three nodes", () => {
     }
 
     it("gives a late joiner the whole text and the cursors after a failure and a deploy", async () => {
-      const cluster = await RecipeCluster.start("yjs");
+      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
       const ada = await openEditor(cluster, "Ada");
       const bob = await openEditor(cluster, "Bob");
       const eve = await openEditor(cluster, "Eve");
@@ -197,7 +259,7 @@ describe("the recipes, on three nodes", () => {
     });
 
     it("saves the whole text again after the store has lost it", async () => {
-      const cluster = await RecipeCluster.start("yjs");
+      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
       const ada = await openEditor(cluster, "Ada");
       ada.text.insert(0, "Hello");
       await eventually(ada.status).toBe("Saved");
@@ -210,7 +272,7 @@ describe("the recipes, on three nodes", () => {
     });
 
     it("reports a paste above the limit of a message or of a state, and saves the rest after it is deleted", async () => {
-      const cluster = await RecipeCluster.start("yjs");
+      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
       const ada = await openEditor(cluster, "Ada");
       const bob = await openEditor(cluster, "Bob");
       // Editors have one, and it keeps deleted text.

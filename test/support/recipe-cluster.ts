@@ -42,7 +42,7 @@ export class RecipeCluster {
     this.#serverFile = serverFile;
   }
 
-  /** Starts the nodes, and stops them after the test. `replaced` has other texts for files that would call a paid service. */
+  /** Starts the nodes, and stops them after the test. `replaced` has other texts for files, such as those that would call a paid service. */
   static async start(
     recipe: string,
     serverFile = "server.ts",
@@ -52,11 +52,17 @@ export class RecipeCluster {
     onTestFinished(() => cluster.#stop());
 
     await once(cluster.#balancer.listen(0, "127.0.0.1"), "listening");
-    cluster.#writeFiles(`docs/recipes/${recipe}.md`);
-    for (const [name, text] of Object.entries(replaced)) writeFileSync(join(cluster.#folder, name), text);
+    cluster.#writeFiles({ ...filesOf(`docs/recipes/${recipe}.md`), ...replaced });
 
     for (let count = 0; count < 3; count++) await cluster.#addNode();
     return cluster;
+  }
+
+  /** The address of the load balancer. */
+  get url(): string {
+    // A TCP server has an address of this type.
+    const { port } = this.#balancer.address() as net.AddressInfo;
+    return `ws://127.0.0.1:${port}/socket`;
   }
 
   /** Loads a file of the page anew, as another tab or process would. */
@@ -102,21 +108,14 @@ export class RecipeCluster {
     return node;
   }
 
-  #writeFiles(page: string): void {
-    // A TCP server has an address of this type.
-    const { port } = this.#balancer.address() as net.AddressInfo;
+  #writeFiles(files: Readonly<Record<string, string>>): void {
+    const { host } = new URL(this.url);
     const client = JSON.stringify(join(root, "test/support/recipe-client.ts"));
 
-    for (const { text } of codeBlocks(page)) {
-      const [, name] = /^\/\/ (\S+\.(?:tsx?|mts))\n/.exec(text) ?? [];
-      if (name === undefined) continue;
-
+    for (const [name, text] of Object.entries(files)) {
       const path = join(this.#folder, name);
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(
-        path,
-        text.replaceAll("localhost:4000", `127.0.0.1:${port}`).replace('"simurgh/client"', client),
-      );
+      writeFileSync(path, text.replaceAll("localhost:4000", host).replace('"simurgh/client"', client));
     }
   }
 
@@ -171,4 +170,14 @@ export class RecipeCluster {
 
     rmSync(this.#folder, { recursive: true });
   }
+}
+
+/** The blocks of a page that begin with the name of a file. */
+function filesOf(page: string): Record<string, string> {
+  const files: Record<string, string> = {};
+  for (const { text } of codeBlocks(page)) {
+    const [, name] = /^\/\/ (\S+\.(?:tsx?|mts))\n/.exec(text) ?? [];
+    if (name !== undefined) files[name] = text;
+  }
+  return files;
 }
