@@ -193,6 +193,23 @@ describe("a provider", () => {
     const stored = async () => (await readDocument(site.room))?.getText().toDelta();
     for (const { text } of [...pages, guest])
       await vi.waitFor(async () => expect(text.toDelta()).toEqual(await stored()), { timeout: 15_000 });
+  });
+
+  it("of a reader has nothing to save when Yjs tidies up after two writers", async () => {
+    const site = await start({ load: () => docWith("text") });
+    const [ada, bob, guest] = [
+      await site.synced("ada"),
+      await site.synced("bob"),
+      await site.synced("guest"),
+    ];
+    const origins = new Set();
+    guest.provider.doc.on("update", (_update, origin) => origins.add(origin));
+    guest.text.observe(() => {});
+
+    ada.text.format(0, 4, { bold: true });
+    bob.text.format(0, 4, { bold: true });
+
+    await eventually(() => origins.size).toBe(2);
     expect(guest.provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
   });
 
