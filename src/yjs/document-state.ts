@@ -20,6 +20,8 @@ export interface DocumentState extends StoredUpdates {
   bytesLeft: number;
   /** The edits that the option `save` has not saved yet. */
   unsavedEdits: number;
+  /** Whether the timer or the task of `save` is under way. */
+  isSaving: boolean;
 }
 
 /** Merging this many updates shrinks typed text to about a sixth, and keeps the lists of the state short. */
@@ -34,7 +36,7 @@ export function stateOf(doc: Y.Doc): DocumentState {
   const whole = toBase64(Y.encodeStateAsUpdateV2(doc));
   const bytesLeft = Math.floor(whole.length * CHANGED_SHARE_MAX);
 
-  return { merged: [whole], updates: [], bytesLeft, unsavedEdits: 0 };
+  return { merged: [whole], updates: [], bytesLeft, unsavedEdits: 0, isSaving: false };
 }
 
 /** Makes one update of all, without the deleted content. */

@@ -7,17 +7,15 @@ import {
 } from "../channels/channel-definition.js";
 import type { ChannelContext } from "../channels/channel-types.js";
 import { invalid } from "../options/option-checks.js";
-import type { ActionCaller, ActionTypes, Room, RoomTypes, Task } from "../rooms/room-types.js";
+import type { ActionCaller, ActionTypes, RoomTypes } from "../rooms/room-types.js";
 import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/result.js";
 import { awareness, setAwareness } from "./awareness.js";
 import { type CheckedUpdate, checkUpdate } from "./check-update.js";
 import { append, compact, type DocumentState, type StoredUpdates, stateOf } from "./document-state.js";
 import { docOf, events } from "./protocol.js";
+import { scheduleSave, withSaves } from "./saves.js";
 
-/** The time from the first unsaved edit until `save` is called. */
-const SAVE_AFTER_MS = 2_000;
-
-const names = { append: "doc_append", saveTimer: "doc_save_due", saveTask: "doc_save" } as const;
+const appendAction = "doc_append";
 
 type Loaded = Y.Doc | Uint8Array | Reply | null | undefined;
 
@@ -37,7 +35,7 @@ export interface DocumentOptions {
 type DocumentRoom = RoomTypes<DocumentState, StoredUpdates, Readonly<Record<never, never>>>;
 
 type Edit = CheckedUpdate & { readonly mustCompact: boolean };
-type Caller = ActionCaller<{ [names.append]: ActionTypes<Edit> }>;
+type Caller = ActionCaller<{ [appendAction]: ActionTypes<Edit> }>;
 
 /** The channels whose `join` has replied with `canWrite: true`. */
 const writers = new WeakSet<object>();
@@ -74,20 +72,25 @@ export function withDocument<
 
   const join = { ...callbacks.join, handle: admitting(callbacks.join.handle) };
 
-  const document: AnyChannel = channelWith({ ...callbacks, join, presence: awareness })
-    .state(async (topic) => firstState(await load?.(topic)), {
+  const stored = channelWith({ ...callbacks, join, presence: awareness }).state(
+    async (topic) => firstState(await load?.(topic)),
+    {
       idleMs,
       // Version 1 is a plain list of updates, as applications have stored it without this entry.
       version: 2,
-      migrate: ({ updates }: { updates: string[] }) => stateOf(docOf({ merged: [], updates })),
-    })
+      migrate: ({ updates }: { updates: string[] }) => ({
+        ...stateOf(docOf({ merged: [], updates })),
+        unsavedEdits: 1,
+      }),
+    },
+  );
+
+  const document: AnyChannel = withSaves(stored, options)
     .view(({ merged, updates }) => ({ merged, updates }))
-    .internalAction(names.append, (room, payload: unknown) => {
+    .internalAction(appendAction, (room, payload: unknown) => {
       appendEdit(room.state, payload as Edit); // Only `storeUpdate` calls this action.
       if (save !== undefined) scheduleSave(room);
     })
-    .timer(names.saveTimer, (room) => room.start(names.saveTask))
-    .task(names.saveTask, { retryMs: Number.POSITIVE_INFINITY }, (task) => saveDocument(task, options))
     .on(events.update, (ch: object, payload) => storeUpdate(ch as Caller, payload)) // The channel has state.
     .on(events.awareness, setAwareness);
 
@@ -150,11 +153,11 @@ async function storeUpdate(ch: Caller, payload: unknown): Promise<HandlerResult>
   const checked = checkUpdate(Object(payload).update);
   if (checked === undefined) return error({ reason: "invalid update" });
 
-  const reply = await ch.call(names.append, { ...checked, mustCompact: false });
+  const reply = await ch.call(appendAction, { ...checked, mustCompact: false });
   if (!isTooLarge(reply)) return reply;
 
   // Only the room knows its limit. Without a compaction, a full document could not even shrink.
-  const secondReply = await ch.call(names.append, { ...checked, mustCompact: true });
+  const secondReply = await ch.call(appendAction, { ...checked, mustCompact: true });
   return isTooLarge(secondReply) ? error({ reason: "document too large" }) : secondReply;
 }
 
@@ -164,20 +167,6 @@ function isTooLarge({ response }: Reply): boolean {
 
 function appendEdit(state: DocumentState, { update, deletedLength, mustCompact }: Edit): void {
   append(state, update, deletedLength);
+  state.unsavedEdits++;
   if (mustCompact) compact(state);
-}
-
-/** Only the first unsaved edit sets the timer, so that two saves never overlap. */
-function scheduleSave(room: Room<DocumentState, object>): void {
-  if (room.state.unsavedEdits === 0) room.after(SAVE_AFTER_MS, names.saveTimer);
-  room.state.unsavedEdits++;
-}
-
-async function saveDocument(task: Task<DocumentState, object>, { save }: DocumentOptions): Promise<void> {
-  await save?.(task.topic, docOf(task.state));
-
-  await task.update((room) => {
-    room.state.unsavedEdits -= task.state.unsavedEdits;
-    if (room.state.unsavedEdits > 0) room.after(SAVE_AFTER_MS, names.saveTimer);
-  });
 }

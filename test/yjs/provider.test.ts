@@ -65,6 +65,7 @@ async function start(options: DocumentOptions = {}, { store = memoryStore(), byt
     roles,
     room: endpoint.room("doc:1"),
     open,
+    stop: () => endpoint.stop(),
     storedText: async () => (await readDocument(endpoint.room("doc:1")))?.getText().toString(),
     async synced(name: string) {
       const page = open(name);
@@ -351,6 +352,24 @@ describe("the server", () => {
 
     expect(calls).toEqual(["one", "one", "one two"]);
     expect((await site.synced("bob")).text.toString()).toBe("one two");
+  });
+
+  it("saves an idle room whose edits are older than the option save", async () => {
+    const store = memoryStore();
+    const earlier = await start({}, { store });
+    const ada = await earlier.synced("ada");
+    ada.text.insert(0, "only in the room");
+    await saved(ada.provider);
+    await earlier.stop();
+
+    const calls: string[] = [];
+    const save = (_topic: string, doc: Y.Doc) => calls.push(doc.getText().toString());
+    const site = await start({ save, idleMs: 1_000 }, { store });
+    (await site.synced("bob")).provider.destroy();
+
+    await eventually(site.storedText).toBeUndefined();
+    await eventually(() => calls).toEqual(["only in the room"]);
+    expect(site.logger.error).not.toHaveBeenCalled();
   });
 
   it("opens a room that holds a plain list of updates", async () => {

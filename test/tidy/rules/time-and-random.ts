@@ -2,7 +2,7 @@ import { type Finding, isReference, memberName, type Node, nameOf, type Rule, wa
 
 /** The folders that talk to the outside world, and may use the time and random numbers of the system. */
 const outside =
-  /^src\/(adapters|ai|cli|client|dashboard|http-api|publisher|system|transports(?!\/long-poll))\//;
+  /^src\/(adapters|ai|cli|client|dashboard|http-api|publisher|system|transports(?!\/long-poll)|yjs\/client)\//;
 const inside = /^(src|test\/simulator)\//;
 
 const members = new Set([
