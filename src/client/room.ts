@@ -151,7 +151,7 @@ export class TopicRoom {
 
   #show(next: Json): Json {
     // A whole state, a `set` and a moved item all arrive as new objects, also where nothing has changed.
-    const state = deepFreeze(keepEqualContainers(this.#shown, next));
+    const state = keepEqualContainers(this.#shown, next);
 
     this.#owesState ||= state !== this.#shown;
     this.#shown = state;

@@ -8,6 +8,8 @@ import { z } from "zod";
 import { applyChanges } from "../../src/rooms/state/changes.js";
 import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { diff } from "../../src/rooms/state/diff.js";
+import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
+import { keysOf } from "../../src/rooms/state/large-objects.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
@@ -181,18 +183,103 @@ describe("the state of a callback", () => {
     );
   });
 
+  // The programs above walk by `Object.getOwnPropertyNames`, after which a draft has all its keys.
+  it("behaves as plain JavaScript in an object by id, with the order of its keys, for nodes and clients", () => {
+    const ids = fc.constantFrom("k0", "k1", "k499", "new", "newer", "7", "3", "4294967295", "length");
+    const byId: ((cards: Loose, id: string, other: string, value: unknown) => unknown)[] = [
+      (cards, id) => [cards[id], id in cards, Object.hasOwn(cards, id)],
+      (cards, id, _, value) => Reflect.set(cards, id, structuredClone(value)),
+      (cards, id) => Reflect.set(cards, id, { x: 0, tags: [{}] }),
+      (cards, id, other) => Reflect.set(cards, id, cards[other]),
+      (cards, id) => Reflect.set(cards, id, undefined),
+      (cards, id) => Reflect.set(loose(cards[id]), "x", 1),
+      (cards, id) => delete cards[id],
+      (cards, id) => delete cards[id],
+      (cards, id, other) => (id === other ? onAny[id.length % onAny.length]?.(cards, cards, id, 0) : 0),
+    ];
+    const uses = fc.array(fc.tuple(fc.constantFrom(...byId), ids, ids, values), { maxLength: 6 });
+    const cards = Object.fromEntries([...wide.map(([id]) => [id, { x: 0, tags: [{}] }]), ["7", 7]]);
+    const first = deepFreeze({ cards, padding });
+
+    fc.assert(
+      fc.property(fc.array(uses, { minLength: 1, maxLength: 4 }), (programs) => {
+        let state: Loose = first;
+        let shown: Loose = first;
+
+        for (const program of programs) {
+          const runAll = ({ cards }: Loose) =>
+            program.map(([use, id, other, value]) => textOf(use(cards, id, other, value)));
+          const copy = JSON.parse(JSON.stringify(state));
+          const seen = runAll(copy);
+          const expected = JSON.stringify(copy);
+
+          const { result, next } = change(state, runAll);
+          const changes = JSON.parse(JSON.stringify(diff(state, next)));
+          const applied: Loose = applyChanges(shown, changes);
+          const kept: Loose = keepEqualContainers(shown, applied);
+
+          expect(result).toEqual(seen);
+          expect(changes.length === 0).toBe(expected === JSON.stringify(state));
+          expect(kept === shown).toBe(changes.length === 0);
+          expect(kept.cards.k2).toBe(shown.cards.k2);
+          for (const [before, after] of [
+            [state, next],
+            [shown, applied],
+            [shown, kept],
+          ]) {
+            expect(JSON.stringify(after) === expected, "the text").toBe(true);
+            expect(keysOf(after.cards).join()).toBe(Object.keys(after.cards).join());
+            expect(sizeAfter(before, after).jsonBytes).toBe(Buffer.byteLength(expected));
+            expect(Object.values(after.cards).every(Object.isFrozen) && Object.isFrozen(after.cards)).toBe(
+              true,
+            );
+          }
+          [state, shown] = [next, kept];
+        }
+      }),
+      { numRuns: 300 },
+    );
+  });
+
+  it.each<[string, (cards: Loose) => unknown]>([
+    ["changes", (cards) => cards.k7++],
+    ["adds", (cards) => Reflect.set(cards, "new", 1)],
+    ["deletes", (cards) => delete cards.k7],
+  ])("passes over a large object only once if an action %s a key", (_what, use) => {
+    let reads = 0;
+    const counted = new Proxy(Object.freeze(Object.fromEntries(wide)), {
+      get(target, key) {
+        if (key === "k400") reads++;
+        return Reflect.get(target, key);
+      },
+    });
+    const state = deepFreeze({ cards: counted, padding });
+    sizeOf(state);
+    reads = 0;
+
+    const { next } = change(state, ({ cards }) => use(cards));
+    sizeAfter(state, next);
+
+    expect(diff(state, next)).toHaveLength(1);
+    expect(reads).toBe(1);
+  });
+
   it.each(sizes)("is logged with the values of plain data, if it is %s", (_size, further) => {
     // Node 26 writes `Proxy(…)` around every proxy.
     const show = (part: unknown, options: object) => inspect(part, options).replaceAll(/Proxy\(|\)/g, "");
     const options = [{ depth: null }, { depth: null, customInspect: false }];
     const log = (state: Loose) => {
+      state.cards.k7++;
       state.board[2] = { by: state.seats[1] };
-      return [state, state.board, state.seats].flatMap((part) => options.map((one) => show(part, one)));
+      return [state.cards, state, state.board, state.seats].flatMap((part) =>
+        options.map((one) => show(part, one)),
+      );
     };
     const create = () => ({
       board: [null, null, null],
       seats: { 0: null, 1: { name: "Ada" } },
       deck: [[1]],
+      cards: Object.fromEntries(wide),
       ...further,
     });
 

@@ -1,4 +1,5 @@
-import type { Json, JsonObject } from "../../shared/json.js";
+import { type Json, type JsonObject, put } from "../../shared/json.js";
+import { copyObject } from "./large-objects.js";
 import { deepFreeze } from "./plain-json.js";
 
 /** The keys and indexes that lead from the state to one of its values. Empty for the state itself. */
@@ -43,7 +44,7 @@ export function applyChanges(state: Json, changes: readonly Change[]): Json {
   const lists = new Map<readonly Json[], Json[]>();
 
   function writableObject(object: JsonObject): Record<string, Json> {
-    const copy = objects.has(object) ? object : { ...object };
+    const copy = objects.has(object) ? object : copyObject(object);
     objects.add(copy);
     return copy;
   }
@@ -75,19 +76,10 @@ export function applyChanges(state: Json, changes: readonly Change[]): Json {
     if (!isObject(value)) throw misfit(change);
 
     const object = writableObject(value);
-    if (kind === "delete" && depth === path.length - 1) {
-      delete object[step];
-      return object;
-    }
+    if (kind === "delete" && depth === path.length - 1) delete object[step];
+    else put(object, `${step}`, applyAt(ownValue(object, step), change, depth + 1));
 
-    // For a new key `__proto__`, an assignment would replace the prototype.
-    const child = applyAt(ownValue(object, step), change, depth + 1);
-    return Object.defineProperty(object, step, {
-      value: child,
-      enumerable: true,
-      writable: true,
-      configurable: true,
-    });
+    return object;
   }
 
   function applyHere(value: Json | undefined, change: Change): Json {

@@ -1,5 +1,6 @@
 import type { Json, JsonObject } from "../../shared/json.js";
 import { alignLists, type Stretch } from "./align-lists.js";
+import { changedKeys } from "./changed-keys.js";
 import {
   type Change,
   isJsonContainer,
@@ -10,6 +11,7 @@ import {
   type Path,
 } from "./changes.js";
 import { DiffWork } from "./diff-work.js";
+import { sortsItself } from "./large-objects.js";
 
 /** Appending to a shorter string saves nothing. */
 const APPEND_LENGTH_MIN = 16;
@@ -69,6 +71,7 @@ interface Checkpoint {
 }
 
 const HERE: Path = [];
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 class Differ {
   readonly #work: DiffWork;
@@ -135,26 +138,35 @@ class Differ {
     const keys = this.#work.keysOf(after);
     this.#passedBytes += keys.length * '"":,'.length;
 
-    const hasSameKeys = keys.length === oldKeys.length && keys.every((key, index) => key === oldKeys[index]);
-    for (const key of hasSameKeys ? [] : oldKeys) {
+    const hasSameKeys =
+      keys === oldKeys ||
+      (keys.length === oldKeys.length && keys.every((key, index) => key === oldKeys[index]));
+    const changed = changedKeys(before, after);
+
+    for (const key of hasSameKeys ? [] : (changed ?? oldKeys)) {
       if (this.#hasTooMany(checkpoint)) return;
-      if (!Object.hasOwn(after, key)) this.#add(stepTo(place, key), ["delete", HERE]);
+      if (!Object.hasOwn(after, key) && Object.hasOwn(before, key))
+        this.#add(stepTo(place, key), ["delete", HERE]);
     }
 
-    const inOrderCount = hasSameKeys ? keys.length : countInOrder(oldKeys, keys);
-    for (let index = 0; index < keys.length && !this.#hasTooMany(checkpoint); index++) {
-      const key = keys[index] ?? "";
-      const old = hasSameKeys ? before[key] : ownValue(before, key);
-      const value = after[key] ?? null;
+    const lastKeys = hasSameKeys ? NO_KEYS : new Set(keys.slice(countInOrder(oldKeys, keys)));
+    for (const key of changed ?? keys) {
+      if (this.#hasTooMany(checkpoint)) return;
 
-      if (old !== undefined && index < inOrderCount) {
-        if (old !== value) this.#compare(old, value, stepTo(place, key));
-        continue;
-      }
+      const value = changed === undefined ? after[key] : ownValue(after, key);
+      const old = hasSameKeys ? before[key] : ownValue(before, key);
+      if (value === undefined || value === old || lastKeys.has(key)) continue;
+
+      if (old === undefined) this.#add(stepTo(place, key), ["set", HERE, value]);
+      else this.#compare(old, value, stepTo(place, key));
+    }
+
+    for (const key of lastKeys) {
+      if (this.#hasTooMany(checkpoint)) return;
 
       const step = stepTo(place, key);
-      if (old !== undefined) this.#add(step, ["delete", HERE]);
-      this.#add(step, ["set", HERE, value]);
+      if (Object.hasOwn(before, key)) this.#add(step, ["delete", HERE]);
+      this.#add(step, ["set", HERE, after[key] ?? null]);
     }
   }
 
@@ -290,9 +302,4 @@ function countInOrder(oldKeys: readonly string[], keys: readonly string[]): numb
     if (next === 0) return index;
   }
   return keys.length;
-}
-
-/** JavaScript puts keys that could be the index of a list first, in rising order. */
-function sortsItself(key: string): boolean {
-  return /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1;
 }

@@ -4,9 +4,10 @@
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { isList } from "./changes.js";
+import { isList, isObject, type JsonContainer } from "./changes.js";
 import { type HiddenNames, objectAsText } from "./inherited-names.js";
-import { keysOf, shallowCopy } from "./large-objects.js";
+import { copyObject, isLarge, keysOf } from "./large-objects.js";
+import { LazyCopy } from "./lazy-copy.js";
 import { type Container, isContainer } from "./plain-json.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
@@ -43,7 +44,7 @@ export class Drafts {
   }
 
   #copyObject(object: JsonObject): Container {
-    const copy = shallowCopy(object);
+    const copy = copyObject(object);
 
     for (const key of keysOf(object)) {
       const value = object[key];
@@ -120,8 +121,11 @@ function isShortcut(key: string | symbol): key is Shortcut {
  * does for plain data, and `console.log` shows the right values.
  */
 export class Draft implements ProxyHandler<Container> {
-  readonly base: Container & Json;
+  readonly base: JsonContainer;
+  /** It may lack keys until `completeCopy` is called. */
   readonly copy: Container;
+  /** Only for a large object. */
+  readonly lazy: LazyCopy | undefined;
   readonly proxy: Container;
   readonly depth: number;
   /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
@@ -130,19 +134,27 @@ export class Draft implements ProxyHandler<Container> {
   needsFullPass = false;
   readonly #drafts: Drafts;
 
-  constructor(drafts: Drafts, base: Container & Json, depth: number) {
+  constructor(drafts: Drafts, base: JsonContainer, depth: number) {
     this.#drafts = drafts;
     this.base = base;
-    this.copy = shallowCopy(base);
+    this.lazy = isObject(base) && isLarge(base) ? new LazyCopy(base) : undefined;
+    this.copy = this.lazy?.object ?? shallowCopy(base);
+    this.depth = depth;
+
+    const lazyTarget = this.lazy === undefined ? this.copy : new Proxy(this.copy, this.lazy);
     this.proxy = new Proxy(
-      Array.isArray(base) || 0 in base ? new Proxy(this.copy, forInspection) : this.copy,
+      isList(base) || 0 in base ? new Proxy(lazyTarget, forInspection) : lazyTarget,
       this,
     );
-    this.depth = depth;
+  }
+
+  completeCopy(): Container {
+    this.lazy?.complete();
+    return this.copy;
   }
 
   get(_target: Container, key: string | symbol): unknown {
-    if (Object.hasOwn(this.copy, key)) return this.#read(key);
+    if (this.#hasOwn(key)) return this.#read(key);
     if (this.#hides(key)) return undefined;
 
     const isList = Array.isArray(this.copy);
@@ -153,11 +165,11 @@ export class Draft implements ProxyHandler<Container> {
 
   has(_target: Container, key: string | symbol): boolean {
     this.#drafts.uses++;
-    return Object.hasOwn(this.copy, key) || (key in this.copy && !this.#hides(key));
+    return this.#hasOwn(key) || (key in this.copy && !this.#hides(key));
   }
 
   set(_target: Container, key: string | symbol, value: unknown): boolean {
-    const isNew = !Object.hasOwn(this.copy, key);
+    const isNew = !this.#hasOwn(key);
     this.#drafts.uses++;
     this.#drafts.add(value);
 
@@ -177,26 +189,32 @@ export class Draft implements ProxyHandler<Container> {
 
   deleteProperty(_target: Container, key: string | symbol): boolean {
     this.needsFullPass = true;
+    if (typeof key === "string") this.lazy?.deleted.add(key);
     return Reflect.deleteProperty(this.copy, key);
   }
 
   getOwnPropertyDescriptor(_target: Container, key: string | symbol): PropertyDescriptor | undefined {
-    if (Object.hasOwn(this.copy, key)) this.#read(key);
+    if (this.#hasOwn(key)) this.#read(key);
     return Reflect.getOwnPropertyDescriptor(this.copy, key);
   }
 
   defineProperty(_target: Container, key: string | symbol, descriptor: PropertyDescriptor): boolean {
     // A property that is frozen cannot be given a draft later.
-    if (Object.hasOwn(this.copy, key)) this.#read(key);
+    if (this.#hasOwn(key)) this.#read(key);
 
     this.needsFullPass = true;
     this.#drafts.add(descriptor.value);
-    return Reflect.defineProperty(this.copy, key, descriptor);
+    return Reflect.defineProperty(this.completeCopy(), key, descriptor);
   }
 
   setPrototypeOf(_target: Container, prototype: object | null): boolean {
     this.needsFullPass = true;
-    return Reflect.setPrototypeOf(this.copy, prototype);
+    return Reflect.setPrototypeOf(this.completeCopy(), prototype);
+  }
+
+  #hasOwn(key: string | symbol): boolean {
+    this.lazy?.load(key);
+    return Object.hasOwn(this.copy, key);
   }
 
   #touch(key: string): void {
@@ -249,4 +267,10 @@ export class Draft implements ProxyHandler<Container> {
     const result = Reflect.apply(method, this.copy, values);
     return method === Array.prototype.splice ? result.map(open) : open(result);
   }
+}
+
+/** A writable copy of a container of a state. */
+export function shallowCopy(container: JsonContainer): Container {
+  // `slice` is a hundred times slower for a frozen list.
+  return isList(container) ? Array.from(container) : copyObject(container);
 }

@@ -1,12 +1,13 @@
-import type { Json, JsonObject } from "../../shared/json.js";
+import { type Json, type JsonObject, put } from "../../shared/json.js";
 import { isJsonContainer, isList, isObject, ownValue } from "./changes.js";
+import { copyObject, keysOf } from "./large-objects.js";
 
 /** In nested lists, each level writes the same values as text again. After this many characters, items are paired by their order. */
 const TEXT_LENGTH_MAX = 4_000_000;
 
 /**
  * Returns a value with the JSON text of `newState`, in which the containers that `oldState` has too are the objects of `oldState`. A page
- * can then skip rendering them. Items of a list are also found at another index. Changes neither argument.
+ * can then skip rendering them. Items of a list are also found at another index. Both arguments MUST never change. New containers are frozen.
  */
 export function keepEqualContainers(oldState: Json | undefined, newState: Json): Json {
   let textLength = 0;
@@ -26,9 +27,11 @@ export function keepEqualContainers(oldState: Json | undefined, newState: Json):
     if (!isList(before) || !isList(after)) return after;
 
     // A frozen list is much slower to read than to copy.
-    const oldItems = [...before];
-    const items = keepItems(oldItems, [...after]);
-    return areSame(items, oldItems) ? before : items;
+    const [oldItems, newItems] = [[...before], [...after]];
+    const items = keepItems(oldItems, newItems);
+
+    if (areSame(items, oldItems)) return before;
+    return areSame(items, newItems) ? after : Object.freeze(items);
   }
 
   function keepItems(before: readonly Json[], after: Json[]): Json[] {
@@ -55,12 +58,22 @@ export function keepEqualContainers(oldState: Json | undefined, newState: Json):
   }
 
   function keepValues(before: JsonObject, after: JsonObject): Json {
-    const keys = Object.keys(after);
-    const entries = keys.map((key) => [key, keep(ownValue(before, key), after[key] ?? null)] as const);
+    let isSame = areSame(keysOf(before), keysOf(after));
+    let copy: JsonObject | undefined;
 
-    const isSame =
-      entries.every(([key, value]) => before[key] === value) && areSame(keys, Object.keys(before));
-    return isSame ? before : Object.fromEntries(entries);
+    for (const key of keysOf(after)) {
+      const old = ownValue(before, key);
+      const value = after[key] ?? null;
+      const kept = keep(old, value);
+
+      isSame &&= kept === old;
+      if (kept === value) continue;
+
+      copy ??= copyObject(after);
+      put(copy, key, kept);
+    }
+    if (isSame) return before;
+    return copy === undefined ? after : Object.freeze(copy);
   }
 
   return keep(oldState, newState);

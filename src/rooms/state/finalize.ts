@@ -1,10 +1,12 @@
 /** Turns what a callback has left into the next state, in which all that has not changed is the same object as before. */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
+import { withKeys } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
-import type { Draft, Drafts } from "./draft.js";
+import { type Draft, type Drafts, shallowCopy } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
-import { freezeCopy, frozenObjectOf, keysOf, shallowCopy } from "./large-objects.js";
+import { frozenObjectOf, keysOf } from "./large-objects.js";
+import type { LazyCopy } from "./lazy-copy.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
@@ -33,13 +35,42 @@ export class Finalizer {
     const draft = this.#drafts.draftOf(value);
     if (draft === undefined) return this.#finalizeAll(value, this.#drafts.originOf(value) ?? old, depth);
 
-    const finalized = draft.needsFullPass
-      ? this.#finalizeAll(draft.copy, draft.base, depth, draft)
-      : this.#finalizeTouched(draft, depth);
+    const finalized = this.#finalizeDraft(draft, depth);
 
     // The draft may have moved deeper. The containers that it has kept were checked only for its old depth.
     if (depth > draft.depth && depth + depthOf(finalized) > DEPTH_MAX) throw new TooDeep();
     return finalized;
+  }
+
+  #finalizeDraft(draft: Draft, depth: number): Json {
+    if (draft.lazy?.isComplete === false) return this.#finalizeLazy(draft.lazy, depth);
+    if (draft.needsFullPass) return this.#finalizeAll(draft.copy, draft.base, depth, draft);
+
+    return this.#finalizeTouched(draft, depth);
+  }
+
+  /** A large object is copied only here, and only if it has changed. */
+  #finalizeLazy({ base, object, deleted }: LazyCopy, depth: number): Json {
+    const gone = new Set([...deleted].filter((key) => Object.hasOwn(base, key)));
+    const values = new Map<string, Json>();
+
+    for (const [key, value] of Object.entries(object)) {
+      const old = ownValue(base, key);
+      if (old === undefined && isInheritedName(key)) this.addedNames.push(key);
+
+      if (value === undefined) {
+        if (old !== undefined) gone.add(key);
+        continue;
+      }
+
+      const finalized = old !== undefined && value === old ? old : this.#finalizeAt(key, value, old, depth);
+      if (finalized !== old || gone.has(key)) values.set(key, finalized);
+    }
+    if (gone.size === 0 && values.size === 0) return base;
+
+    const next = withKeys(base, gone, values);
+    if (keysOf(next).length > Math.max(this.#keysMax, keysOf(base).length)) throw new TooManyKeys();
+    return next;
   }
 
   /** `draft` is set if `container` is its copy, which has frozen containers of the state. */
@@ -97,7 +128,7 @@ export class Finalizer {
       put(next, key, finalized);
     }
     // It is a copy of a container of the state, with finalized values.
-    return next === undefined ? base : (freezeCopy(next, base) as Json);
+    return next === undefined ? base : (Object.freeze(next) as Json);
   }
 
   #finalizeAt(key: string | number, value: unknown, old: Json | undefined, parentDepth: number): Json {

@@ -4,61 +4,62 @@
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import type { Container } from "./plain-json.js";
 
 const LARGE_FROM_KEYS = 500;
 
-const keysOfLarge = new WeakMap<Container, readonly string[]>();
+const keysOfLarge = new WeakMap<object, readonly string[]>();
 
 /** The object MUST never change. */
 export function keysOf(object: JsonObject): readonly string[] {
-  const known = keysOfLarge.get(object);
-  if (known !== undefined) return known;
+  return keysOfLarge.get(object) ?? rememberKeys(object, Object.keys(object));
+}
 
-  const keys = Object.keys(object);
+/** `keys` MUST be what `Object.keys` would return. */
+export function rememberKeys(object: JsonObject, keys: readonly string[]): readonly string[] {
   if (keys.length >= LARGE_FROM_KEYS) keysOfLarge.set(object, keys);
   return keys;
 }
 
-/** A writable copy of a container of a state. */
-export function shallowCopy(container: Container): Container {
-  // `slice` is a hundred times slower for a frozen list.
-  if (Array.isArray(container)) return Array.from(container);
-
-  const keys = keysOfLarge.get(container);
-  return keys === undefined ? { ...container } : objectOf(keys, (key) => Reflect.get(container, key));
+export function isLarge(object: JsonObject): boolean {
+  return keysOf(object).length >= LARGE_FROM_KEYS;
 }
 
-/** Freezes a copy of `original` in which only values have changed. */
-export function freezeCopy(copy: Container, original: Container): Container {
-  const keys = keysOfLarge.get(original);
-  if (keys !== undefined) keysOfLarge.set(copy, keys);
-  return Object.freeze(copy);
+/** A writable copy of an object of a state. */
+export function copyObject(object: JsonObject): Record<string, Json> {
+  return isLarge(object) ? fill({}, keysOf(object), (key) => object[key]) : { ...object };
+}
+
+/** Adds many keys to an object. Those without a value are left out. */
+export function fill<Value>(
+  object: Record<string, Value>,
+  keys: readonly string[],
+  valueAt: (key: string, index: number) => Value | undefined,
+): Record<string, Value> {
+  // Without a prototype, an object is a hash table from the start, which is three times as fast to fill. And `__proto__` is a key.
+  Object.setPrototypeOf(object, null);
+
+  keys.forEach((key, index) => {
+    const value = valueAt(key, index);
+    if (value !== undefined) object[key] = value;
+  });
+  return Object.setPrototypeOf(object, Object.prototype);
 }
 
 /** A new object of a state. `keys` are in the order of `Object.keys`. Those without a value are left out. */
 export function frozenObjectOf(keys: readonly string[], values: readonly (Json | undefined)[]): JsonObject {
-  const object = objectOf(keys, (_key, index) => values[index]);
+  const object: Record<string, Json> = {};
 
-  if (keys.length >= LARGE_FROM_KEYS && !values.includes(undefined)) keysOfLarge.set(object, keys);
+  if (keys.length < LARGE_FROM_KEYS) {
+    for (let index = 0; index < keys.length; index++)
+      if (values[index] !== undefined) put(object, keys[index] ?? "", values[index]);
+  } else {
+    fill(object, keys, (_key, index) => values[index]);
+    if (!values.includes(undefined)) rememberKeys(object, keys);
+  }
   return Object.freeze(object);
 }
 
-function objectOf<Value>(
-  keys: readonly string[],
-  valueAt: (key: string, index: number) => Value | undefined,
-): Record<string, Value> {
-  // An object without a prototype is a hash table from the start, which is three times as fast to fill.
-  const isLarge = keys.length >= LARGE_FROM_KEYS;
-  const object: Record<string, Value> = isLarge ? Object.create(null) : {};
-
-  for (let index = 0; index < keys.length; index++) {
-    const key = keys[index] ?? "";
-    const value = valueAt(key, index);
-    if (value === undefined) continue;
-
-    if (isLarge) object[key] = value;
-    else put(object, key, value);
-  }
-  return isLarge ? Object.setPrototypeOf(object, Object.prototype) : object;
+/** JavaScript puts keys that could be the index of a list first, in rising order. */
+export function sortsItself(key: string): boolean {
+  return /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1;
 }

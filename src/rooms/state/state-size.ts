@@ -1,6 +1,7 @@
 /** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
 import type { Json, JsonObject } from "../../shared/json.js";
+import { changedKeys } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import { keysOf } from "./large-objects.js";
 import { isContainer, isPlainText } from "./plain-json.js";
@@ -141,6 +142,12 @@ class Tally implements StateSize {
     this.#countBrackets(oldKeys.length, -1);
     this.#countBrackets(keys.length, 1);
 
+    const changed = changedKeys(before, after);
+    if (changed !== undefined) {
+      for (const key of changed) this.#followEntry(key, ownValue(before, key), ownValue(after, key));
+      return;
+    }
+
     for (const key of oldKeys) {
       const value = keys[kept] === key ? after[key] : ownValue(after, key);
       if (value !== undefined) {
@@ -151,6 +158,12 @@ class Tally implements StateSize {
     if (kept === keys.length || !this.#mayRead(keys.length - kept)) return;
 
     for (const key of keys) if (!Object.hasOwn(before, key)) this.#countEntry(key, after[key] ?? null, 1);
+  }
+
+  #followEntry(key: string, old: Json | undefined, value: Json | undefined): void {
+    if (old !== undefined && value !== undefined) this.follow(old, value);
+    else if (old !== undefined) this.#countEntry(key, old, -1);
+    else if (value !== undefined) this.#countEntry(key, value, 1);
   }
 
   /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read it. */
