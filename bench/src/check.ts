@@ -4,7 +4,9 @@ import { missedUnderOverload } from "./overload.js";
 import { measureNew, measureSpeed, type Pair, withPairs } from "./pair.js";
 import { BOARD } from "./rooms/actions/workloads.js";
 import { measureGuarded } from "./rooms/actions.js";
-import { figure, table } from "./stats.js";
+import { measureDiffs } from "./rooms/diffs.js";
+import { measureByIdToList } from "./rooms/sizes.js";
+import { figure, medianRatio, table } from "./stats.js";
 
 const SLICES = 5;
 const TRIES = 2;
@@ -32,7 +34,7 @@ const GATES: readonly Gate[] = [
 
 /** Checks all ratios. Exits with 1 if one is out of range twice. */
 export async function benchCheck(): Promise<void> {
-  for (const count of [missedGates, missedLatencies, missedUnderOverload, missedActions]) {
+  for (const count of [missedGates, missedLatencies, missedUnderOverload, missedActions, missedById]) {
     if (!(await holdsOnce(count))) process.exitCode = 1;
   }
 }
@@ -62,6 +64,40 @@ async function missedActions(): Promise<number> {
     holds ? "ok" : "MISSED",
   ]);
   console.log(table(["actions of rooms, compared with 0.3.0", "measured", "expected", ""], rows));
+  return results.filter(({ holds }) => !holds).length;
+}
+
+const BY_ID = { timesListMost: 2.6, diffsLeast: 3 };
+
+async function missedById(): Promise<number> {
+  const timesList = await measureByIdToList();
+  const results = [
+    {
+      title: "cost of an action, compared with a list",
+      ratio: timesList,
+      expected: `<= ${BY_ID.timesListMost}`,
+      holds: timesList <= BY_ID.timesListMost,
+    },
+  ];
+
+  for (const { title, own, released } of await measureDiffs()) {
+    const ratio = medianRatio(released, own);
+    const expected = `>= ${BY_ID.diffsLeast}`;
+    results.push({
+      title: `diffs in a client, compared with 0.4.0: ${title}`,
+      ratio,
+      expected,
+      holds: ratio >= BY_ID.diffsLeast,
+    });
+  }
+
+  const rows = results.map(({ title, ratio, expected, holds }) => [
+    title,
+    figure(ratio),
+    expected,
+    holds ? "ok" : "MISSED",
+  ]);
+  console.log(table(["a board by id", "measured", "expected", ""], rows));
   return results.filter(({ holds }) => !holds).length;
 }
 

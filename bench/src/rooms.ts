@@ -9,6 +9,7 @@ import { benchActions, benchGuarded } from "./rooms/actions.js";
 import { byHandTable, SCHEMA } from "./rooms/auctions.js";
 import { type Bidder, joinAll } from "./rooms/bidder.js";
 import { cpuBetween, postgresCpu } from "./rooms/cpu.js";
+import { benchDiffs } from "./rooms/diffs.js";
 import { benchLists } from "./rooms/lists.js";
 import { Nodes, until } from "./rooms/nodes.js";
 import { benchSizes } from "./rooms/sizes.js";
@@ -36,7 +37,7 @@ interface Round {
 }
 
 const AUCTION_PARTS = ["bids", "kill", "unused"];
-const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes"];
+const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes", "diffs"];
 
 /**
  * Arguments: names of parts, or of rows of `actions`, to run only these; a store for `actions` and `sizes`; a number of unused rooms.
@@ -51,6 +52,7 @@ export async function benchRooms(words: readonly string[]): Promise<void> {
   if (parts.some((part) => AUCTION_PARTS.includes(part))) await benchAuctions(parts, unusedRooms);
   if (parts.includes("actions")) await benchActions(rows.length > 0 ? rows : WORKLOADS, store);
   if (parts.includes("sizes")) await benchSizes(store);
+  if (parts.includes("diffs")) await benchDiffs();
   if (parts.includes("guarded")) await benchGuarded();
   if (parts.includes("lists")) await benchLists(store, unusedRooms);
 }

@@ -105,7 +105,12 @@ async function measureTopics(): Promise<void> {
       const result = await node?.ask<{ cpuMs: number; turnMs: number }>({ ask: "burst", count });
       rows.push([figure(count), figure(result?.cpuMs ?? 0), figure(result?.turnMs ?? 0)]);
     }
-    show(table(["kept messages at once, one topic", "CPU of their node, ms", "longest turn, ms"], rows));
+    show(
+      table(
+        ["kept messages at once, one topic", "CPU of their node, ms", "longest turn after their loop, ms"],
+        rows,
+      ),
+    );
     await cluster.all("topics", { count: TOPICS });
     // The nodes agree on a leader for each topic first.
     for (let [before, now] = [Number.POSITIVE_INFINITY, 100]; now < before * 0.8; ) {

@@ -6,13 +6,13 @@ import { withServers } from "./actions/server.js";
 import { simurghServer } from "./actions/simurgh-server.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
 import { takeTurns } from "./actions/turns.js";
-import { BOARD, MANY_ROOMS, type Workload } from "./actions/workloads.js";
+import { BOARD, BOARD_BY_ID, MANY_ROOMS, type Workload } from "./actions/workloads.js";
 
 /** The others are compared with the first. */
 const BOARDS: readonly Workload[] = [
   { ...BOARD, title: "a list of 20", items: 20 },
   { ...BOARD, title: "a list of 2,000" },
-  { ...BOARD, title: "an object of 2,000 by id", kind: "object" },
+  { ...BOARD_BY_ID, title: "an object of 2,000 by id" },
 ];
 
 /** The CPU time of an action in each round, in seconds. */
@@ -41,6 +41,20 @@ export async function benchSizes(storeName: StoreName): Promise<void> {
     "three nodes to one",
   ];
   show(table([`CPU µs an action, store: ${storeName}`, ...titles], rows));
+}
+
+/** The cost of an action on a board by id, divided by that on a list. One node, with the file store. */
+export function measureByIdToList(): Promise<number> {
+  return withStore("files", (store) => {
+    const server = simurghServer("simurgh", store, 1);
+
+    return withServers([server], async () => {
+      const [byId = [], list = []] = await takeTurns(
+        [BOARD_BY_ID, BOARD].map((workload) => ({ server, workload })),
+      );
+      return medianRatio(byId, list);
+    });
+  });
 }
 
 function measureCosts(workloads: readonly Workload[], store: BenchStore): Promise<Costs[]> {

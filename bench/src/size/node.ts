@@ -1,4 +1,3 @@
-import { monitorEventLoopDelay } from "node:perf_hooks";
 import type { Endpoint } from "simurgh";
 import { cpuSeconds, serve, usage } from "../process.js";
 import { type LongestTurn, watchTurns } from "../turns.js";
@@ -49,7 +48,7 @@ async function listen(name: string, meshPort: number, peers: readonly string[]):
   return port;
 }
 
-/** Broadcasts many kept messages in one turn. Resolves with the CPU time until this node has delivered all, and its longest turn. */
+/** Broadcasts many kept messages in one turn. Resolves with the CPU time until this node has delivered all, and its longest later turn. */
 async function burst(count: number): Promise<{ readonly cpuMs: number; readonly turnMs: number }> {
   const topic = `kept:${count}`;
   said = 0;
@@ -58,16 +57,17 @@ async function burst(count: number): Promise<{ readonly cpuMs: number; readonly 
   });
   started().broadcast(topic, "said", { n: -1 });
   await until(() => said === 1, "the first message is kept");
-  const turns = monitorEventLoopDelay({ resolution: 5 });
-  turns.enable();
+
   const fromS = cpuSeconds();
   for (let n = 0; n < count; n++) started().broadcast(topic, "said", { n });
+  // The loop is the application's, and no node could interrupt it.
+  const longest = watchTurns();
+
   await until(() => said === count + 1, "all messages are kept");
   const cpuMs = 1_000 * (cpuSeconds() - fromS);
   await new Promise((resolve) => setTimeout(resolve, 20));
-  turns.disable();
   end();
-  return { cpuMs, turnMs: turns.max / 1e6 };
+  return { cpuMs, turnMs: longest().wallMs };
 }
 
 serve((request) => {

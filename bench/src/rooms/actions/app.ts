@@ -1,7 +1,7 @@
 /** The rooms of the workloads. In each, `count` is the number of accepted actions. */
 
 import type * as simurgh from "simurgh";
-import { type Card, cardsOf, numberAt, streamWords } from "./model.js";
+import { type Card, cardsOf, keyOf, numberAt, streamWords } from "./model.js";
 
 /** Builds the application with one version of Simurgh. */
 export function createApp({ channel, socket }: typeof simurgh) {
@@ -54,11 +54,6 @@ export function createApp({ channel, socket }: typeof simurgh) {
     .channel("list:*", list)
     .channel("object:*", object)
     .channel("text:*", text);
-}
-
-/** Not a bare number, because JavaScript keeps such keys like those of a list. */
-function keyOf(id: number): string {
-  return `c${id}`;
 }
 
 function move(card: Card | undefined, x: number): void {

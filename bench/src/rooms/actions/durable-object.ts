@@ -3,7 +3,7 @@
  * its own row. workerd holds back each message until the writes before it are on the disk. Repeated actions are not recognised.
  */
 
-import { type Card, cardsOf, numberAt, streamWords } from "./model.js";
+import { type Card, cardsOf, keyOf, numberAt, streamWords } from "./model.js";
 
 // The parts of workerd's API that this file uses.
 interface Socket {
@@ -41,7 +41,8 @@ export class Room {
   readonly #sql: Sql;
   #topic = "";
   #count = 0;
-  #cards: Card[] = [];
+  /** By their index, or in a board by id by their key. */
+  #cards = new Map<number | string, Card>();
 
   /** The actions of this turn. Each returns what it has to send after the diff. */
   readonly #waiting: ((changes: Change[]) => () => void)[] = [];
@@ -75,12 +76,11 @@ export class Room {
     switch (event) {
       case "phx_join":
         reply({});
-        socket.send(this.#frame("room_state", { state: { count: this.#count, cards: this.#cards } }));
+        socket.send(this.#frame("room_state", { state: this.#state }));
         break;
       case "act":
         this.#enqueue((changes) => {
-          if (this.#cards.length > 0)
-            changes.push(this.#move(numberAt(payload, "id"), numberAt(payload, "x")));
+          if (this.#cards.size > 0) changes.push(this.#move(numberAt(payload, "id"), numberAt(payload, "x")));
           const count = ++this.#count;
           return () => reply({ count });
         });
@@ -94,6 +94,19 @@ export class Room {
 
   /** workerd requires a handler. The room has nothing to forget. */
   webSocketClose(): void {}
+
+  get #isById(): boolean {
+    return this.#topic.startsWith("object:");
+  }
+
+  get #state(): object {
+    const cards = this.#isById ? Object.fromEntries(this.#cards) : [...this.#cards.values()];
+    return { count: this.#count, cards };
+  }
+
+  #keyOf(id: number): number | string {
+    return this.#isById ? keyOf(id) : id;
+  }
 
   #create(topic: string): void {
     this.#sql.exec("insert into room values (?, 0)", topic);
@@ -111,16 +124,17 @@ export class Room {
 
     this.#topic = room?.topic ?? "";
     this.#count = (room?.count ?? 0) + (words?.count ?? 0);
-    this.#cards = cards.map(({ json }) => JSON.parse(json));
+    this.#cards = new Map(cards.map(({ json }, id) => [this.#keyOf(id), JSON.parse(json)]));
   }
 
   #move(id: number, x: number): Change {
-    const card = this.#cards[id];
+    const key = this.#keyOf(id);
+    const card = this.#cards.get(key);
     if (card === undefined) throw new RangeError("there is no such card");
 
     card.x = x;
     this.#sql.exec("update cards set json = ? where id = ?", JSON.stringify(card), id);
-    return ["set", ["cards", id, "x"], x];
+    return ["set", ["cards", key, "x"], x];
   }
 
   #append(word: string, isLast: boolean): void {

@@ -28,6 +28,11 @@ export function cardsOf(topic: string): Card[] {
   });
 }
 
+/** The key of a card in a board by id. Not a bare number, because JavaScript keeps such keys like those of a list. */
+export function keyOf(id: number): string {
+  return `c${id}`;
+}
+
 /** Returns a function that gives integers below a limit, the same ones in each run. */
 export function repeatableRandom(): (limit: number) => number {
   let last = 1;

@@ -53,6 +53,13 @@ export const BOARD: Workload = {
   warmUpMs: 4_000,
 };
 
+export const BOARD_BY_ID: Workload = {
+  ...BOARD,
+  name: "board-by-id",
+  title: "the same board by id",
+  kind: "object",
+};
+
 export const UNDER_WAY: Workload = {
   ...ONE_CLIENT,
   name: "under-way",
@@ -69,7 +76,7 @@ const STREAMS: Workload = {
   warmUpMs: 4_000,
 };
 
-export const WORKLOADS = [ONE_CLIENT, ONE_ROOM, MANY_ROOMS, BOARD, UNDER_WAY, STREAMS];
+export const WORKLOADS = [ONE_CLIENT, ONE_ROOM, MANY_ROOMS, BOARD, BOARD_BY_ID, UNDER_WAY, STREAMS];
 
 /** A topic tells the server what its room holds. */
 export function topicsOf({ kind, items, rooms }: Workload): string[] {
