@@ -29,8 +29,20 @@ export interface Part {
   errorText?: string;
   preliminary?: boolean;
   providerExecuted?: boolean;
-  approval?: { id: string; approved?: boolean; reason?: string; descriptor?: unknown };
+  providerMetadata?: ProviderMetadata;
+  callProviderMetadata?: ProviderMetadata;
+  resultProviderMetadata?: ProviderMetadata;
+  approval?: {
+    id: string;
+    approved?: boolean;
+    reason?: string;
+    requestReason?: string;
+    descriptor?: unknown;
+  };
 }
+
+/** The fields that providers have added to a part, by the name of the provider. */
+export type ProviderMetadata = Record<string, Record<string, unknown>>;
 
 /** A `UIMessageChunk`: one change of a message. */
 export interface Chunk {
@@ -59,6 +71,22 @@ export const needsDecision = (part: Part): boolean => part.state === "approval-r
 
 /** Whether the user has approved or denied a tool call that has no result yet. */
 export const isDecided = (part: Part): boolean => part.state === "approval-responded";
+
+/** Whether a tool call has its final result, an error, or a denial. */
+export const hasResult = ({ state, preliminary }: Part): boolean =>
+  state?.startsWith("output-") === true && !preliminary;
+
+/** Whether a part is the call of a tool of the application. A tool that the provider runs is in the middle of the model's turn. */
+export const isOwnCall = (part: Part): boolean => isToolCall(part) && !part.providerExecuted;
+
+/** Whether a part begins a step: one request to the model, and the results of its calls. */
+export const isStepStart = (part: Part): boolean => part.type === "step-start";
+
+/** Whether the last step has called tools, and all have their results. The model has not seen those yet. */
+export function endsWithResults(parts: readonly Part[]): boolean {
+  const calls = parts.slice(parts.findLastIndex(isStepStart) + 1).filter(isOwnCall);
+  return calls.length > 0 && calls.every(hasResult);
+}
 
 /** The id of the latest message of the user. */
 export function questionIdOf(messages: readonly Message[]): string | undefined {

@@ -1,7 +1,17 @@
 /** Changes of a stored conversation. Each leaves messages that a model accepts: providers refuse a tool call without a result. */
 
 import type { Room } from "../rooms/room-types.js";
-import { type ChatState, isDecided, isText, isToolCall, type Message, type Part } from "./chat-state.js";
+import {
+  type ChatState,
+  hasResult,
+  isDecided,
+  isOwnCall,
+  isStepStart,
+  isToolCall,
+  type Message,
+  type Part,
+  type ProviderMetadata,
+} from "./chat-state.js";
 
 /** The room of a chat, in an action or an update. */
 export type ChatRoom = Room<ChatState<Message>, object>;
@@ -16,6 +26,7 @@ export function bytesOf(value: unknown): number {
 
 /** Ends the latest answer early, and aborts its task. The text so far stays. */
 export function interrupt(room: ChatRoom, status: "stopped" | "failed" | "full"): void {
+  const wasWriting = room.state.answer === "writing";
   room.state.answer = status;
   room.cancel(answerTask);
 
@@ -23,22 +34,33 @@ export function interrupt(room: ChatRoom, status: "stopped" | "failed" | "full")
   const answer = messages.at(-1);
   if (answer?.role !== "assistant") return;
 
-  answer.parts = answer.parts.filter(hasContent).map(closeText).map(closeToolCall);
-  if (answer.parts.every(({ type }) => type === "step-start")) messages.pop();
+  const parts = wasWriting ? cutLastStep(answer.parts) : answer.parts;
+  answer.parts = parts
+    .filter(({ state }) => state !== "input-streaming")
+    .map(closeText)
+    .map(closeToolCall);
+  if (answer.parts.every(isStepStart)) messages.pop();
 }
 
 /**
- * The parts of an unfinished answer from which a model can go on. Models continue after a tool's result, but not within a sentence. So
- * this keeps everything up to the last result or decision of the user.
+ * The parts of an answer from which a model can go on. Models continue after a tool's result, but not within a sentence. So this keeps
+ * the steps up to the last one with a result or a decision of the user.
  */
 export function partsToContinue(parts: readonly Part[]): Part[] {
-  // A tool that the provider runs is in the middle of the model's turn.
-  const last = parts.findLastIndex((part) => isDecided(part) || (hasResult(part) && !part.providerExecuted));
+  const last = parts.findLastIndex((part) => isDecided(part) || (isOwnCall(part) && hasResult(part)));
+  if (last < 0) return [];
+
+  const nextStep = parts.findIndex((part, index) => index > last && isStepStart(part));
+  const lacksResult = (part: Part) => isOwnCall(part) && !isDecided(part) && !hasResult(part);
 
   return parts
-    .slice(0, last + 1)
-    .filter((part) => !isToolCall(part) || isDecided(part) || hasResult(part))
-    .map(closeText);
+    .slice(0, nextStep < 0 ? parts.length : nextStep)
+    .filter((part) => !isUnfinished(part) && !lacksResult(part));
+}
+
+/** Whether the SDK has had the first chunk of a text or of a tool's input, but not the last. */
+export function isUnfinished({ state }: Part): boolean {
+  return state === "streaming" || state === "input-streaming";
 }
 
 /** Marks a text as complete. Returns other parts as they are. */
@@ -57,11 +79,39 @@ function closeToolCall(part: Part): Part {
   return { ...call, state: "output-error", errorText: "The call was interrupted. The tool may have run." };
 }
 
-function hasResult({ state, preliminary }: Part): boolean {
-  return state?.startsWith("output-") === true && !preliminary;
+/** Removes from the last step what providers accept only as part of a complete response. */
+function cutLastStep(parts: readonly Part[]): Part[] {
+  const start = parts.findLastIndex(isStepStart) + 1;
+  const step = parts.slice(start);
+  const lastOutput = step.findLastIndex(isOutput);
+  // OpenAI gets its parts back as ids, but has not stored those of an aborted response. Its own tools have no form without an id.
+  const usesIds = step.some((part) =>
+    Object.values(part.providerMetadata ?? {}).some(({ itemId }) => itemId),
+  );
+
+  const kept = step.filter((part, index) => {
+    if (part.type === "text") return isOutput(part);
+    if (part.type.startsWith("reasoning")) return index < lastOutput;
+    if (part.providerExecuted) return index < lastOutput && hasResult(part) && !usesIds;
+    return true;
+  });
+  return [...parts.slice(0, start), ...kept.map(withoutItemIds)];
 }
 
-function hasContent(part: Part): boolean {
-  const isEmptyText = isText(part) && part.state === "streaming" && part.text === "";
-  return !isEmptyText && part.state !== "input-streaming";
+/** Whether a part is something that the model has said or done, and does not only lead up to that. */
+function isOutput(part: Part): boolean {
+  if (part.type === "text") return part.text?.trim() !== "";
+  return part.type === "file" || (isOwnCall(part) && !isUnfinished(part));
+}
+
+function withoutItemIds(part: Part): Part {
+  const strip = (metadata: ProviderMetadata): ProviderMetadata =>
+    Object.fromEntries(Object.entries(metadata).map(([name, { itemId: _id, ...rest }]) => [name, rest]));
+
+  const stripped = { ...part };
+  for (const field of ["providerMetadata", "callProviderMetadata", "resultProviderMetadata"] as const) {
+    const metadata = part[field];
+    if (metadata !== undefined) stripped[field] = strip(metadata);
+  }
+  return stripped;
 }

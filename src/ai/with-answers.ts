@@ -5,6 +5,7 @@ import { error, type HandlerResult } from "../shared/result.js";
 import {
   actions,
   type ChatState,
+  endsWithResults,
   type Message,
   needsDecision,
   type Part,
@@ -104,9 +105,9 @@ function ask(room: ChatRoom, payload: unknown, settings: Settings): HandlerResul
   return startAnswer(room, settings);
 }
 
-/** Goes on after approvals, or after a failure. The client sends only its decisions, so it cannot change what a tool gets. */
+/** Goes on after approvals, results of tools, or a failure. The client sends only its decisions, so it cannot change what a tool gets. */
 function continueAnswer(room: ChatRoom, payload: unknown, settings: Settings): HandlerResult {
-  const { id, approvals } = fieldsOf(payload);
+  const { id, approvals, afterResults } = fieldsOf(payload);
   if (!Array.isArray(approvals)) return error({ reason: "invalid payload" });
 
   const { messages, answer: status } = room.state;
@@ -116,7 +117,9 @@ function continueAnswer(room: ChatRoom, payload: unknown, settings: Settings): H
   if (status === "full") return error({ reason: reasons.full });
 
   const waiting = answer.parts.filter(needsDecision);
-  if (waiting.length === 0 && status !== "failed") return nothingToContinue;
+  // A late approval must not ask the model again, so the page says whether it has seen the results.
+  const hasNewResults = afterResults === true && status !== "stopped" && endsWithResults(answer.parts);
+  if (waiting.length === 0 && status !== "failed" && !hasNewResults) return nothingToContinue;
 
   for (const part of waiting) storeDecision(part, approvals);
 

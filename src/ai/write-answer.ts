@@ -1,4 +1,5 @@
 import type { Task } from "../rooms/room-types.js";
+import { AnswerReader, type ReadMessages } from "./answer-reader.js";
 import type { ChatState, Chunk, Message } from "./chat-state.js";
 import { bytesOf, closeText, interrupt, partsToContinue } from "./conversation.js";
 
@@ -29,11 +30,7 @@ type State = ChatState<Message>;
 /** The options, with the types that this package relies on. */
 export interface Settings {
   answer(messages: Message[], task: Task<State, object>): Promise<ReadableStream<Chunk>>;
-  readUIMessageStream(options: {
-    message: Message;
-    stream: ReadableStream<Chunk>;
-    onError(cause: unknown): void;
-  }): AsyncIterable<Message>;
+  readonly readUIMessageStream: ReadMessages;
   readonly bytesMax: number;
 }
 
@@ -46,13 +43,24 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
 
   const bytesLeft = settings.bytesMax - bytesOf(earlier) - ",".length;
 
+  let savedParts = stored.parts.map((part) => JSON.stringify(part));
+
+  /** Goes through JSON, because the SDK leaves fields undefined, and a tool can return a `Date`. */
   function save(message: Message, status: "writing" | "done"): Promise<void> {
-    // The SDK leaves fields undefined, and a tool can return a `Date`.
-    const plain: Message = JSON.parse(JSON.stringify(message));
-    if (bytesOf(plain) > bytesLeft) return task.update((room) => interrupt(room, "full"));
+    const envelope = JSON.stringify({ ...message, parts: [] });
+    const parts = message.parts.map((part) => JSON.stringify(part));
+    if (Buffer.byteLength(envelope + parts.join(",")) > bytesLeft)
+      return task.update((room) => interrupt(room, "full"));
+
+    const before = savedParts;
+    savedParts = parts;
 
     return task.update(({ state }) => {
-      state.messages[state.messages.length - 1] = plain;
+      // The room need not copy and compare a part that stays the same object, such as a large result of a tool.
+      const known = state.messages.pop()?.parts ?? [];
+      const merged = parts.map((json, index) => (json === before[index] ? known[index] : JSON.parse(json)));
+
+      state.messages.push({ ...JSON.parse(envelope), parts: merged });
       state.answer = status;
     });
   }
@@ -61,7 +69,7 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
   if (saved.parts.length < stored.parts.length) await save(saved, "writing");
 
   const stream = await settings.answer(saved.parts.length > 0 ? [...earlier, saved] : earlier, task);
-  const reader = new AnswerReader(saved, stream, task.signal, settings);
+  const reader = new AnswerReader(saved, stream, task.signal, settings.readUIMessageStream);
 
   while (!reader.hasEnded) {
     task.signal.throwIfAborted();
@@ -70,53 +78,21 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
       saved = reader.message;
       await save(saved, "writing");
     }
-    await new Promise((resolve) => setTimeout(resolve, SAVE_EVERY_MS));
+    await sleep(SAVE_EVERY_MS);
+
+    reader.passDeltas();
+    await sleep(0);
   }
 
   // Also after an error, because the unsaved rest can have the result of a tool.
   const { message, failure } = reader;
-  await save({ ...message, parts: message.parts.map(closeText) }, failure ? "writing" : "done");
-  if (failure) throw failure.cause;
+  if (failure) {
+    await save(message, "writing");
+    throw failure.cause;
+  }
+  await save({ ...message, parts: message.parts.map(closeText) }, "done");
 }
 
-/** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */
-class AnswerReader {
-  message: Message;
-  failure: { readonly cause: unknown } | undefined = undefined;
-  hasEnded = false;
-
-  constructor(start: Message, stream: ReadableStream<Chunk>, signal: AbortSignal, settings: Settings) {
-    this.message = start;
-
-    const onError = (cause: unknown): void => {
-      this.failure ??= { cause };
-    };
-    const adjusted = new TransformStream<Chunk, Chunk>({
-      transform: (chunk, controller) => controller.enqueue(adjust(chunk, start.id)),
-    });
-    const versions = settings.readUIMessageStream({
-      message: structuredClone(start),
-      stream: stream.pipeThrough(adjusted, { signal }),
-      onError,
-    });
-    void this.#read(versions)
-      .catch(onError)
-      .finally(() => {
-        this.hasEnded = true;
-      });
-  }
-
-  async #read(versions: AsyncIterable<Message>): Promise<void> {
-    for await (const message of versions) this.message = message;
-  }
-}
-
-function adjust(chunk: Chunk, messageId: string): Chunk {
-  // The pages already know the answer by its id.
-  if (chunk.type === "start") return { ...chunk, messageId };
-
-  // After a timeout, the SDK ends its stream without an error, and half an answer would count as complete.
-  if (chunk.type === "abort") return { type: "error", errorText: `the model was aborted: ${chunk.reason}` };
-
-  return chunk;
+function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -22,6 +22,7 @@ const saying = (delta: string): UIMessageChunk[] => [
   { type: "text-start", id: "t" },
   { type: "text-delta", id: "t", delta },
 ];
+const said = (text: string): UIMessageChunk[] => [...saying(text), { type: "text-end", id: "t" }];
 const question = { id: "q", parts: [{ type: "text", text: "A" }] };
 const askingForApproval: UIMessageChunk[] = [
   { type: "tool-input-available", toolCallId: "c", toolName: "pay", input: 5 },
@@ -122,6 +123,7 @@ describe("chatTransport", () => {
     }
     expect(chat().status).toBe("streaming");
 
+    output.enqueue({ type: "finish", finishReason: "stop" });
     output.close();
     await sent;
     expect(onFinish.mock.calls).toMatchObject([[{ isAbort: false, message: (await stored()).messages[1] }]]);
@@ -130,7 +132,7 @@ describe("chatTransport", () => {
   it("regenerates an answer, and edits a question", async () => {
     const { chat, stored, answer } = await start();
     async function expectTurn(request: Promise<void>, prompt: string[], reply: string) {
-      const { messages, output } = await answer(saying(reply));
+      const { messages, output } = await answer(said(reply));
       output.close();
       await request;
 
@@ -240,7 +242,7 @@ describe("withAnswers", () => {
     expect(logger.error).toHaveBeenCalled();
 
     void chat().sendMessage();
-    (await answer(saying("1"))).output.close();
+    (await answer(said("1"))).output.close();
     await eventually(() => [chat().status, ...textsOf(chat().messages)]).toEqual(["ready", "A", "1"]);
   });
 
@@ -397,7 +399,7 @@ describe("the task that writes an answer", () => {
       () =>
         new ReadableStream<UIMessageChunk>({
           start(output) {
-            for (const chunk of saying("1")) output.enqueue(chunk);
+            for (const chunk of said("1")) output.enqueue(chunk);
             output.close();
           },
         }),

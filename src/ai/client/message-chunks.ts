@@ -28,7 +28,8 @@ export class MessageChunks {
   }
 
   #partChunks(old: Part | undefined, part: Part, index: number): Chunk[] {
-    if (part === old) return [];
+    // A chat of Vue or Svelte has copies of the parts.
+    if (part === old || JSON.stringify(part) === JSON.stringify(old)) return [];
     if (isText(part)) return textChunks(old, part, part.id ?? `part-${index}`);
     if (isToolCall(part))
       return [...inputChunks(old, part), ...this.#approvalChunks(part), ...outputChunks(part)];
@@ -43,7 +44,7 @@ export class MessageChunks {
   #approvalChunks({ approval, state, toolCallId }: Part): Chunk[] {
     if (approval === undefined) return [];
 
-    const { id: approvalId, descriptor: approvalDescriptor, approved, reason } = approval;
+    const { id: approvalId, descriptor: approvalDescriptor, approved, reason, requestReason } = approval;
     const response =
       approved === undefined ? [] : [{ type: "tool-approval-response", approvalId, approved, reason }];
     if (this.#approvals.has(approvalId)) return response;
@@ -53,7 +54,14 @@ export class MessageChunks {
 
     this.#approvals.add(approvalId);
     return [
-      { ...approval, type: "tool-approval-request", toolCallId, approvalId, approvalDescriptor },
+      {
+        ...approval,
+        type: "tool-approval-request",
+        toolCallId,
+        approvalId,
+        approvalDescriptor,
+        reason: requestReason,
+      },
       ...response,
     ];
   }
@@ -84,7 +92,10 @@ function inputChunks(old: Part | undefined, part: Part): Chunk[] {
   if (old !== undefined && old.state !== "input-streaming") return [];
 
   const dynamic = part.type === "dynamic-tool";
-  const call = { ...part, dynamic, toolName: dynamic ? part.toolName : part.type.slice("tool-".length) };
+  const toolName = dynamic ? part.toolName : part.type.slice("tool-".length);
+  const call = { ...part, dynamic, toolName, providerMetadata: part.callProviderMetadata };
+  if (part.state === "output-error" && part.rawInput !== undefined)
+    return [{ ...call, type: "tool-input-error", input: part.rawInput }];
   if (part.state !== "input-streaming") return [{ ...call, type: "tool-input-available" }];
 
   const inputTextDelta = String(part.rawInput ?? "").slice(String(old?.rawInput ?? "").length);
@@ -97,5 +108,6 @@ function inputChunks(old: Part | undefined, part: Part): Chunk[] {
 
 /** The state `output-error` has the chunk `tool-output-error`, and so on. */
 function outputChunks(part: Part): Chunk[] {
-  return part.state?.startsWith("output-") ? [{ ...part, type: `tool-${part.state}` }] : [];
+  if (!part.state?.startsWith("output-")) return [];
+  return [{ ...part, type: `tool-${part.state}`, providerMetadata: part.resultProviderMetadata }];
 }

@@ -6,6 +6,7 @@ import {
   actions,
   type ChatState,
   type Chunk,
+  endsWithResults,
   isDecided,
   type Message,
   needsDecision,
@@ -13,15 +14,8 @@ import {
   questionIdOf,
   reasons,
 } from "../chat-state.js";
+import { type FollowedChat, readChat, showMessages } from "./chat-view.js";
 import { MessageChunks } from "./message-chunks.js";
-
-/** What the transport uses of the result of `useChat`. */
-type Chat<Shown> = {
-  readonly status: string;
-  readonly messages: readonly unknown[];
-  setMessages(messages: Shown[]): void;
-  resumeStream(): Promise<void>;
-};
 
 type Abortable = {
   readonly abortSignal?: AbortSignal | undefined;
@@ -30,10 +24,10 @@ type Abortable = {
 /** A `ChatTransport` of the AI SDK. `never` stands for the SDK's own types, which this package does not import. */
 export interface RoomChatTransport {
   /**
-   * Joins the room, and shows its messages, answers and errors in `chat`, until the returned function is called. Call it in an effect,
-   * with each new result of `useChat`.
+   * Joins the room, and shows its messages, answers and errors in `chat`, until the returned function is called. Call it in an effect:
+   * in React with each new result of `useChat`. In Vue and Svelte, the effect runs again by itself.
    */
-  follow(chat: Chat<never>): () => void;
+  follow(chat: FollowedChat): () => void;
   /** Called by the SDK. */
   sendMessages(
     options: Abortable & { readonly messages: readonly unknown[] },
@@ -57,7 +51,7 @@ export function chatTransport<App>(client: Client<App>, topic: TopicOf<ChannelsO
  */
 class Transport {
   readonly #room: UntypedChannelBinding;
-  #chat: Chat<Message> | undefined = undefined;
+  #chat: FollowedChat | undefined = undefined;
   /** The request of the SDK that is under way. It is aborted when it ends, for any reason. */
   #request: AbortController | undefined = undefined;
   /** Stops and decisions that were pushed outside a request, and have no reply yet. */
@@ -74,10 +68,12 @@ class Transport {
     this.#room = room;
   }
 
-  follow(chat: Chat<Message>): () => void {
+  follow(chat: FollowedChat): () => void {
     const { resumeStream } = chat;
     if (resumeStream !== this.#shown.resumeStream) this.#shown = { resumeStream };
     this.#chat = chat;
+    // Makes an effect of Vue or Svelte run again when the chat changes, as one of React does.
+    readChat(chat);
 
     const unsubscribe = this.#room.subscribe(() => this.#scheduleCatchUp());
     this.#scheduleCatchUp();
@@ -109,9 +105,9 @@ class Transport {
       request.abort();
       if (!(cause instanceof ChannelError)) throw cause;
 
-      // Another tab has decided first. That is no error: the chat shows what became of the call.
-      const hasDecided = last.parts.some(isDecided);
-      if (hasDecided && cause.reason === reasons.notWaiting) {
+      // Another tab has decided or continued first. That is no error: the chat shows what came of it.
+      const couldContinue = last.parts.some(isDecided) || endsWithResults(last.parts);
+      if (couldContinue && cause.reason === reasons.notWaiting) {
         this.#shown.messages = undefined;
         this.#shown.problem = undefined;
         throw request.signal.reason;
@@ -161,7 +157,8 @@ class Transport {
           "addToolOutput is not supported: give the tool an execute function on the server, and ask the user with needsApproval",
         );
 
-      await this.#room.push(actions.continue, decisionsOf(last), { signal });
+      const payload = { ...decisionsOf(last), afterResults: endsWithResults(parts) };
+      await this.#room.push(actions.continue, payload, { signal });
       return last;
     }
 
@@ -212,8 +209,7 @@ class Transport {
   }
 
   /** The SDK sends decisions only when all calls have one. Until then, a reload would lose a denial, and another tab could approve. */
-  #pushNewDecisions(chat: Chat<Message>): void {
-    const answer = chat.messages.at(-1) as Message | undefined; // The chat has messages of the SDK.
+  #pushNewDecisions(answer: Message | undefined): void {
     if (answer === undefined || answer === this.#decided) return;
 
     const storedCalls = answer.parts.filter(isDecided).flatMap((part) => this.#storedCall(part) ?? []);
@@ -226,12 +222,13 @@ class Transport {
   /** The changes of the room's answer after `start`. */
   #streamFrom(start: Message, request: AbortController): ReadableStream<Chunk> {
     const messages = this.#state?.messages;
-    if (messages?.at(-1)?.id === start.id) this.#chat?.setMessages([...messages.slice(0, -1), start]);
+    if (messages?.at(-1)?.id === start.id) this.#show([...messages.slice(0, -1), start]);
     this.#shown.messages = undefined;
     this.#shown.problem = undefined;
 
     const changes = new MessageChunks(start);
-    let isComplete = false;
+    /** Whether the SDK should read all chunks. An error of the stream discards those that wait. */
+    let hasLastChunk = false;
 
     const forward = (stream: ReadableStreamDefaultController<Chunk>): void => {
       if (request.signal.aborted) return;
@@ -243,10 +240,13 @@ class Transport {
 
       if (problem !== undefined) {
         this.#shown.problem = problem;
-        stream.error(new Error(problem));
+        // A retry can follow at once, and what it sends depends on the chat's last message.
+        if (chunks === undefined && state !== undefined) this.#show(state.messages);
+        stream.enqueue({ type: "error", errorText: problem });
+        hasLastChunk = true;
       } else if (chunks !== undefined) {
         if (state?.answer === "writing") return;
-        isComplete = state?.answer === "done";
+        hasLastChunk = state?.answer === "done";
       }
       request.abort();
     };
@@ -255,7 +255,7 @@ class Transport {
       start: (stream) => {
         stream.enqueue({ type: "start", messageId: start.id });
         request.signal.addEventListener("abort", () => {
-          if (isComplete) stream.close();
+          if (hasLastChunk) stream.close();
           // The answer was stopped, was replaced, or begins again. After an `AbortError`, the SDK is ready and shows no error.
           else stream.error(request.signal.reason);
         });
@@ -273,6 +273,10 @@ class Transport {
     });
   }
 
+  #show(messages: readonly Message[]): void {
+    if (this.#chat !== undefined) showMessages(this.#chat, messages);
+  }
+
   /** Waits for a timer, so that the SDK can first finish its request and send the approvals that it has. */
   #scheduleCatchUp(): void {
     if (this.#isCatchUpDue || this.#request !== undefined) return;
@@ -287,16 +291,18 @@ class Transport {
   #catchUp(): void {
     const chat = this.#chat;
     if (chat === undefined || this.#request !== undefined) return;
-    if (chat.status === "submitted" || chat.status === "streaming") return;
 
-    this.#pushNewDecisions(chat);
+    const { isBusy, last } = readChat(chat);
+    if (isBusy) return;
+
+    this.#pushNewDecisions(last);
     if (this.#pendingPushes > 0) return;
 
     // Only after a change in the room, so that a refused question stays on the page.
     const state = this.#state;
     if (state !== undefined && state.messages !== this.#shown.messages) {
       this.#shown.messages = state.messages;
-      chat.setMessages(state.messages);
+      this.#show(state.messages);
     }
 
     // A request is also the only way to give the chat an error.

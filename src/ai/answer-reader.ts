@@ -1,0 +1,121 @@
+import type { Chunk, Message } from "./chat-state.js";
+import { isUnfinished } from "./conversation.js";
+
+/** `readUIMessageStream` of the SDK, with the types that this package relies on. */
+export type ReadMessages = (options: {
+  message: Message;
+  stream: ReadableStream<Chunk>;
+  onError(cause: unknown): void;
+}) => AsyncIterable<Message>;
+
+/** The chunks that add to a text, and the field that has the addition. */
+const deltaFields: Readonly<Record<string, string>> = {
+  "text-delta": "delta",
+  "reasoning-delta": "delta",
+  "tool-input-delta": "inputTextDelta",
+};
+
+/** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */
+export class AnswerReader {
+  message: Message;
+  failure: { readonly cause: unknown } | undefined = undefined;
+  hasEnded = false;
+
+  /** Feeds the SDK, as long as the SDK reads. */
+  #input: ReadableStreamDefaultController<Chunk> | undefined = undefined;
+  /** The SDK clones the whole message for each chunk. So the deltas of each part wait here, joined into one. */
+  readonly #deltas = new Map<string, Chunk>();
+  #finishReason: unknown = undefined;
+  #isInStep = false;
+
+  constructor(start: Message, stream: ReadableStream<Chunk>, signal: AbortSignal, read: ReadMessages) {
+    this.message = start;
+
+    const fail = (cause: unknown): void => {
+      this.failure ??= { cause };
+    };
+    const input = new ReadableStream<Chunk>({
+      start: (controller) => {
+        this.#input = controller;
+      },
+      cancel: () => {
+        this.#input = undefined;
+      },
+    });
+
+    // A broken stream also closes the input, because an error would discard the chunks that the SDK has not read yet.
+    void stream
+      .pipeTo(new WritableStream({ write: (chunk) => this.#take(chunk) }), { signal })
+      .catch(fail)
+      .then(() => {
+        this.passDeltas();
+        this.#input?.close();
+      });
+
+    void this.#follow(read({ message: structuredClone(start), stream: input, onError: fail }))
+      .catch(fail)
+      .then(() => {
+        this.hasEnded = true;
+      });
+  }
+
+  /** Gives the waiting deltas to the SDK. `message` has them before the next timer fires. */
+  passDeltas(): void {
+    for (const chunk of this.#deltas.values()) this.#input?.enqueue(chunk);
+    this.#deltas.clear();
+  }
+
+  #take(chunk: Chunk): void {
+    if (this.#input === undefined) throw new Error("the SDK has refused a chunk of the answer");
+
+    const field = deltaFields[chunk.type];
+    if (field !== undefined) {
+      this.#joinDelta(chunk, field);
+      return;
+    }
+
+    if (chunk.type === "start-step") this.#isInStep = true;
+    if (chunk.type === "finish-step") this.#isInStep = false;
+    if (chunk.type === "finish") this.#finishReason = chunk.finishReason;
+    if (chunk.type === "abort")
+      this.failure ??= { cause: new Error(`the model was aborted: ${chunk.reason}`) };
+
+    this.passDeltas();
+    // The pages already know the answer by its id.
+    this.#input.enqueue(chunk.type === "start" ? { ...chunk, messageId: this.message.id } : chunk);
+  }
+
+  #joinDelta(chunk: Chunk, field: string): void {
+    const key = `${chunk.type}:${chunk.id ?? chunk.toolCallId}`;
+    const earlier = this.#deltas.get(key);
+
+    this.#deltas.set(key, {
+      ...chunk,
+      [field]: `${earlier?.[field] ?? ""}${chunk[field]}`,
+      providerMetadata: chunk.providerMetadata ?? earlier?.providerMetadata,
+    });
+  }
+
+  async #follow(versions: AsyncIterable<Message>): Promise<void> {
+    for await (const message of versions) this.message = message;
+
+    if (!this.#isComplete())
+      throw new Error(`the model's stream has ended early (finish reason: ${this.#finishReason ?? "none"})`);
+  }
+
+  #isComplete(): boolean {
+    switch (this.#finishReason) {
+      case "interrupted":
+      case "error":
+        return false;
+
+      // Version 6 of the SDK says `other` for a stream that is cut off, and a stream of the application needs no `finish`.
+      case "other":
+      case undefined:
+        return !this.#isInStep && !this.message.parts.some(isUnfinished);
+
+      default:
+        return true;
+    }
+  }
+}
