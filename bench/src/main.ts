@@ -1,5 +1,6 @@
 import { cpus, totalmem } from "node:os";
 import { benchAdmission } from "./admission.js";
+import { benchAi } from "./ai.js";
 import { benchAuth } from "./auth.js";
 import { benchAutoscale } from "./autoscale.js";
 import { benchCheck } from "./check.js";
@@ -45,6 +46,10 @@ const benches: Readonly<
   admission: {
     what: "10,000 clients connect to one node at once, with and without admission",
     run: benchAdmission,
+  },
+  ai: {
+    what: "the CPU time of an answer in a room, beside the HTTP route of the AI SDK; arguments: words per second",
+    run: benchAi,
   },
   auth: { what: "connects and joins with each type of token; the cost of limits", run: benchAuth },
   cluster: {
