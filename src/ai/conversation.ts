@@ -53,9 +53,11 @@ export function partsToContinue(parts: readonly Part[]): Part[] {
   const nextStep = parts.findIndex((part, index) => index > last && isStepStart(part));
   const lacksResult = (part: Part) => isOwnCall(part) && !isDecided(part) && !hasResult(part);
 
-  return parts
-    .slice(0, nextStep < 0 ? parts.length : nextStep)
-    .filter((part) => !isUnfinished(part) && !lacksResult(part));
+  const steps = nextStep < 0 ? parts : parts.slice(0, nextStep);
+  const kept = steps.filter((part) => !isUnfinished(part) && !lacksResult(part));
+
+  // A node has died in the middle of the step.
+  return steps.some(isUnfinished) ? cutLastStep(kept) : kept;
 }
 
 /** Whether the SDK has had the first chunk of a text or of a tool's input, but not the last. */
@@ -84,7 +86,7 @@ function cutLastStep(parts: readonly Part[]): Part[] {
   const start = parts.findLastIndex(isStepStart) + 1;
   const step = parts.slice(start);
   const lastOutput = step.findLastIndex(isOutput);
-  // OpenAI gets its parts back as ids, but has not stored those of an aborted response. Its own tools have no form without an id.
+  // OpenAI gets its parts back as ids, but may not know those of an aborted response. Its own tools have no form without an id.
   const usesIds = step.some((part) =>
     Object.values(part.providerMetadata ?? {}).some(({ itemId }) => itemId),
   );

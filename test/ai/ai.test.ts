@@ -358,12 +358,12 @@ describe("withAnswers", () => {
 describe("the task that writes an answer", () => {
   const cluster = useRoomCluster();
 
-  async function startHalfAnswer() {
+  async function startHalfAnswer(before: UIMessageChunk[] = []) {
     const cancel = vi.fn();
     const stream = new ReadableStream<UIMessageChunk>({
       cancel,
       start(output) {
-        for (const chunk of saying("Half")) output.enqueue(chunk);
+        for (const chunk of [...before, ...saying("Half")]) output.enqueue(chunk);
       },
     });
     const node = await cluster().start(withAnswers(base, { readUIMessageStream, answer: () => stream }));
@@ -392,6 +392,22 @@ describe("the task that writes an answer", () => {
     await pass(60_000);
 
     expect(bob.state).toMatchObject({ answer: "writing", messages: [question, { parts: [] }] });
+  });
+
+  it("leaves no reasoning without its text when a node dies in the step of a result", async () => {
+    const chunks: UIMessageChunk[] = [
+      { type: "tool-input-available", toolCallId: "c", toolName: "find", input: 5 },
+      { type: "tool-output-available", toolCallId: "c", output: 1 },
+      { type: "reasoning-start", id: "r" },
+      { type: "reasoning-end", id: "r" },
+    ];
+    (await startHalfAnswer(chunks)).node.kill();
+
+    const silent = withAnswers(base, { readUIMessageStream, answer: () => new ReadableStream() });
+    const bob = await (await cluster().start(silent)).join("room:1", "Bob");
+    await pass(60_000);
+
+    expect(bob.state).toMatchObject({ messages: [question, { parts: [{ toolCallId: "c", output: 1 }] }] });
   });
 
   it("does not ask the model again if its node dies after the last save", async () => {
