@@ -58,7 +58,7 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
     return task.update(({ state }) => {
       // The room need not copy and compare a part that stays the same object, such as a large result of a tool.
       const known = state.messages.pop()?.parts ?? [];
-      const merged = parts.map((json, index) => (json === before[index] ? known[index] : JSON.parse(json)));
+      const merged = parts.map((json, index) => (json === before[index] && known[index]) || JSON.parse(json));
 
       state.messages.push({ ...JSON.parse(envelope), parts: merged });
       state.answer = status;
