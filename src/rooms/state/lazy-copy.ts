@@ -1,6 +1,9 @@
 import { type JsonObject, put } from "../../shared/json.js";
 import { fill, keysOf } from "./large-objects.js";
 
+/** `console.log` of Node 26 and of Bun passes by all proxies. But each reads one of these properties before it lists the keys. */
+const READ_BY_LOG = [Symbol.toStringTag, Symbol.for("nodejs.util.inspect.custom")];
+
 /**
  * The copy of a large object for its draft. It gets each key when that is first used, and all keys only when something needs them, such as
  * `Object.keys` or `console.log`. As the handler of a proxy, it notices that.
@@ -15,6 +18,8 @@ export class LazyCopy implements ProxyHandler<object> {
 
   constructor(base: JsonObject) {
     this.base = base;
+    for (const key of READ_BY_LOG)
+      Object.defineProperty(this.object, key, { get: () => this.complete(), configurable: true });
   }
 
   /** Call it before each use of a key of `object`. */
@@ -28,6 +33,7 @@ export class LazyCopy implements ProxyHandler<object> {
   complete(): void {
     if (this.isComplete) return;
     this.isComplete = true;
+    for (const key of READ_BY_LOG) Reflect.deleteProperty(this.object, key);
 
     const used = Object.entries(this.object);
     for (const [key] of used) delete this.object[key];
