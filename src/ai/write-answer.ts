@@ -1,7 +1,7 @@
 import type { Task } from "../rooms/room-types.js";
 import { AnswerReader, type ReadMessages } from "./answer-reader.js";
 import type { ChatState, Chunk, Message } from "./chat-state.js";
-import { bytesOf, closeText, interrupt, partsToContinue } from "./conversation.js";
+import { answerTask, bytesOf, type ChatRoom, closeText, interrupt, partsToContinue } from "./conversation.js";
 
 /** The time between two saves. Each save is a write to the store, so the words are batched. */
 const SAVE_EVERY_MS = 100;
@@ -39,7 +39,11 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
   const earlier = structuredClone(task.state.messages);
   const stored = earlier.pop();
   // A node can die between its last update and the end of its task.
-  if (task.state.answer !== "writing" || stored === undefined) return;
+  if (task.state.answer !== "writing") return;
+  if (stored?.role !== "assistant") return task.update(abandon);
+
+  const update = (change: (room: ChatRoom) => void): Promise<void> =>
+    task.update((room) => (room.state.messages.at(-1)?.id === stored.id ? change(room) : abandon(room)));
 
   const bytesLeft = settings.bytesMax - bytesOf(earlier) - ",".length;
 
@@ -50,12 +54,12 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
     const envelope = JSON.stringify({ ...message, parts: [] });
     const parts = message.parts.map((part) => JSON.stringify(part));
     if (Buffer.byteLength(envelope + parts.join(",")) > bytesLeft)
-      return task.update((room) => interrupt(room, "full"));
+      return update((room) => interrupt(room, "full"));
 
     const before = savedParts;
     savedParts = parts;
 
-    return task.update(({ state }) => {
+    return update(({ state }) => {
       // The room need not copy and compare a part that stays the same object, such as a large result of a tool.
       const known = state.messages.pop()?.parts ?? [];
       const merged = parts.map((json, index) => (json === before[index] && known[index]) || JSON.parse(json));
@@ -91,6 +95,12 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
     throw failure.cause;
   }
   await save({ ...message, parts: message.parts.map(closeText) }, "done");
+}
+
+/** An action of the application has removed the answer, as when it clears the chat. */
+function abandon(room: ChatRoom): void {
+  room.state.answer = "stopped";
+  room.cancel(answerTask);
 }
 
 function sleep(ms: number): Promise<void> {

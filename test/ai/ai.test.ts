@@ -13,7 +13,10 @@ import { until } from "../support/wait.js";
 
 const base = channel()
   .state((): ChatState<UIMessage> => ({ messages: [] }), { idleMs: 60_000 })
-  .join(() => {});
+  .join(() => {})
+  .action("clear", (room) => {
+    room.state.messages = [];
+  });
 
 const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });
 const textsOf = (messages: UIMessage[]) =>
@@ -76,6 +79,22 @@ async function start(init: ChatInit<UIMessage> = {}) {
 }
 
 describe("chatTransport", () => {
+  it("shows an empty chat if an action clears it during an answer, and can ask again", async () => {
+    const { chat, stored, answer, raw } = await start();
+    void chat().sendMessage({ text: "First" });
+    const { output } = await answer(saying("Half"));
+    await eventually(() => textsOf(chat().messages)).toEqual(["First", "Half"]);
+
+    await raw.push("clear", {});
+    output.enqueue({ type: "text-delta", id: "t", delta: " of it" });
+
+    await eventually(stored).toEqual({ messages: [], answer: "stopped" });
+    await eventually(() => [chat().messages, chat().status]).toEqual([[], "ready"]);
+
+    void chat().sendMessage({ text: "Second" });
+    expect(textsOf((await answer([])).messages)).toEqual(["Second"]);
+  });
+
   it("gives useChat each version of the stored answer, in one stream", async () => {
     const onFinish = vi.fn();
     const { chat, stored, answer } = await start({ onFinish });

@@ -1,5 +1,6 @@
 /** `simurgh/yjs` and `simurgh/yjs-client` on one node. The recipes and the browser's tests have several nodes, and editors. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Awareness } from "y-protocols/awareness";
 import * as Y from "yjs";
 import { connect } from "../../src/client-node.js";
 import { channel, createEndpoint, error, memoryStore, socket } from "../../src/index.js";
@@ -65,6 +66,7 @@ async function start(options: DocumentOptions = {}, { store = memoryStore(), byt
     roles,
     room: endpoint.room("doc:1"),
     open,
+    clientOf,
     stop: () => endpoint.stop(),
     storedText: async () => (await readDocument(endpoint.room("doc:1")))?.getText().toString(),
     async synced(name: string) {
@@ -172,6 +174,25 @@ describe("a provider", () => {
     bob.text.insert(0, "the ");
     await eventually(() => second.text.toString()).toBe("the second");
     expect(first.text.toString()).toBe("second");
+  });
+
+  it("leaves an Awareness that it is given to the next provider", async () => {
+    const site = await start({ load: () => docWith("text") });
+    const bob = await site.synced("bob");
+    const awareness = new Awareness(new Y.Doc());
+    onTestFinished(() => awareness.destroy());
+
+    for (const at of [1, 2]) {
+      const provider = documentProvider(site.clientOf("ada"), "doc:1", { awareness });
+      await eventually(() => awareness.getStates().size).toBe(2);
+      awareness.setLocalState({ at });
+      await eventually(() => statesOf(bob.provider)).toEqual([{}, { at }]);
+
+      provider.destroy();
+      expect([...awareness.getStates().values()]).toEqual([{ at }]);
+      await eventually(() => statesOf(bob.provider)).toEqual([{}]);
+    }
+    expect(awareness.doc.getText().toString()).toBe("text");
   });
 
   it("converges with others that edit at the same time, through merges and compactions", async () => {

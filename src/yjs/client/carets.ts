@@ -17,24 +17,31 @@ export class OwnCaret {
   readonly #secret = toBase64(crypto.getRandomValues(new Uint8Array(15)));
   #isDue = false;
   #isSending = false;
+  #isStopped = false;
   #warnedOf: string | undefined = undefined;
 
   constructor(awareness: Awareness, channel: DocumentChannel) {
     this.#awareness = awareness;
     this.#channel = channel;
 
-    awareness.on("change", (_changes: unknown, origin: unknown) => {
-      if (origin === "local") this.send();
-    });
+    awareness.on("change", this.#onChange);
   }
+
+  /** Removes the page's presence. That cannot wait for its turn, because the provider is about to leave. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#isDue = false;
+    this.#awareness.off("change", this.#onChange);
+    void this.#push(null);
+  }
+
+  readonly #onChange = (_changes: unknown, origin: unknown): void => {
+    if (origin === "local") this.send();
+  };
 
   /** Call it after each join, because a presence ends with its channel. */
   send(): void {
-    // The provider may be about to leave, so a removal cannot wait.
-    if (this.#awareness.getLocalState() === null) {
-      void this.#push();
-      return;
-    }
+    if (this.#isStopped) return;
 
     this.#isDue = true;
     if (!this.#isSending) void this.#sendAll();
@@ -45,16 +52,18 @@ export class OwnCaret {
 
     while (this.#isDue) {
       this.#isDue = false;
-      await Promise.all([this.#push(), new Promise((resolve) => setTimeout(resolve, PUSH_EVERY_MS))]);
+      await Promise.all([
+        this.#push(this.#awareness.getLocalState()),
+        new Promise((resolve) => setTimeout(resolve, PUSH_EVERY_MS)),
+      ]);
     }
     this.#isSending = false;
   }
 
-  async #push(): Promise<void> {
+  async #push(state: object | null): Promise<void> {
     if (this.#channel.status !== "joined") return;
 
     const { clientID: client, meta } = this.#awareness;
-    const state = this.#awareness.getLocalState();
     try {
       await this.#channel.push(events.awareness, {
         secret: this.#secret,
@@ -78,6 +87,7 @@ export class OtherCarets {
   readonly #awareness: Awareness;
   readonly #channel: DocumentChannel;
   readonly #people: PresenceList<AwarenessMeta>;
+  readonly #stops: readonly (() => void)[];
   /** The id in the awareness for each key of the presence. */
   readonly #ids = new Map<string, number>();
 
@@ -86,15 +96,17 @@ export class OtherCarets {
     this.#channel = channel;
     this.#people = presenceList<AwarenessMeta>(channel);
 
-    const stops = [this.#people.onChange(() => this.#show()), channel.onStatus(() => this.#show())];
-    awareness.on("destroy", () => {
-      for (const stop of stops) stop();
-    });
+    const show = (): void => this.#show(this.#present());
+    this.#stops = [this.#people.onChange(show), channel.onStatus(show)];
   }
 
-  #show(): void {
+  stop(): void {
+    for (const stop of this.#stops) stop();
+    this.#show(new Map());
+  }
+
+  #show(present: ReadonlyMap<string, AwarenessMeta>): void {
     const { states, meta } = this.#awareness;
-    const present = this.#present();
     const changes = { added: [] as number[], updated: [] as number[], removed: [] as number[] };
 
     for (const [key, id] of this.#ids) {

@@ -32,6 +32,8 @@ export interface DocumentProvider {
 export interface ProviderOptions<Params = object> {
   /** A document of your own. Its content is merged with the server's. Default: a new one. */
   readonly doc?: Y.Doc | undefined;
+  /** An `Awareness` of your own, for that document. `destroy` leaves it usable. Default: a new one. */
+  readonly awareness?: Awareness | undefined;
   /** The params of the join, or a function that returns them. */
   readonly params?: Params | undefined;
 }
@@ -44,7 +46,7 @@ export function documentProvider<App, Topic extends TopicOf<ChannelsOf<App>>>(
 ): DocumentProvider {
   const channel: unknown = client.channel(topic);
   // The provider checks the first state.
-  return new Provider(channel as DocumentChannel, options.doc ?? new Y.Doc(), options.params);
+  return new Provider(channel as DocumentChannel, options);
 }
 
 class Provider implements DocumentProvider {
@@ -53,6 +55,8 @@ class Provider implements DocumentProvider {
   readonly #channel: DocumentChannel;
   readonly #edits: UnsavedEdits;
   readonly #ownCaret: OwnCaret;
+  readonly #otherCarets: OtherCarets;
+  readonly #ownsAwareness: boolean;
   readonly #listeners = new Listeners();
   /** The state that `doc` has. */
   #applied: StoredUpdates = { merged: [], updates: [] };
@@ -62,13 +66,15 @@ class Provider implements DocumentProvider {
   #isApplying = false;
   #isDestroyed = false;
 
-  constructor(channel: DocumentChannel, doc: Y.Doc, params: unknown) {
+  constructor(channel: DocumentChannel, options: ProviderOptions<unknown>) {
+    const { awareness, params, doc = awareness?.doc ?? new Y.Doc() } = options;
     this.doc = doc;
-    this.awareness = new Awareness(doc);
+    this.awareness = awareness ?? new Awareness(doc);
+    this.#ownsAwareness = awareness === undefined;
     this.#channel = channel;
     this.#edits = new UnsavedEdits(this, channel, () => this.#changed());
     this.#ownCaret = new OwnCaret(this.awareness, channel);
-    new OtherCarets(this.awareness, channel);
+    this.#otherCarets = new OtherCarets(this.awareness, channel);
 
     if (hasContent(doc)) this.#edits.add(Y.encodeStateAsUpdate(doc));
     doc.on("update", this.#onUpdate);
@@ -109,7 +115,9 @@ class Provider implements DocumentProvider {
 
     this.doc.off("update", this.#onUpdate);
     this.doc.off("destroy", this.destroy);
-    this.awareness.destroy();
+    this.#ownCaret.stop();
+    this.#otherCarets.stop();
+    if (this.#ownsAwareness) this.awareness.destroy();
     this.#changed();
   };
 
