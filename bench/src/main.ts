@@ -18,6 +18,7 @@ import { benchProfile } from "./profile.js";
 import { benchRooms } from "./rooms.js";
 import { benchSaturation } from "./saturation.js";
 import { benchSize } from "./size.js";
+import { benchYjs } from "./yjs.js";
 
 /** The benchmarks by name. The argument `write` puts the results into docs/performance.md. */
 const benches: Readonly<
@@ -88,6 +89,10 @@ const benches: Readonly<
   size: {
     what: "the cost of many nodes, topics and clients; arguments: nodes, topics, clients, the largest number of nodes, a number of clients",
     run: benchSize,
+  },
+  yjs: {
+    what: "an edit, a join and a reconnect of a Yjs document, beside Hocuspocus; needs DATABASE_URL; arguments: new, aged, 0.65mb, 2mb, long",
+    run: benchYjs,
   },
 };
 
