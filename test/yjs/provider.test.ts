@@ -291,6 +291,17 @@ describe("the server", () => {
       await eventually(() => statesOf(provider)).toContainEqual({ at: 2 });
   });
 
+  it("shows the newest state of a page whose earlier connection still lingers", async () => {
+    const site = await start();
+    const bob = await site.synced("bob");
+    const [earlier, later] = [await site.raw("ada"), await site.raw("ada")];
+
+    await earlier.push("doc_awareness", { secret: "Ada's", client: 1, clock: 1, state: { at: 1 } });
+    await later.push("doc_awareness", { secret: "Ada's", client: 1, clock: 2, state: { at: 2 } });
+
+    await eventually(() => statesOf(bob.provider)).toEqual([{}, { at: 2 }]);
+  });
+
   it("keeps the caret of a page that does nothing, although Awareness has a timeout", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     onTestFinished(() => void vi.useRealTimers());

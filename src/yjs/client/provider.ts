@@ -165,8 +165,13 @@ class Provider implements DocumentProvider {
       return;
     }
 
+    // An edit arrives in the middle of the editor's update, during which a listener must not change the editor.
+    queueMicrotask(() => this.#announce());
+  }
+
+  #announce(): void {
     const status = [this.isSynced, this.hasUnsavedChanges, this.canWrite, this.error];
-    if (status.every((value, index) => value === this.#announced[index])) return;
+    if (this.#isDestroyed || status.every((value, index) => value === this.#announced[index])) return;
 
     this.#announced = status;
     this.#listeners.call();
