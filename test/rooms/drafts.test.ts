@@ -146,6 +146,7 @@ describe("the state of a callback", () => {
     ["a large state", { padding }, 200],
     ["a state with an inherited name", { name: "isPrototypeOf" }, 1_000],
     ["a state with a list of numbers", { pixels: Array(20).fill(0), more: { padding } }, 200],
+    ["a state with a long list", { items: wide.slice(0, 200), more: { padding } }, 100],
     ["a wide state", Object.fromEntries(wide), 50],
     ["a wide state with __proto__", Object.fromEntries([...wide, ["__proto__", 7]]), 100],
   ])("behaves as a JSON copy of %s does, action after action", (_size, further, numRuns) => {
@@ -236,9 +237,31 @@ describe("the state of a callback", () => {
           }
           [state, shown] = [next, kept];
         }
+
+        // A commit has one diff for all its actions.
+        expect(JSON.stringify(applyChanges(first, diff(first, state))) === JSON.stringify(state)).toBe(true);
       }),
       { numRuns: 300 },
     );
+  });
+
+  it("has the right size and diff after any number of actions on a long list and a large object", () => {
+    const first = deepFreeze({ items: wide.map(([id]) => ({ id })), cards: Object.fromEntries(wide) });
+    let [state, committed]: Loose[] = [first, first];
+
+    for (let count = 1; count <= 700; count++) {
+      const { next } = change(state, ({ items, cards }) => {
+        items[(count * 7) % 500].id = "x".repeat(count % 9);
+        cards[`k${count}`] = count * 1_000;
+      });
+      sizeAfter(state, next);
+      state = next;
+      if (count % 70 !== 0) continue;
+
+      expect(sizeOf(state).jsonBytes).toBe(JSON.stringify(state).length);
+      expect(JSON.stringify(applyChanges(committed, diff(committed, state)))).toBe(JSON.stringify(state));
+      committed = state;
+    }
   });
 
   it.each<[string, (cards: Loose) => unknown]>([

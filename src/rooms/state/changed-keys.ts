@@ -1,14 +1,43 @@
-/** A large object remembers the keys that an action has changed, so that its size and its diff need no pass over the other keys. */
+/** A large object or list remembers the keys that actions have changed, so that its size and its diff need no pass over the others. */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
 import { copyObject, keysOf, rememberKeys, sortsItself } from "./large-objects.js";
 
-/** The changed keys, by the object after the change and then by the one before. Neither keeps the other in memory. */
-const changes = new WeakMap<JsonObject, WeakMap<JsonObject, readonly string[]>>();
+/** After this many changed keys, a chain begins anew. That limits its memory, and costs one diff a full pass. */
+const CHAINED_KEYS_MAX = 500;
 
-/** The only keys that may differ in two objects. Undefined unless `withKeys` has made `after` of `before`. */
-export function changedKeys(before: JsonObject, after: JsonObject): readonly string[] | undefined {
-  return changes.get(after)?.get(before);
+/** One version of a container. It does not refer to the container, so a chain keeps no earlier state in memory. */
+interface Version {
+  readonly previous: Version | undefined;
+  readonly changed: readonly string[];
+  /** The changed keys of this version and of all earlier ones. */
+  readonly count: number;
+}
+
+const versions = new WeakMap<object, Version>();
+
+/** The only keys that may differ in two containers. Undefined unless a chain of `noteChange` leads from `before` to `after`. */
+export function changedKeys(before: object, after: object): ReadonlySet<string> | undefined {
+  const first = versions.get(before);
+  if (first === undefined) return undefined;
+
+  const keys = new Set<string>();
+  for (let version = versions.get(after); version !== first; version = version.previous) {
+    if (version === undefined) return undefined;
+    for (const key of version.changed) keys.add(key);
+  }
+  return keys;
+}
+
+/** `next` is a copy of `base` in which only these keys differ. A list MUST have kept its length. */
+export function noteChange(base: object, next: object, changed: readonly string[]): void {
+  let previous = versions.get(base);
+  if (previous === undefined || previous.count > CHAINED_KEYS_MAX) {
+    previous = { previous: undefined, changed: [], count: 0 };
+    versions.set(base, previous);
+  }
+
+  versions.set(next, { previous, changed, count: previous.count + changed.length });
 }
 
 /** A frozen copy of an object of a state, from which keys are first deleted, and in which keys are then set. */
@@ -28,6 +57,6 @@ export function withKeys(
     rememberKeys(next, added.length === 0 ? kept : kept.concat(added));
   }
 
-  changes.set(next, new WeakMap([[base, [...new Set([...deleted, ...values.keys()])]]]));
+  noteChange(base, next, [...deleted, ...values.keys()]);
   return Object.freeze(next);
 }

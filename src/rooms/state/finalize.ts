@@ -1,7 +1,7 @@
 /** Turns what a callback has left into the next state, in which all that has not changed is the same object as before. */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { withKeys } from "./changed-keys.js";
+import { noteChange, withKeys } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import { type Draft, type Drafts, shallowCopy } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
@@ -9,6 +9,9 @@ import { frozenObjectOf, keysOf } from "./large-objects.js";
 import type { LazyCopy } from "./lazy-copy.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
+
+/** A pass over a shorter list costs less than noting its changes. */
+const NOTED_FROM_ITEMS = 200;
 
 /** Finalizes the values of one callback. */
 export class Finalizer {
@@ -127,8 +130,11 @@ export class Finalizer {
       next ??= shallowCopy(base);
       put(next, key, finalized);
     }
+    if (next === undefined) return base;
+
+    if (isList(base) && base.length >= NOTED_FROM_ITEMS) noteChange(base, next, [...touched]);
     // It is a copy of a container of the state, with finalized values.
-    return next === undefined ? base : (Object.freeze(next) as Json);
+    return Object.freeze(next) as Json;
   }
 
   #finalizeAt(key: string | number, value: unknown, old: Json | undefined, parentDepth: number): Json {

@@ -122,8 +122,12 @@ class Tally implements StateSize {
   follow(before: Json, after: Json): void {
     if (before === after || !this.#mayRead(1)) return;
 
-    if (isList(before) && isList(after)) this.#followList([...before], [...after]);
-    else if (isObject(before) && isObject(after)) this.#followObject(before, after);
+    const changed = isContainer(before) && isContainer(after) ? changedKeys(before, after) : undefined;
+
+    if (isList(before) && isList(after)) {
+      if (changed === undefined) this.#followList([...before], [...after]);
+      else for (const key of changed) this.follow(before[Number(key)] ?? null, after[Number(key)] ?? null);
+    } else if (isObject(before) && isObject(after)) this.#followObject(before, after, changed);
     else if (typeof before === "string" && typeof after === "string" && isLongerText(before, after)) {
       // The last character may be the first half of a pair.
       this.#countText(before.slice(-1), -1);
@@ -134,7 +138,7 @@ class Tally implements StateSize {
     }
   }
 
-  #followObject(before: JsonObject, after: JsonObject): void {
+  #followObject(before: JsonObject, after: JsonObject, changed: Iterable<string> | undefined): void {
     const oldKeys = keysOf(before);
     const keys = keysOf(after);
     let kept = 0;
@@ -142,7 +146,6 @@ class Tally implements StateSize {
     this.#countBrackets(oldKeys.length, -1);
     this.#countBrackets(keys.length, 1);
 
-    const changed = changedKeys(before, after);
     if (changed !== undefined) {
       for (const key of changed) this.#followEntry(key, ownValue(before, key), ownValue(after, key));
       return;
