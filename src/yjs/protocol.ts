@@ -33,6 +33,11 @@ export function fromBase64(text: string): Uint8Array {
   return bytes;
 }
 
+export function isStoredDocument(state: unknown): state is StoredUpdates {
+  const { merged, updates } = Object(state);
+  return Array.isArray(merged) && Array.isArray(updates);
+}
+
 /** Applies the updates in one transaction, so that an editor renders once. */
 export function applyUpdates(doc: Y.Doc, { merged, updates }: StoredUpdates, origin?: unknown): void {
   function applyAll(): void {

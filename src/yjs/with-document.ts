@@ -12,7 +12,7 @@ import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/re
 import { awareness, setAwareness } from "./awareness.js";
 import { type CheckedUpdate, checkUpdate } from "./check-update.js";
 import { append, compact, type DocumentState, type StoredUpdates, stateOf } from "./document-state.js";
-import { docOf, events } from "./protocol.js";
+import { docOf, events, isStoredDocument } from "./protocol.js";
 import { scheduleSave, withSaves } from "./saves.js";
 
 const appendAction = "doc_append";
@@ -109,11 +109,13 @@ export function withDocument<
  * console.log(doc?.getText().toString());
  * ```
  */
-export async function readDocument(room: {
-  state(): Promise<DocumentState | undefined>;
-}): Promise<Y.Doc | undefined> {
+export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
   const state = await room.state();
-  return state && docOf(state);
+  if (state === undefined) return undefined;
+  if (!isStoredDocument(state))
+    throw new TypeError("readDocument needs a room whose channel uses withDocument");
+
+  return docOf(state);
 }
 
 function admitting(join: AnyHandler): AnyHandler {

@@ -439,6 +439,10 @@ describe("a mistake of the application", () => {
     expect(() => withDocument(writable.state(() => ({})))).toThrow("use the option load");
   });
 
+  it("is named when another room is read as a document", async () => {
+    await expect(readDocument({ state: async () => ({ votes: 1 }) })).rejects.toThrow("uses withDocument");
+  });
+
   it.each([
     // @ts-expect-error The reply lacks canWrite.
     ["a join without canWrite", withDocument(channel().join(() => ({}))), "must return { canWrite: true }"],

@@ -5,7 +5,7 @@ import type { Client } from "../../client/connect.js";
 import { Listeners } from "../../client/listeners.js";
 import type { ChannelsOf, RejoinArguments, TopicOf } from "../../client/types.js";
 import type { StoredUpdates } from "../document-state.js";
-import { applyUpdates } from "../protocol.js";
+import { applyUpdates, isStoredDocument } from "../protocol.js";
 import { OtherCarets, OwnCaret } from "./carets.js";
 import type { DocumentChannel } from "./document-channel.js";
 import { UnsavedEdits } from "./unsaved-edits.js";
@@ -132,7 +132,7 @@ class Provider implements DocumentProvider {
 
   #receive(state: StoredUpdates): void {
     const { status, reply, topic } = this.#channel;
-    if (!Array.isArray(state.merged)) throw new Error(`the channel of ${topic} does not use withDocument`);
+    if (!isStoredDocument(state)) throw new Error(`the channel of ${topic} does not use withDocument`);
 
     const hadContent = hasContent(this.doc);
     if (!this.#isDestroyed) this.#apply(state);
