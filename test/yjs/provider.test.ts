@@ -67,6 +67,7 @@ async function start(options: DocumentOptions = {}, { store = memoryStore(), byt
     room: endpoint.room("doc:1"),
     open,
     clientOf,
+    erase: () => endpoint.storedRooms.erase("doc:1"),
     stop: () => endpoint.stop(),
     storedText: async () => (await readDocument(endpoint.room("doc:1")))?.getText().toString(),
     async synced(name: string) {
@@ -233,6 +234,16 @@ describe("a provider", () => {
 
     await eventually(() => origins.size).toBe(2);
     expect(guest.provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
+  });
+
+  it("has an error when its room is erased, and does not bring the document back", async () => {
+    const site = await start({ load: () => docWith("text") });
+    const { provider } = await site.synced("ada");
+
+    await site.erase();
+
+    await eventually(() => provider.error).toMatchObject({ reason: "room ended" });
+    expect([provider.isSynced, await site.storedText()]).toEqual([false, undefined]);
   });
 
   it("has the refusal of the join as its error", async () => {

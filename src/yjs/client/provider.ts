@@ -2,6 +2,7 @@ import { Awareness } from "y-protocols/awareness";
 import * as Y from "yjs";
 import type { TypesAt } from "../../client/bindings/channel-binding.js";
 import type { Client } from "../../client/connect.js";
+import { ChannelError } from "../../client/errors.js";
 import { Listeners } from "../../client/listeners.js";
 import type { ChannelsOf, RejoinArguments, TopicOf } from "../../client/types.js";
 import type { StoredUpdates } from "../document-state.js";
@@ -57,6 +58,7 @@ class Provider implements DocumentProvider {
   readonly #ownCaret: OwnCaret;
   readonly #otherCarets: OtherCarets;
   readonly #ownsAwareness: boolean;
+  readonly #endError = new ChannelError("document", "closed", { reason: "room ended" });
   readonly #listeners = new Listeners();
   /** The state that `doc` has. */
   #applied: StoredUpdates = { merged: [], updates: [] };
@@ -104,6 +106,7 @@ class Provider implements DocumentProvider {
   }
 
   get error(): Error | undefined {
+    if (this.#channel.hasEnded) return this.#endError;
     return this.#channel.error ?? this.#edits.error;
   }
 

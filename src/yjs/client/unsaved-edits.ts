@@ -90,7 +90,9 @@ export class UnsavedEdits {
   }
 
   #fail(cause: unknown): void {
-    this.error = cause instanceof Error ? cause : new Error(String(cause));
+    // A push also times out while the page is offline, which is no error.
+    if (this.#owner.isSynced) this.error = cause instanceof Error ? cause : new Error(String(cause));
+
     // The user may delete what was too large. The updates would still have it.
     this.#mustCompare = true;
     this.#isDue ||= mayPass(cause);
