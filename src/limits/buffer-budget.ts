@@ -41,7 +41,7 @@ export interface BudgetNode {
 let lastTallyId = 0;
 
 /** Adds up buffers. Shared buffers count once. */
-class Tally implements BufferTally {
+class BufferCounter implements BufferTally {
   readonly id = ++lastTallyId;
   bytes = 0;
   readonly #chunks = new Set<Uint8Array>();
@@ -108,7 +108,7 @@ export class BufferBudget {
   }
 
   measure(): number {
-    const tally = new Tally();
+    const tally = new BufferCounter();
     for (const holder of this.#holders()) holder.countBuffers(tally);
     this.#node.counters.buffered_bytes = tally.bytes;
     return tally.bytes;
@@ -126,7 +126,7 @@ export class BufferBudget {
 
     // Counts what may stay instead of what a close would free: a shared buffer is freed only with its last connection.
     const targetBytes = this.#bytesMax * CLOSE_UNTIL_SHARE;
-    const remaining = new Tally();
+    const remaining = new BufferCounter();
     for (const { holder } of lightestFirst) {
       if (remaining.bytes <= targetBytes) holder.countBuffers(remaining);
       if (remaining.bytes > targetBytes) holder.closeForBuffers();

@@ -8,7 +8,7 @@ import { LeaveDelay } from "./leave-delay.js";
 import type { Entry } from "./state/entry.js";
 import { type Changes, type Message, noProgress, parseMessage } from "./state/message.js";
 import { OwnPresences } from "./state/own-presences.js";
-import { Replica } from "./state/replica.js";
+import { PresenceReplica } from "./state/replica.js";
 import { nameOf, type ReplicaId, replicaId } from "./state/replica-id.js";
 import { type PresenceDiff, TopicIndex } from "./state/topic-index.js";
 
@@ -69,7 +69,7 @@ export class Tracker implements Subscriber {
   readonly #context: TrackerContext;
   readonly #changed: (diff: PresenceDiff) => void;
   /** By the names of their nodes. */
-  readonly #replicas = new Map<string, Replica>();
+  readonly #replicas = new Map<string, PresenceReplica>();
   /** The own changes that were sent. */
   #sent = noProgress;
   #ticks = 0;
@@ -171,7 +171,7 @@ export class Tracker implements Subscriber {
   }
 
   /** The sender of a message. Undefined if the message must be ignored. */
-  #replicaOf(id: ReplicaId): Replica | undefined {
+  #replicaOf(id: ReplicaId): PresenceReplica | undefined {
     const name = nameOf(id);
     const known = this.#replicas.get(name);
     if (known?.id === id) return known.hasEnded ? undefined : known;
@@ -186,13 +186,13 @@ export class Tracker implements Subscriber {
     }
 
     known?.clear();
-    const replica = new Replica(id, this.topics);
+    const replica = new PresenceReplica(id, this.topics);
     this.#replicas.set(name, replica);
     this.#request(replica);
     return replica;
   }
 
-  #merge(replica: Replica, changes: Changes): void {
+  #merge(replica: PresenceReplica, changes: Changes): void {
     const isAwaited = this.#isAwaited(replica);
     const hasMerged = replica.merge(changes);
     if (!replica.isBehind) {
@@ -206,11 +206,11 @@ export class Tracker implements Subscriber {
     if (isPartialAnswer || hasNewGap) this.#request(replica);
   }
 
-  #isAwaited(replica: Replica): boolean {
+  #isAwaited(replica: PresenceReplica): boolean {
     return this.#ticks - replica.requestedAt < ANSWER_TICKS;
   }
 
-  #request(replica: Replica): void {
+  #request(replica: PresenceReplica): void {
     replica.requestedAt = this.#ticks;
     this.#send({ type: "request", from: this.#self, known: replica.known }, replica.id);
   }

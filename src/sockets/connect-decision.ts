@@ -46,7 +46,7 @@ export type ConnectDecision = RefusedConnect | AcceptedConnect;
 
 const FORBIDDEN: RefusedConnect = { kind: "refused", answer: { status: 403 } };
 
-function refuse({ logger, path }: Mount, reason: string, decision = FORBIDDEN): ConnectDecision {
+function refuseAndLog({ logger, path }: Mount, reason: string, decision = FORBIDDEN): ConnectDecision {
   logger.warn("handshake refused", { path, reason });
   return decision;
 }
@@ -84,12 +84,12 @@ export function decideConnect(mount: Mount, handshake: Handshake): MaybePromise<
   const subprotocol = offered.subprotocols && chooseSubprotocol(mount, offered.subprotocols);
   const needsSubprotocol = offered.subprotocols !== undefined && mount.subprotocols !== undefined;
   if (needsSubprotocol && subprotocol === undefined) {
-    return refuse(mount, "no offered subprotocol is one of the mount's");
+    return refuseAndLog(mount, "no offered subprotocol is one of the mount's");
   }
 
   const params = connectParams(mount, handshake);
   const vsn = negotiateVsn(params.vsn);
-  if (vsn === undefined) return refuse(mount, "vsn is neither 1.0.x nor 2.0.x");
+  if (vsn === undefined) return refuseAndLog(mount, "vsn is neither 1.0.x nor 2.0.x");
 
   const checking = mount.auth && verifyHandshake(mount.auth, handshake, offered, mount);
   return andThen(checking, (checked) => {
@@ -119,7 +119,7 @@ function accept(
 ): ConnectDecision {
   if (assigns instanceof Refuse) {
     const answer = { status: 403, ...assigns.answer };
-    return refuse(mount, "connect refused it", { kind: "refused", answer, reason: reasonOf(assigns) });
+    return refuseAndLog(mount, "connect refused it", { kind: "refused", answer, reason: reasonOf(assigns) });
   }
 
   const isError = assigns instanceof Reply || assigns instanceof Error;
@@ -130,10 +130,10 @@ function accept(
   const { socket, auth, guards } = mount;
   const { vsn, subprotocol, credential } = agreed;
   const id = requireSync("id", socket.id?.({ assigns })) ?? undefined;
-  if (id !== undefined && typeof id !== "string") return refuse(mount, "id returned no text");
+  if (id !== undefined && typeof id !== "string") return refuseAndLog(mount, "id returned no text");
   // The id is the topic on which the connection hears `disconnect`.
   if (id !== undefined && mount.pubsub.names.isInternal(id)) {
-    return refuse(mount, "id must not begin with phx_: give it a prefix, such as user:");
+    return refuseAndLog(mount, "id must not begin with phx_: give it a prefix, such as user:");
   }
 
   // Tokens can be revoked by the id of the socket, which was not known when the token was checked.

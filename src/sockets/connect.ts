@@ -26,7 +26,7 @@ const OVERLOADED: RefusedConnect = {
  * Decides about a handshake when the node has capacity for it. Counts refusals. Never rejects and never throws: when a
  * callback of the application crashes, the handshake is refused with 500. It creates a promise only if it has to wait.
  */
-export function connect(mount: Mount, handshake: Handshake): MaybePromise<ConnectDecision> {
+export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise<ConnectDecision> {
   const { handshakes, connections } = mount.guards;
   const crowded = connections.refuseAddress(handshake);
   if (crowded !== undefined) return counted(mount, handshake, { kind: "refused", answer: crowded });

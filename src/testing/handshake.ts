@@ -1,6 +1,6 @@
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { pathOf } from "../shared/request-path.js";
-import { connect } from "../sockets/connect.js";
+import { admitHandshake } from "../sockets/connect.js";
 import type { ConnectDecision } from "../sockets/connect-decision.js";
 import type { Handshake } from "../sockets/connect-request.js";
 import type { Mount } from "../sockets/mount.js";
@@ -27,7 +27,7 @@ export async function shakeHands({ core, time }: TestedEndpoint, request: Reques
   time.wake();
 
   const { mount, handshake } = handshakeOf(core.mounts, request);
-  return { mount, handshake, decision: await connect(mount, handshake) };
+  return { mount, handshake, decision: await admitHandshake(mount, handshake) };
 }
 
 async function start(endpoint: EndpointCore): Promise<void> {

@@ -4,7 +4,7 @@ import { stackOf } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { pathOf } from "../shared/request-path.js";
 import { andThen, type MaybePromise } from "../shared/result.js";
-import { connect, countRefusal } from "../sockets/connect.js";
+import { admitHandshake, countRefusal } from "../sockets/connect.js";
 import { type AcceptedConnect, type RefusedConnect, toldReason } from "../sockets/connect-decision.js";
 import type { Handshake, PublicRequest } from "../sockets/connect-request.js";
 import { offeredToken } from "../sockets/connect-token.js";
@@ -91,7 +91,7 @@ export function decide(
   if (handshake.method !== "GET") return { status: 400 };
   if (!core.acceptsClients) return NOT_SERVING;
 
-  return andThen(connect(mount, handshake), (decision) => {
+  return andThen(admitHandshake(mount, handshake), (decision) => {
     if (decision.kind === "refused") {
       const canUpgrade = faultOf(handshake) === undefined;
       return (canUpgrade ? toldRefusal(decision, handshake) : undefined) ?? decision.answer;

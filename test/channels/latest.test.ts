@@ -4,7 +4,7 @@ import type { Frame, FrameBatch } from "../../src/channels/frame.js";
 import type { Session } from "../../src/channels/session.js";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
-import { connect, openSession } from "../../src/sockets/connect.js";
+import { admitHandshake, openSession } from "../../src/sockets/connect.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import { FakeSink } from "../support/fake-sink.js";
 import { type FakeNode, handshake, startNode, turn } from "../support/node.js";
@@ -78,7 +78,7 @@ async function setUp(route: AnyChannel = feed, websocket = {}) {
   let sent = 0;
 
   const join = async (bytesPerS: number, { roundTripMs = 40, answersPings = true } = {}) => {
-    const decision = await connect(node.mount, handshake());
+    const decision = await admitHandshake(node.mount, handshake());
     if (decision.kind === "refused") throw new Error("the connection was refused");
 
     const link = new Link(node, bytesPerS, roundTripMs);

@@ -6,7 +6,7 @@ import type { Clock } from "../../src/shared/clock.js";
 import type { Json } from "../../src/shared/json.js";
 import type { LogFields, Logger } from "../../src/shared/logger.js";
 import type { MaybePromise } from "../../src/shared/result.js";
-import { connect, openSession } from "../../src/sockets/connect.js";
+import { admitHandshake, openSession } from "../../src/sockets/connect.js";
 import type { ConnectDecision } from "../../src/sockets/connect-decision.js";
 import type { Handshake } from "../../src/sockets/connect-request.js";
 import type { Mount } from "../../src/sockets/mount.js";
@@ -132,7 +132,7 @@ export async function openClient(
   overrides?: Partial<Handshake>,
 ): Promise<FakeClient> {
   if (mount === undefined) throw new Error("the node has no socket");
-  const decision = await connect(mount, handshake(overrides));
+  const decision = await admitHandshake(mount, handshake(overrides));
   if (decision.kind === "refused") throw new Error(`refused with ${decision.answer.status}`);
   const sink = new FakeSink();
   return new FakeClient(openSession(mount, decision, sink), sink);
@@ -143,7 +143,7 @@ export function tryConnect(
   { mount }: Pick<FakeNode, "mount">,
   request: Handshake,
 ): MaybePromise<ConnectDecision> {
-  return connect(mount, request);
+  return admitHandshake(mount, request);
 }
 
 /** A node with one socket and fake parts. */

@@ -14,7 +14,7 @@ import {
   socket,
 } from "../../src/index.js";
 import type { RoomStore, RoomWrite, Store } from "../../src/rooms/store.js";
-import { connect, openSession } from "../../src/sockets/connect.js";
+import { admitHandshake, openSession } from "../../src/sockets/connect.js";
 import { systemClock } from "../../src/system/clock.js";
 import { turn } from "../../src/testing/connection.js";
 
@@ -170,7 +170,7 @@ export class RoomNode {
     const [mount] = this.core.mounts;
     if (mount === undefined) throw new Error("no socket");
 
-    const decision = await connect(mount, {
+    const decision = await admitHandshake(mount, {
       transport: "websocket",
       method: "GET",
       target: `/socket/websocket?vsn=2.0.0&name=${name}`,

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { connect as decide } from "../../src/sockets/connect.js";
+import { admitHandshake as decide } from "../../src/sockets/connect.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import { WsTransport } from "../../src/transports/node/ws.js";
 import { handshake, startNode } from "../support/node.js";

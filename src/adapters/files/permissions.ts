@@ -11,7 +11,7 @@ export function explainPermission(error: unknown): string | undefined {
   return `${message}; give the folder and its files to the user of the nodes, as with chown -R`;
 }
 
-function refuse(cause: unknown): never {
+function refuseIfForbidden(cause: unknown): never {
   const reason = explainPermission(cause);
   throw reason === undefined ? cause : new SimurghError("store_refused", reason, { cause });
 }
@@ -21,14 +21,14 @@ export function withRefusals(store: RoomStore & Required<Pick<RoomStore, "list" 
   return {
     identity: store.identity,
     isNew: store.isNew,
-    read: (room) => store.read(room).catch(refuse),
-    tags: (rooms) => store.tags(rooms).catch(refuse),
-    log: (room, afterVersion) => store.log(room, afterVersion).catch(refuse),
-    write: (write) => store.write(write).catch(refuse),
-    remove: (room, tag) => store.remove(room, tag).catch(refuse),
-    due: (fromMs, untilMs, limit) => store.due(fromMs, untilMs, limit).catch(refuse),
-    list: (request) => store.list(request).catch(refuse),
-    eraseLog: (room, beforeVersion) => store.eraseLog(room, beforeVersion).catch(refuse),
+    read: (room) => store.read(room).catch(refuseIfForbidden),
+    tags: (rooms) => store.tags(rooms).catch(refuseIfForbidden),
+    log: (room, afterVersion) => store.log(room, afterVersion).catch(refuseIfForbidden),
+    write: (write) => store.write(write).catch(refuseIfForbidden),
+    remove: (room, tag) => store.remove(room, tag).catch(refuseIfForbidden),
+    due: (fromMs, untilMs, limit) => store.due(fromMs, untilMs, limit).catch(refuseIfForbidden),
+    list: (request) => store.list(request).catch(refuseIfForbidden),
+    eraseLog: (room, beforeVersion) => store.eraseLog(room, beforeVersion).catch(refuseIfForbidden),
     close: () => store.close(),
   };
 }

@@ -8,7 +8,7 @@ import type { TopicIndex } from "./topic-index.js";
 const CLOCK_BYTES = 10;
 const HEAD_BYTES = 700;
 
-/** The presences of this node. Other nodes have copies, see `Replica`. */
+/** The presences of this node. Other nodes have copies, see `PresenceReplica`. */
 export class OwnPresences {
   readonly #all: TopicIndex;
   readonly #refPrefix: string;

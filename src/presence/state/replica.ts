@@ -4,7 +4,7 @@ import type { ReplicaId } from "./replica-id.js";
 import type { TopicIndex } from "./topic-index.js";
 
 /** The copy of the presences of another node. */
-export class Replica {
+export class PresenceReplica {
   readonly id: ReplicaId;
   readonly #all: TopicIndex;
   readonly #entries = new Map<number, Entry>();

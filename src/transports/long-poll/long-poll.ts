@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { webSocketDefaults } from "../../options/option-groups.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
-import { connect, countRefusal } from "../../sockets/connect.js";
+import { admitHandshake, countRefusal } from "../../sockets/connect.js";
 import { type AcceptedConnect, type RefusedConnect, toldReason } from "../../sockets/connect-decision.js";
 import { type Handshake, header } from "../../sockets/connect-request.js";
 import type { Mount } from "../../sockets/mount.js";
@@ -97,7 +97,7 @@ export class LongPoll {
   async #connect(request: Handshake): Promise<HttpAnswer> {
     if (!this.#parts.acceptsClients()) return UNAVAILABLE;
 
-    const decision = await connect(this.mount, request);
+    const decision = await admitHandshake(this.mount, request);
     if (decision.kind === "refused") return refusalOf(decision, toldReason(decision, request));
 
     const session = this.#openSession(decision, request.gone);

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import type { Entry } from "../../../src/presence/state/entry.js";
 import type { Changes } from "../../../src/presence/state/message.js";
 import { OwnPresences } from "../../../src/presence/state/own-presences.js";
-import { Replica } from "../../../src/presence/state/replica.js";
+import { PresenceReplica } from "../../../src/presence/state/replica.js";
 import { type ReplicaId, replicaId } from "../../../src/presence/state/replica-id.js";
 import { type PresenceDiff, TopicIndex } from "../../../src/presence/state/topic-index.js";
 
@@ -16,7 +16,7 @@ export class TestState {
   readonly id: ReplicaId;
   readonly all = new TopicIndex();
   readonly own: OwnPresences;
-  readonly #replicas = new Map<ReplicaId, Replica>();
+  readonly #replicas = new Map<ReplicaId, PresenceReplica>();
   readonly #entries = new Map<string, Entry>();
 
   constructor(name: string, removalsMax = 10_000) {
@@ -50,8 +50,8 @@ export class TestState {
   }
 
   /** The copy of the presences of another node. */
-  copyOf(other: TestState): Replica {
-    const copy = this.#replicas.get(other.id) ?? new Replica(other.id, this.all);
+  copyOf(other: TestState): PresenceReplica {
+    const copy = this.#replicas.get(other.id) ?? new PresenceReplica(other.id, this.all);
     this.#replicas.set(other.id, copy);
     return copy;
   }
