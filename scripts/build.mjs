@@ -6,6 +6,7 @@
 import { chmodSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { writeBundle } from "./lib/bundle.mjs";
 import { writeCommonJs, writeRootEntries } from "./lib/compatible-entries.mjs";
 import { buildAndStamp, consumers, demoFolder, scopeOf } from "./lib/freshness.mjs";
 import { run } from "./lib/run.mjs";
@@ -25,12 +26,12 @@ async function step(command, args) {
   process.exit(1);
 }
 
-/** Deletes output of deleted source files. Otherwise it would be published. */
+/** Deletes the types of deleted source files. Otherwise they would be published. */
 function prune() {
   if (!existsSync("dist")) return;
   for (const path of readdirSync("dist", { recursive: true, encoding: "utf8" })) {
     if (path.startsWith("cjs")) continue;
-    const stem = path.match(/^(.*?)\.(d\.ts|js|js\.map|d\.ts\.map)$/)?.[1];
+    const stem = path.match(/^(.*)\.d\.ts$/)?.[1];
     if (stem !== undefined && !existsSync(join("src", `${stem}.ts`))) rmSync(join("dist", path));
   }
 }
@@ -50,6 +51,7 @@ await buildAndStamp(scope, async () => {
   prune();
   await step(join("node_modules", ".bin", "tsc"), ["-b", project]);
   await runScript(join("src", "dashboard", "web", "build.mjs"));
+  await writeBundle();
   if (scope !== "demo") {
     await writeCommonJs();
     writeRootEntries();

@@ -1,10 +1,8 @@
 /** The parts of the build for tools that cannot load the package's ES modules through `exports`. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
 import { build } from "esbuild";
-
-/** The entries that pages import. */
-const browserEntries = ["client", "react", "vue", "svelte", "bindings", "ai-client", "yjs-client"];
+import { browserEntries, exportedModules, modulesOf } from "./entries.mjs";
 
 /**
  * Writes a file such as `react.js` into the root of the package. Parcel, and Metro before 0.82, ignore `exports` by default and look
@@ -26,12 +24,8 @@ export async function writeCommonJs() {
   const folder = join("dist", "cjs");
   rmSync(folder, { recursive: true, force: true });
 
-  const modules = readdirSync("dist", { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".js") && !/^cli[/\\]/.test(path))
-    .map((path) => join("dist", path));
-
   await build({
-    entryPoints: modules,
+    entryPoints: await modulesOf(exportedModules()),
     outbase: "dist",
     outdir: folder,
     format: "cjs",

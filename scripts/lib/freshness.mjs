@@ -20,7 +20,10 @@ const npmListing = "node_modules/.package-lock.json";
 export const ownLink = "node_modules/simurgh";
 
 const generated = new Set(["dist", "node_modules"]);
-const inputs = ["package-lock.json", "tsconfig.base.json", "tsconfig.json", "scripts/build.mjs", "src"];
+const buildScripts = ["build", "lib/bundle", "lib/compatible-entries", "lib/entries"].map(
+  (name) => `scripts/${name}.mjs`,
+);
+const inputs = ["package-lock.json", "tsconfig.base.json", "tsconfig.json", "src", ...buildScripts];
 
 /**
  * The scope that the arguments of a script ask for, with `--package` or `--demo`.

@@ -96,10 +96,16 @@ const ownFolder = URL.canParse("..", import.meta.url)
   ? new URL("..", import.meta.url).pathname
   : "node_modules";
 
+/** The folder that stacks name instead if source maps are enabled, as tsx does. A bundle of the application has no such folder. */
+const ownSources = /\/dist\/chunks\/[^/]+$/.test(import.meta.url)
+  ? ownFolder.replace(/dist\/$/, "src/")
+  : ownFolder;
+
 /** The lines of a stack that are in the application, and not in Node or a package. */
 export function appFrames({ stack = "" }: Error): string[] {
   const frames = stack.split("\n").filter((line) => /^ +at .*[/\\]/.test(line));
-  return frames.filter((line) => !/node:|node_modules/.test(line) && !line.includes(ownFolder));
+  const isOwn = (line: string) => line.includes(ownFolder) || line.includes(ownSources);
+  return frames.filter((line) => !/node:|node_modules/.test(line) && !isOwn(line));
 }
 
 /** Nested objects of a thrown value are left out, because they may contain secrets. */

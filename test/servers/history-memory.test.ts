@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describe, expect, test } from "vitest";
+import { build } from "esbuild";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { root } from "../support/installed-package.js";
 import { fixture, startProgram } from "../support/program.js";
 
@@ -12,9 +16,18 @@ interface Measured {
   readonly latest: readonly number[];
 }
 
+const folder = mkdtempSync(join(tmpdir(), "simurgh-history-"));
+/** The package does not export this class. */
+const store = join(folder, "memory-history.mjs");
+beforeAll(async () => {
+  const entryPoints = [join(root, "src/history/replicated/memory-history.ts")];
+  await build({ entryPoints, outfile: store, bundle: true, platform: "node", format: "esm" });
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
 async function measure(topics: number, messages: number, nodeBytes: number): Promise<Measured> {
   const program = startProgram(process.execPath, ["--expose-gc", fixture("history-memory.mjs")], {
-    STORE: pathToFileURL(`${root}/dist/history/replicated/memory-history.js`).href,
+    STORE: pathToFileURL(store).href,
     TOPICS: String(topics),
     MESSAGES: String(messages),
     NODE_BYTES: String(nodeBytes),

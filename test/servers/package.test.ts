@@ -35,7 +35,7 @@ describe("the package, installed in an empty project", () => {
     );
     expect(expected.filter((path) => !files.includes(path))).toEqual([]);
     const inDist = files.filter((path) => path.startsWith("dist/"));
-    expect(inDist.filter((path) => !/\.(c?js|d\.c?ts)$/.test(path))).toEqual([
+    expect(inDist.filter((path) => !/\.(js|js\.map|d\.ts)$/.test(path))).toEqual([
       "dist/cjs/package.json",
       "dist/dashboard/page.html",
     ]);

@@ -61,6 +61,7 @@ describe("scripts/prepare.mjs", () => {
       "scripts/lib/compatible-entries.mjs",
       "export function writeCommonJs() {}\nexport function writeRootEntries() {}",
     );
+    write("scripts/lib/bundle.mjs", "export function writeBundle() {}");
     for (const path of ["src", "compiler", "examples/chat", "test"])
       mkdirSync(join(folder, path), { recursive: true });
     // The packages are local folders, so that npm needs no registry.
@@ -174,12 +175,12 @@ describe("scripts/prepare.mjs", () => {
     expect(await prepare()).toEqual(failed);
   });
 
-  test("removes the build output of deleted sources", async () => {
-    write("dist/old.js", "");
-    write("dist/index.js", "");
+  test("removes the types of deleted sources", async () => {
+    write("dist/old.d.ts", "");
+    write("dist/index.d.ts", "");
     appendFileSync(join(folder, "src/index.ts"), "// more\n");
     await prepare();
-    expect(["old.js", "index.js"].map((file) => existsSync(join(folder, "dist", file)))).toEqual([
+    expect(["old.d.ts", "index.d.ts"].map((file) => existsSync(join(folder, "dist", file)))).toEqual([
       false,
       true,
     ]);

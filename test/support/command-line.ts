@@ -15,8 +15,8 @@ export function commandsIn(script: string): string[][] {
 /** Returns the `simurgh` command with all options, but without its actions. */
 export async function commandLine(): Promise<Command> {
   const program = new Command("simurgh").exitOverride();
-  const folder = join(root, "dist/cli/commands");
-  for (const file of readdirSync(folder).filter((name) => name.endsWith(".js"))) {
+  const folder = join(root, "src/cli/commands");
+  for (const file of readdirSync(folder).filter((name) => name.endsWith(".ts"))) {
     for (const [name, add] of Object.entries(await import(join(folder, file))))
       if (name.startsWith("add") && typeof add === "function") add(program);
   }

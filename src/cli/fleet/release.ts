@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { isAbsolute, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { SimurghError } from "../../shared/errors.js";
+import { program } from "../own-files.js";
 
 /** The folder, environment and program of a command. Nodes inherit them. */
 export interface LaunchContext {
@@ -17,8 +17,6 @@ export interface LaunchContext {
 export interface Release extends LaunchContext {
   readonly app: string;
 }
-
-const program = fileURLToPath(new URL("../main.js", import.meta.url));
 
 export function launchContext(): LaunchContext {
   const { PORT: _fleetPort, ...env } = process.env;

@@ -1,6 +1,7 @@
 import Module, { createRequire } from "node:module";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
+import { ownFolder } from "../own-files.js";
 import { loadFailed } from "./load-errors.js";
 
 /** Loads `tsx` for an application in TypeScript, if its project has it. Rejects with `app_load_failed` if nothing can run it. */
@@ -24,7 +25,6 @@ export async function enableTypeScript(path: string): Promise<void> {
 
 /** For `require`, tsx compiles ES modules to CommonJS. The application would then have another copy of this package than the command. */
 async function loadTsx(tsx: string): Promise<void> {
-  const ownFolder = fileURLToPath(new URL("../..", import.meta.url));
   const { extensions } = createRequire(tsx);
   const ofNode = extensions[".js"];
 

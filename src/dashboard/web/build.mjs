@@ -1,4 +1,4 @@
-/** Bundles the page of the dashboard into one file, which runs nothing else: `page.html` in `dist/dashboard`, and `page.js` for bundlers. */
+/** Bundles the page of the dashboard into one file, which runs nothing else: `page.html` in `dist/dashboard`. */
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -36,4 +36,3 @@ const page = readFileSync(`${source}index.html`, "utf8")
   .replace("<!-- script -->", () => `<!-- With phoenix.js:\n${license}-->\n<script>${script}</script>`);
 mkdirSync(target, { recursive: true });
 writeFileSync(`${target}/page.html`, page);
-writeFileSync(`${target}/page.js`, `export const pageHtml = () => ${JSON.stringify(page)};\n`);
