@@ -1,5 +1,6 @@
-import { type IncomingHttpHeaders, request } from "node:http";
+import type { IncomingHttpHeaders } from "node:http";
 import type { Address } from "../cluster/network.js";
+import { request } from "./node-http.js";
 
 /** A timeout is this many timers in a row. However long the process is blocked, that uses up only one. */
 const steps = 4;

@@ -1,11 +1,4 @@
-import {
-  type RequestListener,
-  type Server,
-  type ServerResponse,
-  STATUS_CODES,
-  validateHeaderName,
-  validateHeaderValue,
-} from "node:http";
+import type { RequestListener, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { stackOf } from "../shared/errors.js";
@@ -13,6 +6,7 @@ import type { HttpAnswer } from "../shared/http-answer.js";
 import type { Logger } from "../shared/logger.js";
 import { pathOf } from "../shared/request-path.js";
 import { onRejection } from "../shared/result.js";
+import { STATUS_CODES, validateHeaderName, validateHeaderValue } from "../system/node-http.js";
 import { FAILED, NODE_HEADER } from "./http-routes.js";
 
 /** Wraps the application's request listener. If it throws or rejects, the error is logged and the client gets a 500. */

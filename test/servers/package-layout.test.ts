@@ -52,6 +52,10 @@ describe("the built files", () => {
     expect(files.length).toBeLessThanOrEqual(30);
   });
 
+  test("do not import node:http, which would load Node's WebSocket client", () => {
+    expect(outputs.filter((path) => read(path).includes('from "node:http"'))).toEqual([]);
+  });
+
   // A bundler drops an unused file as a whole. In a chunk, it has to keep each statement that may have an effect.
   test.each(browserEntries)("are one for each module of %s", (source) => {
     const { files } = loadedWith(source.replace(/^src(.*)ts$/, "dist$1js"));

@@ -1,6 +1,7 @@
-import { request as httpRequest, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { SimurghError } from "../../shared/errors.js";
+import { request as httpRequest } from "../../system/node-http.js";
 import { controlPath } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 

@@ -1,11 +1,12 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { chmod, rm } from "node:fs/promises";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { dirname } from "node:path";
 import { json } from "node:stream/consumers";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
+import { createServer } from "../../system/node-http.js";
 import { makeFleetFolder } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 

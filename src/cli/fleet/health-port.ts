@@ -1,8 +1,9 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { gauge, type Metric, mergeMetrics, metricsText } from "../../metrics/text.js";
 import { SimurghError } from "../../shared/errors.js";
+import { createServer, request } from "../../system/node-http.js";
 import { loopback } from "../support/ports.js";
 import type { FleetNode } from "./fleet-node.js";
 import { askNode } from "./node-process.js";

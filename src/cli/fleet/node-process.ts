@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { type IncomingMessage, request } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { dirname } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { request } from "../../system/node-http.js";
 import { loopback } from "../support/ports.js";
 import { withYoungGenerationLimit } from "../support/young-generation.js";
 import { type NodeCommand, variables } from "./messages.js";

@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import type { RequestListener, Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { createServer } from "../../system/node-http.js";
 import { BunResponse } from "./api.js";
 import type { BunRequest } from "./request.js";
 

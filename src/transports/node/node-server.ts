@@ -1,8 +1,9 @@
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import type { RequestListener, Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { bindFailed } from "../../shared/errors.js";
+import { createServer } from "../../system/node-http.js";
 import { type HttpServer, KEEP_ALIVE_TIMEOUT_MS, STOP_TIMEOUT_MS } from "../http-server.js";
 import { AcceptBacklog } from "./accept-backlog.js";
 import { ExtraListeners } from "./extra-listeners.js";
