@@ -6,6 +6,7 @@ import { BOARD } from "./rooms/actions/workloads.js";
 import { measureGuarded } from "./rooms/actions.js";
 import { measureDiffs } from "./rooms/diffs.js";
 import { measureByIdToList } from "./rooms/sizes.js";
+import { missedStarts } from "./start.js";
 import { figure, medianRatio, table } from "./stats.js";
 
 const SLICES = 5;
@@ -34,7 +35,14 @@ const GATES: readonly Gate[] = [
 
 /** Checks all ratios. Exits with 1 if one is out of range twice. */
 export async function benchCheck(): Promise<void> {
-  for (const count of [missedGates, missedLatencies, missedUnderOverload, missedActions, missedById]) {
+  for (const count of [
+    missedGates,
+    missedLatencies,
+    missedUnderOverload,
+    missedActions,
+    missedById,
+    missedStarts,
+  ]) {
     if (!(await holdsOnce(count))) process.exitCode = 1;
   }
 }

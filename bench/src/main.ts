@@ -18,6 +18,7 @@ import { benchProfile } from "./profile.js";
 import { benchRooms } from "./rooms.js";
 import { benchSaturation } from "./saturation.js";
 import { benchSize } from "./size.js";
+import { benchStart } from "./start.js";
 import { benchYjs } from "./yjs.js";
 
 /** The benchmarks by name. The argument `write` puts the results into docs/performance.md. */
@@ -33,7 +34,7 @@ const benches: Readonly<
     run: benchJoins,
   },
   check: {
-    what: "fails if a ratio of `core`, `latency`, `overload` or `rooms` is out of its range",
+    what: "fails if a ratio of `core`, `latency`, `overload`, `rooms` or `start` is out of its range",
     run: benchCheck,
   },
   latency: {
@@ -89,6 +90,10 @@ const benches: Readonly<
   size: {
     what: "the cost of many nodes, topics and clients; arguments: nodes, topics, clients, the largest number of nodes, a number of clients",
     run: benchSize,
+  },
+  start: {
+    what: "the CPU time until a node listens, and its idle memory, compared with 0.4.0",
+    run: benchStart,
   },
   yjs: {
     what: "an edit, a join and a reconnect of a Yjs document, beside Hocuspocus; needs DATABASE_URL; arguments: new, aged, 0.65mb, 2mb, long",
