@@ -14,7 +14,7 @@ describe("the packed package", () => {
   let files: readonly string[] = [];
   beforeAll(async () => {
     ({ archive, files } = await pack(folder));
-    await installArchive(folder, archive, ["react", "vue", "svelte"]);
+    await installArchive(folder, archive, ["react", "vue", "svelte", "yjs", "y-protocols"]);
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 

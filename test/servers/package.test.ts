@@ -12,7 +12,7 @@ import { until } from "../support/wait.js";
 
 const manifest = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
 /** Entries that need another package, which the application installs. */
-const withPeers = ["./react", "./vue", "./svelte", "./jwt", "./nats", "./redis"];
+const withPeers = ["./react", "./vue", "./svelte", "./yjs", "./yjs-client", "./jwt", "./nats", "./redis"];
 const entries = Object.keys(manifest.exports).filter((entry) => entry !== "./package.json");
 const nameOf = (entry: string) => entry.replace(".", "simurgh");
 
@@ -65,7 +65,7 @@ describe("the package, installed in an empty project", () => {
     const script = `for (const name of ${names}) await import(name).catch((error) => console.log(name, error.code));`;
     const { stdout } = await runIn(folder, process.execPath, ["--input-type=module", "-e", script]);
     expect(stdout.trim().split("\n")).toEqual(
-      ["react", "vue", "svelte"].map((name) => `simurgh/${name} ERR_MODULE_NOT_FOUND`),
+      ["react", "vue", "svelte", "yjs", "yjs-client"].map((name) => `simurgh/${name} ERR_MODULE_NOT_FOUND`),
     );
   });
 
