@@ -52,9 +52,8 @@ export async function writeBundle() {
 
   const files = [...pages.outputFiles, ...server.outputFiles];
   for (const { path, text } of files) {
-    const toDist = pathFrom(dirname(path), "dist") || ".";
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, path.endsWith(".map") ? text : withClassNames(text).replaceAll(distMark, toDist));
+    writeFileSync(path, path.endsWith(".map") ? text : finished(text, path));
   }
 
   const written = new Set(files.map(({ path }) => path));
@@ -123,6 +122,20 @@ const dashboardPage = {
     });
   },
 };
+
+/**
+ * Corrects what esbuild has no option for. Each statement stays in its line, so the source map is still right.
+ *
+ * @param {string} code
+ * @param {string} path
+ */
+function finished(code, path) {
+  const toDist = pathFrom(dirname(path), "dist") || ".";
+  // No module is imported for its effects. When esbuild bundles an application with a linked package, it warns of each such import.
+  const bareImport = /^import "\.[^"]*";$/gm;
+
+  return withClassNames(code).replaceAll(distMark, toDist).replace(bareImport, "");
+}
 
 /**
  * esbuild writes a class that refers to itself as `var Batch = class _Batch`, and logs and stack traces would show that name. A space
