@@ -2,10 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { DEFAULT_STORE_FOLDER, fileStore } from "../adapters/files/file-store.js";
 import { memoryStore } from "../adapters/memory/memory-store.js";
-import { natsStore } from "../adapters/nats/store/nats-store.js";
 import { defaultSchema } from "../adapters/postgres/install-sql.js";
-import { postgresStore } from "../adapters/postgres/store/postgres-store.js";
-import { redisStore } from "../adapters/redis/store/redis-store.js";
 import { withoutQuotes } from "../adapters/shared/address-list.js";
 import type { Store } from "../rooms/store.js";
 import { brokerUrl, redisClientOptions } from "./engine.js";
@@ -32,8 +29,8 @@ export function storeFolder(): string {
   return resolve((hasRooms ? given : withoutQuotes(given)) || DEFAULT_STORE_FOLDER);
 }
 
-/** Creates the store of a node. It touches nothing until a channel needs it. */
-export function createStore(choice: StoreChoice, settings: StoreSettings): Store {
+/** Creates the store of a node. It touches nothing until a channel needs it. The code of the other servers is not loaded. */
+export async function createStore(choice: StoreChoice, settings: StoreSettings): Promise<Store> {
   const { prefix, idlePeriodMs = 0, schema = defaultSchema, createTables = true } = settings;
 
   switch (choice) {
@@ -41,18 +38,23 @@ export function createStore(choice: StoreChoice, settings: StoreSettings): Store
       return memoryStore();
     case "files":
       return fileStore({ folder: storeFolder() });
-    case "postgres":
+    case "postgres": {
+      const { postgresStore } = await import("../adapters/postgres/store/postgres-store.js");
       return postgresStore({
         url: brokerUrl("postgres") || undefined,
         prefix,
         schema,
         createTables,
       });
+    }
     case "redis": {
+      const { redisStore } = await import("../adapters/redis/store/redis-store.js");
       const url = brokerUrl("redis");
       return redisStore({ url, client: redisClientOptions(url), prefix, idlePeriodMs });
     }
-    case "nats":
+    case "nats": {
+      const { natsStore } = await import("../adapters/nats/store/nats-store.js");
       return natsStore({ servers: brokerUrl("nats"), prefix });
+    }
   }
 }

@@ -36,7 +36,8 @@ export function addRestored(program: Command): void {
     )
     .addHelpText("after", help)
     .action(async ({ store: choice, prefix, schema }: StoreOptions) => {
-      await createStore(choice, { prefix, schema, createTables: false }).markRestored?.();
+      const restored = await createStore(choice, { prefix, schema, createTables: false });
+      await restored.markRestored?.();
       writeOut(`restore recorded in the store ${choice}: the nodes will tell their clients\n`);
     });
 }

@@ -46,7 +46,10 @@ export async function startNode(
   const context = {
     name,
     pubsub,
-    store: createStore(options.store, { prefix: options.prefix, idlePeriodMs: idlePeriodMsOf(options) }),
+    store: await createStore(options.store, {
+      prefix: options.prefix,
+      idlePeriodMs: idlePeriodMsOf(options),
+    }),
     secretKeyBase: secret === undefined ? makeUpKey() : deriveKeyBase(secret),
     supervised,
     local: supervised && env[variables.local] === "1",

@@ -30,7 +30,8 @@ export async function withUsedStore(options: StoreOptions, work: Work, advice = 
     throw new SimurghError("store_unusable", `there is no store in ${storeFolder()}: ${fix}${advice}`);
   }
 
-  await withStore(createStore(options.store, { ...options, createTables: false }), async (host) => {
+  const store = await createStore(options.store, { ...options, createTables: false });
+  await withStore(store, async (host) => {
     if (await isUsed(host.store)) return work(host);
 
     const fix = "use the address and the prefix of the nodes";
@@ -39,8 +40,8 @@ export async function withUsedStore(options: StoreOptions, work: Work, advice = 
 }
 
 /** Creates the store if it is new, as its first node would. */
-export function withAnyStore(options: StoreOptions, work: Work): Promise<void> {
-  return withStore(createStore(options.store, options), async (host) => {
+export async function withAnyStore(options: StoreOptions, work: Work): Promise<void> {
+  await withStore(await createStore(options.store, options), async (host) => {
     if (host.store.isNew) await writeFormat(host.store, undefined, { roomFormat: 2 }, host.ids);
     await work(host);
   });
