@@ -106,7 +106,7 @@ function esbuild(packages, page, check) {
 /** @returns {Toolchain} */
 function jest(/** @type {string} */ version) {
   return {
-    packages: [`jest@${version}`, "zod@latest", "react@latest"],
+    packages: [`jest@${version}`, "zod@latest", "react@latest", "yjs@13", "y-protocols@1"],
     test: ({ run }) => run("jest --runInBand --no-watchman --testMatch <rootDir>/jest/*.cjs"),
   };
 }
