@@ -53,7 +53,10 @@ export async function benchStart(): Promise<void> {
       `CPU: of all threads, until the server listens. idle: resident memory ${IDLE_MS / 1_000} s later.`,
   );
   const head = ["", "CPU, ms", "idle, MB", "CPU, ratio", "MB less"];
-  show(table(head, [...rows, ["Node alone", ...medians(bare), "", ""]]));
+  const ownRows = compared.map(({ name, own }) => [name, ...medians(own)]);
+  show(table(head.slice(0, 3), [...ownRows, ["Node alone", ...medians(bare)]]));
+  // The manual does not compare versions of Simurgh, so this table is only printed.
+  console.log(table(head, rows));
 }
 
 /** Prints the ratios to the release. Returns how many are out of range. */
