@@ -1,5 +1,6 @@
-import type { RequestListener } from "node:http";
-import { describe, expect, it } from "vitest";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { type RequestListener, Server } from "node:http";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { socket } from "../../src/index.js";
 import { useEndpoints } from "../support/endpoints.js";
 import { ask } from "../support/http.js";
@@ -32,6 +33,19 @@ describe("an application's request listener", () => {
         fields: expect.objectContaining({ path: "/page" }),
       }),
     ]);
+  });
+
+  it("runs inside the `emit` of Node's servers, which OpenTelemetry wraps to make a span", async () => {
+    const span = new AsyncLocalStorage<string>();
+    const { emit } = Server.prototype;
+    Reflect.set(Server.prototype, "emit", function (this: Server, event: string, ...args: unknown[]) {
+      return span.run(event, () => Reflect.apply(emit, this, [event, ...args]));
+    });
+    onTestFinished(() => void Reflect.deleteProperty(Server.prototype, "emit"));
+
+    const http: RequestListener = (_request, response) => response.end(span.getStore());
+    const { port } = await listen({ sockets: { "/socket": socket() }, http });
+    expect((await ask(port, "/page")).body).toBe("request");
   });
 
   it("can have its own `bind`, as in Express", async () => {

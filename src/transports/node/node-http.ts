@@ -40,6 +40,7 @@ import { WsTransport } from "./ws.js";
 export class NodeHttp {
   readonly #core: EndpointCore;
   readonly #routes: HttpRoutes;
+  /** Only on a server of the application, whose own listeners must not answer too. */
   readonly #app: RequestListener | undefined;
   /** Undefined on a server of the application. */
   readonly #waiting: WaitingConnections | undefined = undefined;
@@ -52,7 +53,11 @@ export class NodeHttp {
     this.#core = core;
     this.#backlog = backlog;
     this.#routes = new HttpRoutes(core, app !== undefined, isOwner);
-    this.#app = app && guardListener(app, core.logger);
+
+    const listener = app && guardListener(app, core.logger);
+    this.#app = isOwner ? undefined : listener;
+    // Tools such as OpenTelemetry see only the requests that reach the listeners of a server.
+    if (isOwner && listener !== undefined) server.on("request", listener);
 
     for (const mount of core.mounts) {
       if (mount.websocket !== undefined) this.#transports.set(mount, new WsTransport(mount, mount.websocket));
