@@ -11,9 +11,9 @@ import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { keysOf } from "../../src/rooms/state/large-objects.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
-import { edit } from "../../src/rooms/state/state.js";
+import { edit, finishEdits } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
-import { settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -119,8 +119,8 @@ function storedText(value: unknown): string | undefined {
   }
 }
 
-/** Changes a state in place. Returns the result of the callback, and the next state. */
-function change<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
+/** Changes a state in place, as one action of a commit. Returns the result of the callback, and the next state. */
+function changeInCommit<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
   const edited = edit({
     state,
     input: [],
@@ -129,6 +129,18 @@ function change<Result>(state: Loose, callback: (state: Loose) => Result, choice
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
   return { result: edited.result, next: loose(edited.change?.state) };
+}
+
+/** The same as a commit of its own. */
+function change<Result>(state: Loose, callback: (state: Loose) => Result, choice?: CopyChoice) {
+  const { result, next } = changeInCommit(state, callback, choice);
+  return { result, next: loose(finishEdits(next, state)) };
+}
+
+/** Whether a value has no proxy, and is frozen throughout. */
+function isPlainState(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  return !types.isProxy(value) && Object.isFrozen(value) && Object.values(value).every(isPlainState);
 }
 
 /** A state with this is too large for a plain copy. */
@@ -194,8 +206,8 @@ describe("the state of a callback", () => {
       (cards, id, other) => Reflect.set(cards, id, cards[other]),
       (cards, id) => Reflect.set(cards, id, undefined),
       (cards, id) => Reflect.set(loose(cards[id]), "x", 1),
-      (cards, id) => delete cards[id],
-      (cards, id) => delete cards[id],
+      (cards, id) => Reflect.deleteProperty(cards, id),
+      (cards, id) => Reflect.deleteProperty(cards, id),
       (cards, id, other) => (id === other ? onAny[id.length % onAny.length]?.(cards, cards, id, 0) : 0),
     ];
     const uses = fc.array(fc.tuple(fc.constantFrom(...byId), ids, ids, values), { maxLength: 6 });
@@ -203,23 +215,31 @@ describe("the state of a callback", () => {
     const first = deepFreeze({ cards, padding });
 
     fc.assert(
-      fc.property(fc.array(uses, { minLength: 1, maxLength: 4 }), (programs) => {
+      fc.property(fc.array(fc.array(uses, { maxLength: 4 }), { minLength: 1, maxLength: 3 }), (commits) => {
         let state: Loose = first;
         let shown: Loose = first;
 
-        for (const program of programs) {
-          const runAll = ({ cards }: Loose) =>
-            program.map(([use, id, other, value]) => textOf(use(cards, id, other, value)));
-          const copy = JSON.parse(JSON.stringify(state));
-          const seen = runAll(copy);
-          const expected = JSON.stringify(copy);
+        for (const commit of commits) {
+          let expected = JSON.stringify(state);
+          let working = state;
 
-          const { result, next } = change(state, runAll);
+          for (const action of commit) {
+            const runAll = ({ cards }: Loose) =>
+              action.map(([use, id, other, value]) => textOf(use(cards, id, other, value)));
+            const copy = JSON.parse(expected);
+            const { result, next } = changeInCommit(working, runAll);
+
+            expect(result).toEqual(runAll(copy));
+            expected = JSON.stringify(copy);
+            expect(sizeAfter(working, next).jsonBytes).toBe(Buffer.byteLength(expected));
+            working = next;
+          }
+
+          const next: Loose = finishEdits(working, state);
           const changes = JSON.parse(JSON.stringify(diff(state, next)));
           const applied: Loose = applyChanges(shown, changes);
           const kept: Loose = keepEqualContainers(shown, applied);
 
-          expect(result).toEqual(seen);
           expect(changes.length === 0).toBe(expected === JSON.stringify(state));
           expect(kept === shown).toBe(changes.length === 0);
           expect(kept.cards.k2).toBe(shown.cards.k2);
@@ -231,9 +251,7 @@ describe("the state of a callback", () => {
             expect(JSON.stringify(after) === expected, "the text").toBe(true);
             expect(keysOf(after.cards).join()).toBe(Object.keys(after.cards).join());
             expect(sizeAfter(before, after).jsonBytes).toBe(Buffer.byteLength(expected));
-            expect(Object.values(after.cards).every(Object.isFrozen) && Object.isFrozen(after.cards)).toBe(
-              true,
-            );
+            expect(isPlainState(after)).toBe(true);
           }
           [state, shown] = [next, kept];
         }
@@ -244,6 +262,43 @@ describe("the state of a callback", () => {
       { numRuns: 300 },
     );
   });
+
+  it.each<[string, (state: Loose) => unknown]>([
+    ["moves it into a list", (state) => state.list.unshift([state.cards])],
+    ["puts it in two places", (state) => Object.assign(state, { twin: state.cards })],
+    ["puts it into a large object", (state) => Object.assign(state.others, { k1: { inner: state.cards } })],
+    ["clones it", (state) => Object.assign(state, { clone: structuredClone(state) })],
+    ["logs it", (state) => Object.assign(state, { log: inspect(state).match(/k\d+: -?\d+/g) })],
+    [
+      "sorts it",
+      (state) => Object.assign(state, { cards: Object.fromEntries(Object.entries(state.cards).sort()) }),
+    ],
+    ["changes many keys", (state) => wide.map(([id = ""]) => Reflect.set(state.cards, id, 1))],
+    ["changes something else", (state) => state.list.push(1)],
+  ])(
+    "is plain JSON after a commit in which one action changes a large object, and the next %s",
+    (_what, use) => {
+      const cards = Object.fromEntries(wide);
+      const first = deepFreeze(structuredClone({ cards, others: { ...cards }, list: [], padding }));
+      const actions = [
+        ({ cards }: Loose) => [cards.k7--, delete cards.k8],
+        use,
+        ({ cards }: Loose) => cards.k9++,
+      ];
+
+      let [working, expected]: Loose[] = [first, structuredClone(first)];
+      for (const action of actions) {
+        working = changeInCommit(working, action).next;
+        action(expected);
+        expected = JSON.parse(JSON.stringify(expected));
+      }
+
+      const next = finishEdits(working, first);
+      expect(JSON.stringify(next)).toBe(JSON.stringify(expected));
+      expect(JSON.stringify(applyChanges(first, diff(first, next)))).toBe(JSON.stringify(expected));
+      expect(isPlainState(next)).toBe(true);
+    },
+  );
 
   it("has the right size and diff after any number of actions on a long list and a large object", () => {
     const first = deepFreeze({ items: wide.map(([id]) => ({ id })), cards: Object.fromEntries(wide) });
@@ -264,26 +319,35 @@ describe("the state of a callback", () => {
     }
   });
 
-  it.each<[string, (cards: Loose) => unknown]>([
-    ["changes", (cards) => cards.k7++],
-    ["adds", (cards) => Reflect.set(cards, "new", 1)],
-    ["deletes", (cards) => delete cards.k7],
-  ])("passes over a large object only once if an action %s a key", (_what, use) => {
+  it.each<[string, (cards: Loose, id: number) => unknown]>([
+    ["change", (cards, id) => cards[`k${id}`]++],
+    ["add", (cards, id) => Reflect.set(cards, `new ${id}`, 1)],
+    ["delete", (cards, id) => delete cards[`k${id}`]],
+  ])("passes over a large object only once for a commit whose actions %s a key", (_what, use) => {
     let reads = 0;
-    const counted = new Proxy(Object.freeze(Object.fromEntries(wide)), {
-      get(target, key) {
-        if (key === "k400") reads++;
-        return Reflect.get(target, key);
+    const counted = new Proxy(
+      Object.freeze(Object.fromEntries([...wide, ...wide.map(([id]) => [`${id}+`, 0])])),
+      {
+        get(target, key) {
+          if (key === "k400") reads++;
+          return Reflect.get(target, key);
+        },
       },
-    });
+    );
     const state = deepFreeze({ cards: counted, padding });
     sizeOf(state);
     reads = 0;
 
-    const { next } = change(state, ({ cards }) => use(cards));
+    let working: Loose = state;
+    for (let id = 0; id < 10; id++) {
+      const { next } = changeInCommit(working, ({ cards }) => use(cards, id));
+      sizeAfter(working, next);
+      working = next;
+    }
+    const next = finishEdits(working, state);
     sizeAfter(state, next);
 
-    expect(diff(state, next)).toHaveLength(1);
+    expect(diff(state, next)).toHaveLength(10);
     expect(reads).toBe(1);
   });
 
@@ -452,6 +516,34 @@ async function act(state: object, body: (room: Loose, name: string) => unknown, 
   const { response } = await settled(handle.call("act", { name }));
   return { response, text: JSON.stringify(await settled(handle.state())) };
 }
+
+describe("a large object by id", () => {
+  it("is a plain object for views and tasks, after actions that share a commit", async () => {
+    const clones: unknown[] = [];
+    const board = channel()
+      .state(() => ({ cards: Object.fromEntries(padding.map((_, id) => [`c${id}`, 0])) }))
+      .join(() => {})
+      .view((state) => ({ first: structuredClone(state).cards.c0 }))
+      .action("add", (room) => {
+        room.state.cards.c0 = (room.state.cards.c0 ?? 0) + 1;
+      })
+      .action("finish", (room) => {
+        room.state.cards.c1 = 1;
+        room.start("save");
+        room.end();
+      })
+      .task("save", async ({ state }) => clones.push(structuredClone(state).cards.c0));
+    const node = await cluster().start(board);
+    const client = await node.join("room:1");
+
+    await settled(Promise.all([1, 2, 3].map(() => client.push("add"))));
+    expect(client.payloads("room_state").at(-1)?.state).toEqual({ first: 3 });
+
+    await settled(Promise.all([client.push("add"), client.push("finish")]));
+    await pass(1_000);
+    expect(clones).toEqual([4]);
+  });
+});
 
 describe("an action", () => {
   const cloneAtImport = structuredClone;

@@ -251,6 +251,7 @@ export class NextCommit {
       removed: removed.length > 0 && status === "open" ? removed : undefined,
       endsRoom: status === "ending",
     };
+    this.#room.finishState();
     const { state, changes } = this.#stateAndChanges();
     return {
       record: this.#record(storeEpoch, state, changes.length > 0 || this.#haveMembersChanged),

@@ -11,7 +11,7 @@ import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomR
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 import { CopyChoice } from "../state/copy-choice.js";
-import { type Edit, edit, migratedStateOf } from "../state/state.js";
+import { type Edit, edit, finishEdits, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
 import { SMALL_STATE_BYTES } from "../storage/snapshots.js";
@@ -35,7 +35,7 @@ export const COPIED_STATE_SHARE = 0.25;
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
 
-/** Maximum keys of an object. Each action that uses an object copies it, which takes about 100 ms with this many keys. */
+/** Maximum keys of an object. Each commit that changes an object copies it, which takes about 100 ms with this many keys. */
 const KEYS_MAX = 50_000;
 
 /** Maximum objects and lists of a state. An action that reads them all, as `find` may, takes about as long. */
@@ -231,6 +231,11 @@ export class WorkingCopy {
     } catch (cause) {
       return this.crash(outcome.options, cause);
     }
+  }
+
+  /** Call it after the last change, before the state is read. */
+  finishState(): void {
+    if (this.state !== undefined) this.state = finishEdits(this.state, this.#base?.state);
   }
 
   #checkAndApply({ options, before, result, change }: Outcome): Reply {

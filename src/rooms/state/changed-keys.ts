@@ -1,8 +1,5 @@
 /** A large object or list remembers the keys that actions have changed, so that its size and its diff need no pass over the others. */
 
-import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { copyObject, keysOf, rememberKeys, sortsItself } from "./large-objects.js";
-
 /** After this many changed keys, a chain begins anew. That limits its memory, and costs one diff a full pass. */
 const CHAINED_KEYS_MAX = 500;
 
@@ -38,25 +35,4 @@ export function noteChange(base: object, next: object, changed: readonly string[
   }
 
   versions.set(next, { previous, changed, count: previous.count + changed.length });
-}
-
-/** A frozen copy of an object of a state, from which keys are first deleted, and in which keys are then set. */
-export function withKeys(
-  base: JsonObject,
-  deleted: ReadonlySet<string>,
-  values: ReadonlyMap<string, Json>,
-): JsonObject {
-  const next = copyObject(base);
-  for (const key of deleted) delete next[key];
-
-  const added = [...values.keys()].filter((key) => !Object.hasOwn(next, key));
-  for (const [key, value] of values) put(next, key, value);
-
-  if (!added.some(sortsItself)) {
-    const kept = deleted.size === 0 ? keysOf(base) : keysOf(base).filter((key) => !deleted.has(key));
-    rememberKeys(next, added.length === 0 ? kept : kept.concat(added));
-  }
-
-  noteChange(base, next, [...deleted, ...values.keys()]);
-  return Object.freeze(next);
 }

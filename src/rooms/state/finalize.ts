@@ -1,12 +1,13 @@
 /** Turns what a callback has left into the next state, in which all that has not changed is the same object as before. */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { noteChange, withKeys } from "./changed-keys.js";
+import { noteChange } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import { type Draft, type Drafts, shallowCopy } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
 import { frozenObjectOf, keysOf } from "./large-objects.js";
 import type { LazyCopy } from "./lazy-copy.js";
+import { withChanges } from "./overlay.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
@@ -17,6 +18,7 @@ const NOTED_FROM_ITEMS = 200;
 export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
   readonly addedNames: string[] = [];
+  mayHaveOverlays = false;
   readonly #drafts: Drafts;
   readonly #keysMax: number;
 
@@ -52,7 +54,7 @@ export class Finalizer {
     return this.#finalizeTouched(draft, depth);
   }
 
-  /** A large object is copied only here, and only if it has changed. */
+  /** Looks only at the keys of a large object that the callback has used. */
   #finalizeLazy({ base, object, deleted }: LazyCopy, depth: number): Json {
     const gone = new Set([...deleted].filter((key) => Object.hasOwn(base, key)));
     const values = new Map<string, Json>();
@@ -71,7 +73,9 @@ export class Finalizer {
     }
     if (gone.size === 0 && values.size === 0) return base;
 
-    const next = withKeys(base, gone, values);
+    const next = withChanges(base, { deleted: gone, values });
+    this.mayHaveOverlays = true;
+
     if (keysOf(next).length > Math.max(this.#keysMax, keysOf(base).length)) throw new TooManyKeys();
     return next;
   }

@@ -9,9 +9,10 @@ import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
 import { HiddenNames, INHERITED_NAMES } from "./inherited-names.js";
+import { flatten } from "./overlay.js";
 import { isContainer } from "./plain-json.js";
 import { NotJson } from "./state-errors.js";
-import { sizeOf } from "./state-size.js";
+import { sizeAfter, sizeOf } from "./state-size.js";
 
 /**
  * What V8 and JavaScriptCore say about a change of a frozen object.
@@ -46,10 +47,14 @@ type Run<Result> =
   | { readonly kind: "returned"; readonly edit: Edit<Result, Json>; readonly addedNames: readonly string[] }
   | { readonly kind: "threw"; readonly cause: unknown };
 
+/** The results of `edit` that may have overlays. */
+const withOverlays = new WeakSet<object>();
+
 const ANY_INHERITED_NAME = new RegExp(INHERITED_NAMES.join("|"), "i");
 
 /**
- * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does.
+ * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does. The next state
+ * can be edited again, and must pass through `finishEdits` before any other use.
  *
  * The callback runs as plain JavaScript. Inherited names, such as `constructor`, are hidden from it in two cases, for which it runs again:
  * the names that it adds as keys, and all names if it fails otherwise.
@@ -77,6 +82,20 @@ export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   throw first.cause;
 }
 
+/** The state after a series of edits, as plain objects. `before` is the state before the first. */
+export function finishEdits(state: Json, before: Json | undefined): Json {
+  if (!needsFlattening(state)) return state;
+
+  const flat = flatten(state, before);
+  // Passes the known size on, which saves measuring the whole state.
+  sizeAfter(state, flat);
+  return flat;
+}
+
+function needsFlattening(state: Json): boolean {
+  return isContainer(state) && withOverlays.has(state);
+}
+
 /** The search ignores case, because programs often make a key of a word in lower case. */
 function inheritedNamesIn(input: readonly string[]): string[] {
   const texts = input.filter((text) => ANY_INHERITED_NAME.test(text)).map((text) => text.toLowerCase());
@@ -101,6 +120,9 @@ function run<Result>(
   try {
     const { result, change } = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
     const finalized = change && { state: finalize(change.state, request.state, finalizer) };
+    const mayHaveOverlays = finalizer.mayHaveOverlays || needsFlattening(request.state);
+    if (mayHaveOverlays && isContainer(finalized?.state)) withOverlays.add(finalized.state);
+
     return { kind: "returned", edit: { result, change: finalized }, addedNames: finalizer.addedNames };
   } catch (cause) {
     if (usesCopy || !isFailedClone(cause)) return { kind: "threw", cause };
