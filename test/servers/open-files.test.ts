@@ -2,8 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { build } from "esbuild";
 import { afterEach, describe, expect, test } from "vitest";
 import { ask, freePort } from "../support/http.js";
+import { root } from "../support/installed-package.js";
 import { fixture, main, type Program, startProgram } from "../support/program.js";
 import { joinRoom, type RoomClient } from "../support/room-client.js";
 import { requireNamespace } from "../support/servers.js";
@@ -65,12 +67,17 @@ describe.skipIf(namespaces.missing)("with a DNS server that does not answer", ()
   test("the limit of open files is read without lookups", async () => {
     const folder = mkdtempSync(join(tmpdir(), "simurgh-test-"));
     writeFileSync(join(folder, "resolv.conf"), "nameserver 127.0.0.1\n");
+    // The package does not export this function.
+    const module = join(folder, "open-files.mjs");
+    const entryPoints = [join(root, "src/system/open-files.ts")];
+    await build({ entryPoints, outfile: module, bundle: true, platform: "node", format: "esm" });
+
     // Connected from an address that is not in /etc/hosts. The DNS server counts the queries.
     const script = `
       import { createSocket } from "node:dgram";
       import { once } from "node:events";
       import { connect, createServer } from "node:net";
-      import { openFilesForClients } from ${JSON.stringify(join(main, "../../system/open-files.js"))};
+      import { openFilesForClients } from ${JSON.stringify(module)};
       let queries = 0;
       const dns = createSocket("udp4", () => queries++).bind(53, "127.0.0.1");
       const server = createServer().listen(0, "127.0.0.1");
