@@ -102,12 +102,19 @@ async function measureTopics(): Promise<void> {
     const rows: string[][] = [];
     for (const count of BURSTS) {
       const [node] = cluster.nodes;
-      const result = await node?.ask<{ cpuMs: number; turnMs: number }>({ ask: "burst", count });
-      rows.push([figure(count), figure(result?.cpuMs ?? 0), figure(result?.turnMs ?? 0)]);
+      const result = await node?.ask<{ cpuMs: number; turn: LongestTurn }>({ ask: "burst", count });
+      if (result === undefined) throw new Error("the cluster has no node");
+
+      rows.push([count, result.cpuMs, result.turn.cpuMs, result.turn.wallMs].map((value) => figure(value)));
     }
     show(
       table(
-        ["kept messages at once, one topic", "CPU of their node, ms", "longest turn after their loop, ms"],
+        [
+          "messages with history at once, one topic",
+          "CPU of their node, ms",
+          "longest turn after their loop, CPU ms",
+          "with the wait for a core, ms",
+        ],
         rows,
       ),
     );

@@ -49,7 +49,7 @@ async function listen(name: string, meshPort: number, peers: readonly string[]):
 }
 
 /** Broadcasts many kept messages in one turn. Resolves with the CPU time until this node has delivered all, and its longest later turn. */
-async function burst(count: number): Promise<{ readonly cpuMs: number; readonly turnMs: number }> {
+async function burst(count: number): Promise<{ readonly cpuMs: number; readonly turn: LongestTurn }> {
   const topic = `kept:${count}`;
   said = 0;
   const end = started().subscribe(topic, () => {
@@ -67,7 +67,7 @@ async function burst(count: number): Promise<{ readonly cpuMs: number; readonly 
   const cpuMs = 1_000 * (cpuSeconds() - fromS);
   await new Promise((resolve) => setTimeout(resolve, 20));
   end();
-  return { cpuMs, turnMs: longest().wallMs };
+  return { cpuMs, turn: longest() };
 }
 
 serve((request) => {
