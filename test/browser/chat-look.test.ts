@@ -24,14 +24,14 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
   const connect = useOfficialClients();
 
   /** Opens two tabs with a conversation and other people. Returns the first tab. */
-  async function openConversation(room: string) {
+  async function openConversation(chatName: string) {
     const { fleet, open } = chat();
-    const [tab, other] = [await open(`#${room}`), await open(`#${room}`)];
-    await tab.page.fill("#room-input", "valley of love");
-    await tab.page.press("#room-input", "Enter");
+    const [tab, other] = [await open(`#${chatName}`), await open(`#${chatName}`)];
+    await tab.page.fill("#chat-input", "valley of love");
+    await tab.page.press("#chat-input", "Enter");
     await tab.page.goBack();
     const enter = async (name: string, device: string) => {
-      const channel = (await connect(fleet.port)).channel(`room:${room}`, { name, device });
+      const channel = (await connect(fleet.port)).channel(`room:${chatName}`, { name, device });
       expect((await answerOf(channel.join())).status).toBe("ok");
       return channel;
     };
@@ -72,12 +72,12 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
-  test("fits a phone, where a button opens the panel with the rooms", async () => {
+  test("fits a phone, where a button opens the panel with the chats", async () => {
     const tab = await openConversation("phone");
     const { page } = tab;
     await page.setViewportSize(phone);
     // The panel closes after each change of the width.
-    await page.locator("#room-input").waitFor({ state: "hidden" });
+    await page.locator("#chat-input").waitFor({ state: "hidden" });
     await picture(page, "phone");
     await page.emulateMedia({ colorScheme: "dark" });
     await picture(page, "phone-dark");
@@ -90,7 +90,7 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     await tab.untilShown("from a phone");
 
     await page.click("#panel-open");
-    await page.locator("#room-input").waitFor();
+    await page.locator("#chat-input").waitFor();
     await until(
       () => page.evaluate(() => document.activeElement?.id === "panel-close"),
       "the focus is in the panel",
@@ -103,7 +103,7 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
       () => page.evaluate(() => document.activeElement?.id === "panel-open"),
       "the focus is on the button again",
     );
-    await page.locator("#room-input").waitFor({ state: "hidden" });
+    await page.locator("#chat-input").waitFor({ state: "hidden" });
   });
 
   test("fits a phone with many messages and text of twice the size", async () => {
@@ -123,17 +123,18 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
   test("can be used with the keyboard only", async () => {
     const { page } = await chat().open("#keys");
     const focused = () => page.evaluate(() => document.activeElement?.id ?? "");
+    await page.locator("#poll").waitFor();
     const ring: string[] = [];
-    for (let step = 0; step < 12; step += 1) {
+    for (let step = 0; step < 15; step += 1) {
       await page.keyboard.press("Tab");
       ring.push(await focused());
     }
     expect(ring).toEqual(
-      expect.arrayContaining(["room:lobby", "room-input", "name-input", "kill", "messages", "body"]),
+      expect.arrayContaining(["chat:lobby", "chat-input", "name-input", "kill", "messages", "body"]),
     );
-    await page.focus("#room\\:lobby");
+    await page.focus("#chat\\:lobby");
     await page.keyboard.press("Enter");
-    expect(await page.textContent("#room-title")).toBe("#lobby");
+    expect(await page.textContent("#chat-title")).toBe("#lobby");
     await page.keyboard.type("two");
     await page.keyboard.press("Shift+Enter");
     await page.keyboard.type("lines");

@@ -11,16 +11,16 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
   const chat = useChatTabs(chromium.path, ["--nodes", "1", "--balancer", "embedded"]);
   const connect = useOfficialClients();
 
-  /** Joins a room with a `phoenix` client. */
-  async function enter(room: string, name = "Guest") {
-    const channel = (await connect(chat().fleet.port)).channel(`room:${room}`, { name });
+  /** Joins a chat with a `phoenix` client. */
+  async function enter(chatName: string, name = "Guest") {
+    const channel = (await connect(chat().fleet.port)).channel(`room:${chatName}`, { name });
     expect((await answerOf(channel.join())).status).toBe("ok");
     return channel;
   }
 
   /** Sends messages from another client, and waits for the last one. */
-  async function fill(tab: ChatPage, room: string, count: number) {
-    const guest = await enter(room);
+  async function fill(tab: ChatPage, chatName: string, count: number) {
+    const guest = await enter(chatName);
     for (let index = 1; index <= count; index += 1) guest.push("new_msg", { body: `line ${index}` });
     await tab.untilShown(`line ${count}`);
     return guest;
@@ -63,19 +63,19 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     expect(await page.isDisabled("#send")).toBe(false);
   });
 
-  test("keeps the name and the open rooms after a reload", async () => {
+  test("keeps the name and the open chats after a reload", async () => {
     const tab = await chat().open();
     const { page } = tab;
     await page.fill("#name-input", " Hudhud ");
     await page.press("#name-input", "Enter");
-    await page.fill("#room-input", "valley of love");
-    await page.press("#room-input", "Enter");
-    expect(await page.textContent("#room-title")).toBe("#valley-of-love");
+    await page.fill("#chat-input", "valley of love");
+    await page.press("#chat-input", "Enter");
+    expect(await page.textContent("#chat-title")).toBe("#valley-of-love");
     expect(new URL(page.url()).hash).toBe("#valley-of-love");
     await page.reload();
     await tab.untilConnected();
-    expect(await page.textContent("#room-title")).toBe("#valley-of-love");
-    expect(await page.locator(".room-name").allTextContents()).toEqual(["lobby", "valley-of-love"]);
+    expect(await page.textContent("#chat-title")).toBe("#valley-of-love");
+    expect(await page.locator(".chat-name").allTextContents()).toEqual(["lobby", "valley-of-love"]);
     expect(await page.inputValue("#name-input")).toBe("Hudhud");
     const other = await chat().open("#valley-of-love");
     await tab.say("here I am");
@@ -84,11 +84,11 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     await page.evaluate(() => localStorage.clear());
   });
 
-  test("counts unread messages in other rooms, and switches between rooms", async () => {
+  test("counts unread messages in other chats, and switches between chats", async () => {
     const tab = await chat().open("#first");
     const { page } = tab;
-    await page.fill("#room-input", "second");
-    await page.press("#room-input", "Enter");
+    await page.fill("#chat-input", "second");
+    await page.press("#chat-input", "Enter");
     await page.getByRole("button", { name: "first", exact: false }).first().waitFor();
     const guest = await enter("first");
     for (const body of ["one", "two"]) guest.push("new_msg", { body });
@@ -96,11 +96,11 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     expect(await page.title()).toBe("(2) #second · Simurgh chat");
     expect(await tab.bodies()).toEqual([]);
     await page.goBack();
-    expect(await page.textContent("#room-title")).toBe("#first");
+    expect(await page.textContent("#chat-title")).toBe("#first");
     expect(await tab.bodies()).toEqual(["one", "two"]);
     expect(await page.locator(".count").count()).toBe(0);
     await page.click('[aria-label="Leave first"]');
-    expect(await page.textContent("#room-title")).toBe("#lobby");
+    expect(await page.textContent("#chat-title")).toBe("#lobby");
   });
 
   test("keeps the scroll position if the user has scrolled up, and counts new messages", async () => {

@@ -11,10 +11,10 @@ describe.skipIf(chromium.missing)("people in the chat", () => {
   const chat = useChatTabs(chromium.path, ["--nodes", "1", "--balancer", "embedded"]);
   const connect = useOfficialClients();
 
-  /** Joins a room with a `phoenix` client. */
-  async function enter(room: string, params: { readonly name: string; readonly device?: string }) {
+  /** Joins a chat with a `phoenix` client. */
+  async function enter(chatName: string, params: { readonly name: string; readonly device?: string }) {
     const socket = await connect(chat().fleet.port);
-    const channel = socket.channel(`room:${room}`, params);
+    const channel = socket.channel(`room:${chatName}`, params);
     expect((await answerOf(channel.join())).status).toBe("ok");
     return { channel, socket };
   }
@@ -33,24 +33,24 @@ describe.skipIf(chromium.missing)("people in the chat", () => {
     const names = page.locator("#people .person-name");
     expect(await names.allTextContents()).toEqual([me, "<b>Bold</b>", "Attar"]);
     expect(await page.locator(".person", { hasText: "Attar" }).locator(".device").count()).toBe(2);
-    expect(await page.textContent("#room-here")).toBe("3 people here");
+    expect(await page.textContent("#chat-here")).toBe("3 people here");
     expect(await page.getByTitle("3 people here").textContent()).toBe("3 here");
   });
 
-  test("are also counted in rooms that are not open", async () => {
+  test("are also counted in chats that are not open", async () => {
     const { page } = await chat().open("#shown");
     const count = page.locator('[id="here:lobby"]');
     await until(async () => (await count.textContent()) === "1 here", "this tab is in the lobby");
     await enter("lobby", { name: "Hudhud" });
     await until(async () => (await count.textContent()) === "2 here", "two people are in the lobby");
-    expect(await page.textContent("#room-here")).toBe("1 person here");
+    expect(await page.textContent("#chat-here")).toBe("1 person here");
   });
 
   test("are listed up to 40, also after they were only counted", async () => {
     const tab = await chat().open("#large");
     const { page } = tab;
     const untilCounted = (text: string) =>
-      until(async () => (await page.textContent("#room-here")) === text, text);
+      until(async () => (await page.textContent("#chat-here")) === text, text);
     const enterAll = (names: readonly string[]) => Promise.all(names.map((name) => enter("large", { name })));
     const names = Array.from({ length: 120 }, (_, index) => `bird-${index}`);
     // The server sends no list of more than 100 people.
@@ -101,10 +101,10 @@ describe.skipIf(chromium.missing)("people in the chat", () => {
     await tab.untilPeople([`${await tab.name()} n1`, `${await other.name()} n1`]);
     await other.rename("Attar");
     await tab.untilPeople([`${await tab.name()} n1`, "Attar n1"]);
-    expect(await tab.page.textContent("#room-here")).toBe("2 people here");
+    expect(await tab.page.textContent("#chat-here")).toBe("2 people here");
     // Each count that the page shows from now on.
     await tab.page.evaluate(() => {
-      const here = document.getElementById("room-here");
+      const here = document.getElementById("chat-here");
       const counts: (string | null)[] = [];
       new MutationObserver(() => counts.push(here?.textContent ?? null)).observe(here as Node, {
         childList: true,
@@ -118,7 +118,7 @@ describe.skipIf(chromium.missing)("people in the chat", () => {
     await until(async () => (await tab.page.locator(".person.away").count()) === 0, "only two are listed");
     const counts = await tab.page.evaluate(() => Reflect.get(window, "counts") as string[]);
     expect(new Set(["2 people here", ...counts])).toEqual(new Set(["2 people here"]));
-    // Nothing was said in this room yet.
+    // Nothing was said in this chat yet.
     expect(await tab.page.locator("#empty").isVisible()).toBe(true);
     expect(await tab.page.locator("#kept").isVisible()).toBe(false);
     await tab.say("hello");

@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { createChat } from "../../examples/chat/src/chat.js";
 import { people } from "../../examples/chat/src/people.js";
-import { createRoom } from "../../examples/chat/src/room.js";
 import chat from "../../examples/chat/src/server.js";
 import { createSignIn } from "../../examples/chat/src/sign-in.js";
 import { type NodeContext, phoenixToken } from "../../src/index.js";
@@ -29,9 +29,9 @@ describe("guests of the chat example", () => {
 
   beforeEach(async () => {
     const signIn = createSignIn({ name: "n1@here", secretKeyBase: secret, local: false });
-    const room = createRoom({ name: "n1@here", supervised: false, logger: silentLogger });
+    const channel = createChat({ name: "n1@here", supervised: false, logger: silentLogger });
     const http = signIn.serve((_request, response) => response.writeHead(404).end("elsewhere"));
-    const routes = signIn.visitors.channel("room:*", room);
+    const routes = signIn.visitors.channel("room:*", channel);
     ({ port } = await start({
       sockets: { "/socket": { socket: routes, longpoll: true } },
       presence: people,

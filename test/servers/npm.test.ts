@@ -3,6 +3,7 @@ import { rowsOf } from "../support/elastic-cases.js";
 import { untilGone } from "../support/fleet.js";
 import { ask, freePort } from "../support/http.js";
 import { descendants, isRunning, type Program, startProgram } from "../support/program.js";
+import { testFolder } from "../support/secret-fleet.js";
 import { until } from "../support/wait.js";
 
 describe("the chat, started by npm", () => {
@@ -18,7 +19,7 @@ describe("the chat, started by npm", () => {
   const npm = (script: string, args: readonly string[], env: NodeJS.ProcessEnv) =>
     start(["run", "--ignore-scripts", script, "--", ...args], env);
   const start = (args: readonly string[], env: NodeJS.ProcessEnv) => {
-    const program = startProgram("npm", args, env);
+    const program = startProgram("npm", args, { SIMURGH_STORE_FOLDER: testFolder(), ...env });
     let last: number[] = [];
     const processes = () => {
       if (isRunning(program.pid)) last = [program.pid, ...descendants(program.pid)];

@@ -4,10 +4,10 @@
 export const bodyCharsMax = 4_000;
 /** Maximum length of a name, in code points. */
 export const nameCharsMax = 40;
-/** Maximum length of a room's name, which follows `room:` in its topic. */
-export const roomCharsMax = 100;
+/** Maximum length of a chat's name, which follows `room:` in its topic. */
+export const chatCharsMax = 100;
 
-/** The prefix of the topics of rooms. */
+/** The prefix of the topics of chats. The name is from Phoenix's guide: a chat has no state, so it is not a room. */
 export const topicPrefix = "room:";
 
 /** The path to sign in as a guest: a POST of `{name?, token?}`. */

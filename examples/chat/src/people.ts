@@ -3,27 +3,27 @@ import { type ChannelContext, presence } from "simurgh";
 /** What a client runs on. */
 export type Device = "desktop" | "phone";
 
-/** One session in a room. Its key is the name. */
+/** One session in a chat. Its key is the name. */
 export type SessionMeta = {
   /** The node that the session is connected to. */
   readonly node: string;
   readonly device: Device;
-  /** When it joined the room, in ISO 8601. */
+  /** When it joined the chat, in ISO 8601. */
   readonly at: string;
   /** Present while something is being written. */
   readonly typing?: true;
 };
 
-/** The people in each room, on all nodes. */
+/** The people in each chat, on all nodes. */
 export const people = presence<SessionMeta>();
 
-/** The assigns of a connection. Each room that it joins has a copy. */
+/** The assigns of a connection. Each chat that it joins has a copy. */
 export interface Session {
   /** The key of the presence. */
   name: string;
   readonly node: string;
   device: Device;
-  /** When the connection was opened or the room was joined, in ISO 8601. */
+  /** When the connection was opened or the chat was joined, in ISO 8601. */
   at: string;
   typing: boolean;
 }
@@ -35,7 +35,7 @@ export function deviceOf(userAgent: string | undefined): Device {
   return /\bMobi/i.test(userAgent ?? "") ? "phone" : "desktop";
 }
 
-/** Adds a session to the presence of its room, and sends the room's presence to the client. */
+/** Adds a session to the presence of its chat, and sends the chat's presence to the client. */
 export function addSession(ch: SessionChannel): void {
   ch.assigns.at = new Date().toISOString();
   people.track(ch, ch.assigns.name, metaOf(ch.assigns));

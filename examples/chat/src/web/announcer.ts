@@ -9,16 +9,16 @@ const namesToldMax = 3;
 /** Announces joins and leaves to screen readers, in few sentences. */
 export class Announcer {
   readonly #region = find("announcement", HTMLElement);
-  #room: string | undefined;
+  #chat: string | undefined;
   /** Undefined until the first list of people is known. */
   #told: ReadonlySet<string> | undefined;
   #names: ReadonlySet<string> = new Set();
   #timer: number | undefined;
 
-  /** Sets the people in the current room. Undefined: too many to announce. */
-  show(room: string, names: readonly string[] | undefined): void {
-    if (room !== this.#room || names === undefined) {
-      this.#room = room;
+  /** Sets the people in the current chat. Undefined: too many to announce. */
+  show(chat: string, names: readonly string[] | undefined): void {
+    if (chat !== this.#chat || names === undefined) {
+      this.#chat = chat;
       this.#told = undefined;
       clearTimeout(this.#timer);
       this.#timer = undefined;

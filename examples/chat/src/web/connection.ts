@@ -1,6 +1,6 @@
 import { type Client, connect, history } from "simurgh/client";
 import type { ChatSocket } from "../server.js";
-import type { Welcome } from "./room.js";
+import type { Welcome } from "./chat.js";
 
 /** The state of the connection. */
 export type ConnectionState =

@@ -1,19 +1,20 @@
 import { nameCharsMax } from "../limits.js";
 import { Announcer } from "./announcer.js";
+import { Chat, type Entry } from "./chat.js";
+import { ChatsView, toChatName } from "./chats-view.js";
 import { Composer } from "./composer.js";
 import { Connection, type Reconnect } from "./connection.js";
 import { durationText, find } from "./dom.js";
-import { recallName, recallRooms, rememberName, rememberRooms } from "./memory.js";
+import { recallChats, recallName, rememberChats, rememberName } from "./memory.js";
 import { MessagesView } from "./messages-view.js";
 import { shortNodeName } from "./node-badge.js";
 import { PeopleView } from "./people-view.js";
-import { type Entry, Room } from "./room.js";
-import { RoomsView, toRoomName } from "./rooms-view.js";
+import { showPoll } from "./poll-view.js";
 import { Session } from "./session.js";
 import { StatusView } from "./status-view.js";
 import { TypingTeller } from "./typing.js";
 
-const firstRoom = "lobby";
+const firstChat = "lobby";
 
 const nameInput = find("name-input", HTMLInputElement);
 const nameSave = find("name-save", HTMLButtonElement);
@@ -22,14 +23,14 @@ let chosenName = recallName();
 /** The guest name from the server. It is kept, so that a reconnect does not change it. */
 let guestName: string | undefined;
 
-const rooms = new Map<string, Room>();
+const chats = new Map<string, Chat>();
 const session = new Session(() => chosenName ?? guestName);
 const connection = new Connection("/socket", () => session.sign(), connectionChanged);
 /** On a narrow screen, it opens over the messages. */
 const panel = find("panel", HTMLElement);
 const messages = new MessagesView((entry) => current.retry(entry));
 const status = new StatusView(() => current.killNode());
-const roomsView = new RoomsView({ open, leave });
+const chatsView = new ChatsView({ open, leave });
 const peopleView = new PeopleView();
 const announcer = new Announcer();
 const typing = new TypingTeller((isTyping) => current.type(isTyping));
@@ -38,37 +39,37 @@ const composer = new Composer(
   (isEmpty) => typing.wrote(isEmpty),
 );
 
-function enter(name: string): Room {
-  const room = new Room(name, connection, () => chosenName ?? guestName, {
-    entered(_room, welcome) {
+function enter(name: string): Chat {
+  const chat = new Chat(name, connection, () => chosenName ?? guestName, {
+    entered(_chat, welcome) {
       if (chosenName === undefined) guestName = welcome.name;
       showName();
       connection.entered(welcome);
     },
-    added(room, entry) {
-      if (room === current) messages.added(entry);
-      if (isNews(entry) && (room !== current || document.hidden)) {
-        room.unread += 1;
-        roomsView.show([...rooms.values()], current);
+    added(chat, entry) {
+      if (chat === current) messages.added(entry);
+      if (isNews(entry) && (chat !== current || document.hidden)) {
+        chat.unread += 1;
+        chatsView.show([...chats.values()], current);
       }
     },
-    changed(room, entry) {
-      if (room === current) messages.changed(entry);
+    changed(chat, entry) {
+      if (chat === current) messages.changed(entry);
     },
-    dropped(room, entry) {
-      if (room === current) messages.dropped(entry);
+    dropped(chat, entry) {
+      if (chat === current) messages.dropped(entry);
     },
-    loaded(room) {
-      if (room === current) messages.loaded(room);
+    loaded(chat) {
+      if (chat === current) messages.loaded(chat);
     },
-    people(room) {
-      roomsView.showPeople(room);
-      if (room === current) showPeople();
+    people(chat) {
+      chatsView.showPeople(chat);
+      if (chat === current) showPeople();
     },
   });
-  rooms.set(name, room);
-  rememberRooms([...rooms.keys()]);
-  return room;
+  chats.set(name, chat);
+  rememberChats([...chats.keys()]);
+  return chat;
 }
 
 function showPeople(): void {
@@ -79,26 +80,26 @@ function showPeople(): void {
 
 function open(name: string): void {
   typing.stop();
-  current = rooms.get(name) ?? enter(name);
+  current = chats.get(name) ?? enter(name);
   current.unread = 0;
   const hash = `#${encodeURIComponent(name)}`;
   if (location.hash === "") history.replaceState(null, "", hash);
   else if (location.hash !== hash) history.pushState(null, "", hash);
   messages.show(current);
   showPeople();
-  roomsView.show([...rooms.values()], current);
+  chatsView.show([...chats.values()], current);
   panel.hidePopover();
   composer.focus();
 }
 
 function leave(name: string): void {
-  const room = rooms.get(name);
-  if (room === undefined) return;
-  room.leave();
-  rooms.delete(name);
-  rememberRooms([...rooms.keys()]);
-  if (room === current) open(firstRoom);
-  else roomsView.show([...rooms.values()], current);
+  const chat = chats.get(name);
+  if (chat === undefined) return;
+  chat.leave();
+  chats.delete(name);
+  rememberChats([...chats.keys()]);
+  if (chat === current) open(firstChat);
+  else chatsView.show([...chats.values()], current);
 }
 
 function connectionChanged(reconnect?: Reconnect): void {
@@ -107,7 +108,7 @@ function connectionChanged(reconnect?: Reconnect): void {
   const { from, to, tookMs, hidden } = reconnect;
   const took = hidden ? "" : ` after ${durationText(tookMs)}`;
   const text = `Lost ${shortNodeName(from)}, back on ${shortNodeName(to)}${took}.`;
-  for (const room of rooms.values()) room.note(text);
+  for (const chat of chats.values()) chat.note(text);
 }
 
 function isNews(entry: Entry): boolean {
@@ -130,7 +131,7 @@ function saveName(): void {
   chosenName = name;
   rememberName(name);
   connection.client.renewToken();
-  for (const room of rooms.values()) room.rename(name);
+  for (const chat of chats.values()) chat.rename(name);
 }
 
 nameInput.addEventListener("input", () => {
@@ -143,26 +144,27 @@ find("name-form", HTMLFormElement).addEventListener("submit", (event) => {
   nameInput.blur();
 });
 
-function roomOfAddress(): string {
+function chatOfAddress(): string {
   try {
-    return toRoomName(decodeURIComponent(location.hash)) || firstRoom;
+    return toChatName(decodeURIComponent(location.hash)) || firstChat;
   } catch {
-    return firstRoom; // The address contains an invalid escape.
+    return firstChat; // The address contains an invalid escape.
   }
 }
 
 matchMedia("(max-width: 799px)").addEventListener("change", () => panel.hidePopover());
-addEventListener("popstate", () => open(roomOfAddress()));
+addEventListener("popstate", () => open(chatOfAddress()));
 document.addEventListener("visibilitychange", () => {
   // A phone can stop the page at once.
   if (document.hidden) return typing.stop();
   if (current.unread === 0) return;
   current.unread = 0;
-  roomsView.show([...rooms.values()], current);
+  chatsView.show([...chats.values()], current);
 });
 
-let current = enter(firstRoom);
-for (const name of recallRooms()) if (!rooms.has(name)) enter(name);
+let current = enter(firstChat);
+for (const name of recallChats()) if (!chats.has(name)) enter(name);
+showPoll(connection);
 showName();
 status.show(connection);
-open(roomOfAddress());
+open(chatOfAddress());

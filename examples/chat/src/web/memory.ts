@@ -10,7 +10,7 @@ function attempt<T>(work: () => T): T | undefined {
 }
 
 const nameKey = "simurgh-chat:name";
-const roomsKey = "simurgh-chat:rooms";
+const chatsKey = "simurgh-chat:chats";
 const ownKey = "simurgh-chat:own";
 /** Maximum number of ids. The oldest are forgotten, and their messages are shown with a name. */
 const ownMax = 500;
@@ -30,12 +30,12 @@ function recallTexts(key: string): string[] {
   return Array.isArray(stored) ? stored.filter((text) => typeof text === "string") : [];
 }
 
-/** The open rooms of this tab. */
-export const recallRooms = () => recallTexts(roomsKey);
+/** The open chats of this tab. */
+export const recallChats = () => recallTexts(chatsKey);
 
-/** Stores the open rooms for the next load of this tab. */
-export function rememberRooms(names: readonly string[]): void {
-  attempt(() => sessionStorage.setItem(roomsKey, JSON.stringify(names)));
+/** Stores the open chats for the next load of this tab. */
+export function rememberChats(names: readonly string[]): void {
+  attempt(() => sessionStorage.setItem(chatsKey, JSON.stringify(names)));
 }
 
 const own = new Set(recallTexts(ownKey));

@@ -1,13 +1,13 @@
+import type { Chat, Entry, MessageEntry } from "./chat.js";
 import { find, make, timeElement } from "./dom.js";
 import { nodeBadge } from "./node-badge.js";
-import type { Entry, MessageEntry, Room } from "./room.js";
 
 /** Messages of one person within this time are grouped under one name. */
 const togetherMs = 120_000;
 /** The list scrolls to new messages if its end is closer than this. */
 const nearEndPx = 60;
 
-/** Shows the messages of the current room. */
+/** Shows the messages of the current chat. */
 export class MessagesView {
   readonly #box = find("messages", HTMLElement);
   readonly #list = find("list", HTMLOListElement);
@@ -31,18 +31,18 @@ export class MessagesView {
     }).observe(this.#box);
   }
 
-  /** Shows another room. */
-  show(room: Room): void {
+  /** Shows another chat. */
+  show(chat: Chat): void {
     this.#list.replaceChildren();
     this.#items.clear();
     this.#last = undefined;
-    for (const entry of room.entries) this.#append(entry);
-    this.loaded(room);
+    for (const entry of chat.entries) this.#append(entry);
+    this.loaded(chat);
     this.#toEnd();
   }
 
   /** Shows whether there are earlier messages, as soon as it is known. */
-  loaded({ isQuiet }: Room): void {
+  loaded({ isQuiet }: Chat): void {
     this.#empty.hidden = isQuiet !== true;
     this.#kept.hidden = isQuiet !== false;
   }

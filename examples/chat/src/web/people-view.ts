@@ -15,12 +15,12 @@ const deviceShapes: Record<Device, { readonly words: string; readonly path: stri
   phone: { words: "on a phone", path: "M4.5 1.5h7v13h-7zM7 12.5h2" },
 };
 
-/** Shows who is in the current room, and who is typing. */
+/** Shows who is in the current chat, and who is typing. */
 export class PeopleView {
   readonly #list = find("people", HTMLUListElement);
   readonly #title = find("people-count", HTMLElement);
   readonly #more = find("people-more", HTMLElement);
-  readonly #bar = find("room-here", HTMLElement);
+  readonly #bar = find("chat-here", HTMLElement);
   readonly #typing = find("typing", HTMLElement);
   #shown = "";
 

@@ -1,11 +1,11 @@
 import { type PresenceList, presenceList } from "simurgh/client";
 import type { Device, SessionMeta } from "../people.js";
 
-/** A person in a room, with all sessions of that name. */
+/** A person in a chat, with all sessions of that name. */
 export interface Person {
   readonly name: string;
   readonly sessions: number;
-  /** When each session joined the room. A session that changes its name keeps it. */
+  /** When each session joined the chat. A session that changes its name keeps it. */
   readonly since: readonly string[];
   /** The nodes, without duplicates, sorted. */
   readonly nodes: readonly string[];
@@ -22,7 +22,7 @@ export interface Person {
  */
 const awayMsMax = 2_000;
 
-/** The people in one room. Hides short absences. */
+/** The people in one chat. Hides short absences. */
 export class People {
   readonly #presence: PresenceList<SessionMeta>;
   readonly #changed: () => void;
@@ -73,7 +73,7 @@ export class People {
     const before = this.#present;
     const people = this.#presence.entries.map(({ key, metas }) => this.#person(key, metas));
     this.#present = new Map(people.map((person) => [person.name, person]));
-    // Of a large room not all are named, and those who are not may still be here.
+    // Of a large chat not all are named, and those who are not may still be here.
     if (!this.isComplete) this.#forgetAway();
     if (this.#away.size === 0) this.#countBefore = before.size;
     const here = new Set(people.flatMap(({ since }) => since));

@@ -1,34 +1,34 @@
 import { createEndpoint, type Endpoint, type Logger } from "simurgh";
 import { connect } from "simurgh/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { createChat } from "../../examples/chat/src/chat.js";
 import { people } from "../../examples/chat/src/people.js";
-import { createRoom } from "../../examples/chat/src/room.js";
 import { createSignIn } from "../../examples/chat/src/sign-in.js";
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const isoTime = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/);
 
-function createChat() {
+function createChatEndpoint() {
   const node = { name: "n1@test", supervised: false, logger };
   const { visitors } = createSignIn({ ...node, secretKeyBase: "the secret of the chat tests" });
   return createEndpoint({
-    sockets: { "/socket": visitors.channel("room:*", createRoom(node)) },
+    sockets: { "/socket": visitors.channel("room:*", createChat(node)) },
     presence: people,
     logger,
   });
 }
 
-describe("a room of the chat example", () => {
-  let chat: ReturnType<typeof createChat>;
+describe("the channel of the chat example", () => {
+  let chat: ReturnType<typeof createChatEndpoint>;
   beforeEach(() => {
-    chat = createChat();
+    chat = createChatEndpoint();
   });
   afterEach(() => chat.stop());
 
   async function enter(params: { name?: string; device?: "phone" } = {}, topic: `room:${string}` = "room:a") {
-    const room = (await connect(chat)).channel(topic);
-    const welcome = await room.join(params);
-    return { room, welcome };
+    const channel = (await connect(chat)).channel(topic);
+    const welcome = await channel.join(params);
+    return { channel, welcome };
   }
 
   /** A client that can send what the types of the chat forbid. */
@@ -48,7 +48,7 @@ describe("a room of the chat example", () => {
     });
   });
 
-  test("gives a guest the same name in every room", async () => {
+  test("gives a guest the same name in every chat", async () => {
     const client = await connect(chat);
     const { name } = await client.channel("room:a").join({});
     expect(await client.channel("room:b").join({})).toMatchObject({ name });
@@ -69,27 +69,27 @@ describe("a room of the chat example", () => {
     },
   );
 
-  test("sends a message to all clients in the room and to no others", async () => {
+  test("sends a message to all clients in the chat and to no others", async () => {
     const one = await enter({ name: "Attar" });
     const other = await enter();
     const elsewhere = await enter({}, "room:b");
-    const { id } = await one.room.push("new_msg", { body: " <b>hi</b> " });
+    const { id } = await one.channel.push("new_msg", { body: " <b>hi</b> " });
     const message = { id, body: " <b>hi</b> ", name: "Attar", node: "n1@test", at: isoTime };
-    expect(await other.room.received("new_msg")).toEqual([message]);
-    expect(await one.room.received("new_msg")).toEqual([message]);
-    expect(await elsewhere.room.received("new_msg")).toEqual([]);
+    expect(await other.channel.received("new_msg")).toEqual([message]);
+    expect(await one.channel.received("new_msg")).toEqual([message]);
+    expect(await elsewhere.channel.received("new_msg")).toEqual([]);
   });
 
   test("keeps the message id of the sender, and refuses an invalid one", async () => {
-    const { room } = await enter();
-    expect(await room.push("new_msg", { body: "x", id: "mine-0001" })).toEqual({ id: "mine-0001" });
-    await expect(room.push("new_msg", { body: "x", id: "<script>" })).rejects.toThrow("invalid payload");
+    const { channel } = await enter();
+    expect(await channel.push("new_msg", { body: "x", id: "mine-0001" })).toEqual({ id: "mine-0001" });
+    await expect(channel.push("new_msg", { body: "x", id: "<script>" })).rejects.toThrow("invalid payload");
   });
 
   test.each(["x".repeat(4_000), "🐦".repeat(4_000)])("accepts a body of 4,000 characters", async (body) => {
-    const { room } = await enter();
-    await room.push("new_msg", { body });
-    expect(await room.received("new_msg")).toMatchObject([{ body }]);
+    const { channel } = await enter();
+    await channel.push("new_msg", { body });
+    expect(await channel.received("new_msg")).toMatchObject([{ body }]);
   });
 
   test.each([
@@ -99,25 +99,25 @@ describe("a room of the chat example", () => {
     ["spaces", " \n\t "],
     ["a number", 7],
   ])("refuses a body of %s", async (_what, body) => {
-    const room = await connectUntyped();
-    await room.join({});
-    await expect(room.push("new_msg", { body })).rejects.toThrow("invalid payload");
-    expect(await room.push("ping", { still: "joined" })).toEqual({ still: "joined" });
+    const channel = await connectUntyped();
+    await channel.join({});
+    await expect(channel.push("new_msg", { body })).rejects.toThrow("invalid payload");
+    expect(await channel.push("ping", { still: "joined" })).toEqual({ still: "joined" });
   });
 
   test("broadcasts a shout, which must be an object", async () => {
-    const { room } = await enter();
-    await room.push("shout", { body: "hey", n: 1 });
-    expect(await room.received("shout")).toEqual([{ body: "hey", n: 1 }]);
-    await expect(room.push("shout", [1, 2])).rejects.toThrow("object or bytes");
+    const { channel } = await enter();
+    await channel.push("shout", { body: "hey", n: 1 });
+    expect(await channel.received("shout")).toEqual([{ body: "hey", n: 1 }]);
+    await expect(channel.push("shout", [1, 2])).rejects.toThrow("object or bytes");
   });
 
   test("sends messages under the new name after a rename", async () => {
-    const { room } = await enter({ name: "Salik" });
-    await room.push("rename", { name: "Simurgh" });
-    await room.push("new_msg", { body: "who am I" });
-    expect(await room.received("new_msg")).toMatchObject([{ name: "Simurgh" }]);
-    await expect(room.push("rename", { name: " " })).rejects.toThrow("invalid payload");
+    const { channel } = await enter({ name: "Salik" });
+    await channel.push("rename", { name: "Simurgh" });
+    await channel.push("new_msg", { body: "who am I" });
+    expect(await channel.received("new_msg")).toMatchObject([{ name: "Simurgh" }]);
+    await expect(channel.push("rename", { name: " " })).rejects.toThrow("invalid payload");
   });
 
   test("lists present clients with node, device and time", async () => {
@@ -126,9 +126,9 @@ describe("a room of the chat example", () => {
     const common = { node: "n1@test", at: isoTime, phx_ref: expect.any(String) };
     const attar = { metas: [{ ...common, device: "phone" }] };
     const hudhud = { metas: [{ ...common, device: "desktop" }] };
-    expect(await other.room.received("presence_state")).toEqual([{ Attar: attar, Hudhud: hudhud }]);
-    await other.room.leave();
-    expect(await one.room.received("presence_diff")).toEqual([
+    expect(await other.channel.received("presence_state")).toEqual([{ Attar: attar, Hudhud: hudhud }]);
+    await other.channel.leave();
+    expect(await one.channel.received("presence_diff")).toEqual([
       { joins: { Attar: attar }, leaves: {} },
       { joins: { Hudhud: hudhud }, leaves: {} },
       { joins: {}, leaves: { Hudhud: hudhud } },
@@ -138,8 +138,8 @@ describe("a room of the chat example", () => {
   test.each([{ device: "toaster" }, { device: 7 }, {}])(
     "lists a client with %j as a desktop",
     async (params) => {
-      const room = await connectUntyped();
-      await room.join({ name: "Attar", ...params });
+      const channel = await connectUntyped();
+      await channel.join({ name: "Attar", ...params });
       expect(present()).toMatchObject({ Attar: { metas: [{ device: "desktop" }] } });
     },
   );
@@ -154,9 +154,9 @@ describe("a room of the chat example", () => {
     const one = await enter({ name: "Attar" });
     const other = await enter({ name: "Hudhud" });
     const phx_ref = present().Attar?.metas[0]?.phx_ref;
-    await other.room.received();
-    for (const typing of [true, true, false]) await one.room.push("typing", { typing });
-    const [began, ended, ...more] = await other.room.received("presence_diff");
+    await other.channel.received();
+    for (const typing of [true, true, false]) await one.channel.push("typing", { typing });
+    const [began, ended, ...more] = await other.channel.received("presence_diff");
     expect(began).toMatchObject({
       joins: { Attar: { metas: [{ typing: true, phx_ref_prev: phx_ref }] } },
       leaves: { Attar: { metas: [{ phx_ref }] } },
@@ -166,17 +166,17 @@ describe("a room of the chat example", () => {
   });
 
   test("adds a new name to the presence before it removes the old one", async () => {
-    const { room } = await enter({ name: "Salik" });
-    await room.received();
-    await room.push("rename", { name: "Simurgh" });
-    expect(await room.received("presence_diff")).toMatchObject([
+    const { channel } = await enter({ name: "Salik" });
+    await channel.received();
+    await channel.push("rename", { name: "Simurgh" });
+    expect(await channel.received("presence_diff")).toMatchObject([
       { joins: { Simurgh: {} }, leaves: {} },
       { joins: {}, leaves: { Salik: {} } },
     ]);
   });
 
   test("refuses the event kill if the node would not be restarted", async () => {
-    const { room } = await enter();
-    await expect(room.push("kill")).rejects.toThrow("this node would not be restarted");
+    const { channel } = await enter();
+    await expect(channel.push("kill")).rejects.toThrow("this node would not be restarted");
   });
 });

@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { channel, error, type NodeContext, type Payload } from "simurgh";
 import { z } from "zod";
-import { bodyCharsMax, countChars, nameCharsMax, roomCharsMax, topicPrefix } from "./limits.js";
+import { bodyCharsMax, chatCharsMax, countChars, nameCharsMax, topicPrefix } from "./limits.js";
 import { addSession, renameSession, type Session, setTyping } from "./people.js";
 
-/** A message as all clients in the room receive it. */
+/** A message as all clients in the chat receive it. */
 export interface ChatMessage {
   /** Unique. The sender may choose it, and uses it again when it sends a message again after a lost reply. */
   readonly id: string;
@@ -32,12 +32,12 @@ const id = z.string().regex(/^[\w-]{8,64}$/);
 const device = z.enum(["desktop", "phone"]).optional().catch(undefined);
 
 /** The channel of `room:*`. */
-export function createRoom(node: Pick<NodeContext, "name" | "supervised" | "logger">) {
+export function createChat(node: Pick<NodeContext, "name" | "supervised" | "logger">) {
   return channel<{ new_msg: ChatMessage; shout: object }, Session>()
     .history("new_msg")
     .join(z.object({ name: name.optional(), device }), (ch, params) => {
-      const room = ch.topic.slice(topicPrefix.length);
-      if (room === "" || countChars(room) > roomCharsMax) return error({ reason: "no such room" });
+      const chat = ch.topic.slice(topicPrefix.length);
+      if (chat === "" || countChars(chat) > chatCharsMax) return error({ reason: "no such room" });
       if (params.name) ch.assigns.name = params.name;
       if (params.device) ch.assigns.device = params.device;
       ch.afterJoin(() => addSession(ch));

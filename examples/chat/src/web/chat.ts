@@ -1,6 +1,6 @@
 import { ChannelError } from "simurgh/client";
+import type { ChatMessage } from "../chat.js";
 import { topicPrefix } from "../limits.js";
-import type { ChatMessage } from "../room.js";
 import type { Connection } from "./connection.js";
 import { thisDevice } from "./device.js";
 import { isOwn, rememberOwn } from "./memory.js";
@@ -12,7 +12,7 @@ type Channel = ReturnType<typeof channelOf>;
 /** The reply to a join. */
 export type Welcome = NonNullable<Channel["reply"]>;
 
-/** A message in the list of a room. */
+/** A message in the list of a chat. */
 export interface MessageEntry {
   readonly kind: "message";
   readonly id: string;
@@ -38,19 +38,19 @@ export interface NoteEntry {
   readonly at: Date;
 }
 
-/** A line in the list of a room. */
+/** A line in the list of a chat. */
 export type Entry = MessageEntry | NoteEntry;
 
-/** The events of a room. */
-export interface RoomListener {
-  entered(room: Room, welcome: Welcome): void;
-  added(room: Room, entry: Entry): void;
-  changed(room: Room, entry: Entry): void;
-  dropped(room: Room, entry: Entry): void;
+/** The events of a chat. */
+export interface ChatListener {
+  entered(chat: Chat, welcome: Welcome): void;
+  added(chat: Chat, entry: Entry): void;
+  changed(chat: Chat, entry: Entry): void;
+  dropped(chat: Chat, entry: Entry): void;
   /** The number of earlier messages is known. */
-  loaded(room: Room): void;
-  /** The people in the room, or their typing state, have changed. */
-  people(room: Room): void;
+  loaded(chat: Chat): void;
+  /** The people in the chat, or their typing state, have changed. */
+  people(chat: Chat): void;
 }
 
 /** Maximum number of lines. The oldest are removed. */
@@ -58,13 +58,13 @@ const entriesMax = 500;
 /** The page starts with the latest 50 messages. */
 const since = "-50";
 
-/** A room that the page has joined. */
-export class Room {
+/** A chat that the page has joined. */
+export class Chat {
   readonly name: string;
   /** Number of unread messages. */
   unread = 0;
   readonly people: People;
-  readonly #listener: RoomListener;
+  readonly #listener: ChatListener;
   readonly #channel: Channel;
   readonly #entries = new Map<string, Entry>();
   #myName: string | undefined;
@@ -72,12 +72,12 @@ export class Room {
   /** Messages still to come that were sent before the page was loaded. Undefined before the first join. */
   #oldCount: number | undefined;
 
-  /** Joins the room, as `myName()` or as a guest. */
+  /** Joins the chat, as `myName()` or as a guest. */
   constructor(
     name: string,
     connection: Connection,
     myName: () => string | undefined,
-    listener: RoomListener,
+    listener: ChatListener,
   ) {
     this.name = name;
     this.#listener = listener;
@@ -92,16 +92,16 @@ export class Room {
       if (!recovered) this.note("Some messages may be missing here.");
     });
     this.#channel.onStatus(() => this.#statusChanged());
-    // A refusal is shown in the room.
+    // A refusal is shown in the chat.
     this.#channel.join(() => ({ name: myName(), device: thisDevice, since })).catch(() => {});
   }
 
-  /** The name of this client in the room. */
+  /** The name of this client in the chat. */
   get myName(): string | undefined {
     return this.#myName;
   }
 
-  /** The people with names. In a large room, the server may omit this tab; it is added. */
+  /** The people with names. In a large chat, the server may omit this tab; it is added. */
   get named(): Person[] {
     const named = this.people.list();
     const [name, node] = [this.#myName, this.#node];
@@ -183,7 +183,7 @@ export class Room {
       if (entry.status === "pending") this.#settle(entry);
     } catch (error) {
       if (entry.status !== "pending") return;
-      if (!(error instanceof ChannelError)) return this.#settle(entry, "you are not in the room");
+      if (!(error instanceof ChannelError)) return this.#settle(entry, "you are not in the chat");
       // Clients show a message with the same id once.
       if (error.status === "timeout") return this.#push(entry);
       this.#settle(entry, error.issues[0]?.message ?? error.reason ?? "refused");
@@ -199,7 +199,7 @@ export class Room {
   #statusChanged(): void {
     const { status, reply, error } = this.#channel;
     if (status === "joined" && reply) this.#entered(reply);
-    if (status === "closed" && error) this.note(`The room does not let you in: ${error.reason}.`);
+    if (status === "closed" && error) this.note(`The chat does not let you in: ${error.reason}.`);
   }
 
   #entered(welcome: Welcome): void {
