@@ -126,6 +126,37 @@ describe.skipIf(chromium.missing)("the page of the dashboard", () => {
     await page.close();
   });
 
+  test("breaks no short topic at any width, and keeps a long topic within its card", async () => {
+    const { page } = await openPage();
+    const shortTopics = ["room:lobby", "room:announcements"];
+    const socket = await connect(fleet.port);
+    for (const topic of [...shortTopics, `room:${"long".repeat(25)}`]) {
+      expect((await answerOf(socket.channel(topic).join())).status).toBe("ok");
+      await page.getByRole("rowheader", { name: topic }).waitFor();
+    }
+
+    const linesOf = (topic: string) =>
+      page.getByRole("rowheader", { name: topic }).evaluate((cell) => {
+        const text = document.createRange();
+        text.selectNodeContents(cell);
+        return text.getClientRects().length;
+      });
+    const overflowingCards = () =>
+      page
+        .locator(".card")
+        .evaluateAll((cards) => cards.filter((card) => card.scrollWidth > card.clientWidth).length);
+
+    for (const width of [
+      390, 430, 480, 600, 720, 768, 920, 1_024, 1_280, 1_366, 1_400, 1_440, 1_536, 1_920,
+    ]) {
+      await page.setViewportSize({ width, height: 800 });
+      for (const topic of shortTopics)
+        expect(await linesOf(topic), `lines of ${topic} at ${width} px`).toBe(1);
+      expect(await overflowingCards(), `cards that overflow at ${width} px`).toBe(0);
+    }
+    await page.close();
+  });
+
   test("requires a valid token, and reports that the connection is lost", async () => {
     const address = url.split("#")[0] ?? "";
     const { page } = await browser.open(address);
