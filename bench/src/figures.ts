@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 
-const PAGE = fileURLToPath(new URL("../../docs/performance.md", import.meta.url));
+const ROOT = new URL("../../", import.meta.url);
+const PAGES = ["docs/performance.md", "bench/RESULTS.md"];
 const END = "<!-- end -->";
 
 const results: string[] = [];
@@ -12,13 +12,17 @@ export function show(text: string): void {
   console.log(`${text}\n`);
 }
 
-/** Replaces the figures of a benchmark in docs/performance.md by the results of this run. */
+/** Replaces the figures of a benchmark by the results of this run, in the page that has its marker. */
 export function writeFigures(name: string): void {
-  const page = readFileSync(PAGE, "utf8");
   const start = `<!-- ${name} -->`;
+  const path = PAGES.find((page) => readFileSync(new URL(page, ROOT), "utf8").includes(start));
+  if (path === undefined) throw new Error(`neither ${PAGES.join(" nor ")} has a line ${start}`);
+
+  const file = new URL(path, ROOT);
+  const page = readFileSync(file, "utf8");
   const from = page.indexOf(start) + start.length;
   const to = page.indexOf(END, from);
-  if (from < start.length || to < 0)
-    throw new Error(`${PAGE} has no line ${start}, or no line ${END} after it`);
-  writeFileSync(PAGE, `${page.slice(0, from)}\n\n${results.join("\n\n")}\n\n${page.slice(to)}`);
+  if (to < 0) throw new Error(`${path} has no line ${END} after ${start}`);
+
+  writeFileSync(file, `${page.slice(0, from)}\n\n${results.join("\n\n")}\n\n${page.slice(to)}`);
 }

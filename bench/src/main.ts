@@ -21,7 +21,7 @@ import { benchSize } from "./size.js";
 import { benchStart } from "./start.js";
 import { benchYjs } from "./yjs.js";
 
-/** The benchmarks by name. The argument `write` puts the results into docs/performance.md. */
+/** The benchmarks by name. The argument `write` puts the results into the documentation. */
 const benches: Readonly<
   Record<string, { readonly what: string; readonly run: (words: readonly string[]) => Promise<void> }>
 > = {
@@ -101,7 +101,7 @@ const benches: Readonly<
   },
 };
 
-/** Puts the results into docs/performance.md. */
+/** Puts the results into the documentation. */
 const WRITE = "write";
 
 const [name = "core", ...words] = process.argv.slice(2);

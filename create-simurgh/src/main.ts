@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import { parseArgs } from "node:util";
 import { createProject } from "./create-project.js";
 
-const help = `Creates a chat with Simurgh, to build your application on.
+const help = `Creates a shared poll with Simurgh, to build your application on.
 
 Usage: npm create simurgh <folder> [-- <options>]
        npm run create <folder> [-- <options>]    in a clone of the repository

@@ -2,16 +2,24 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitepress";
+import { codeTabs, diffSigns, fileDiffs } from "./code.mjs";
+import { redirects, writeRedirects } from "./moved.mjs";
 import { anchorOf, readSections } from "./pages.mjs";
 import { searchOptions } from "./search.mjs";
 import { stackedTables } from "./tables.mjs";
 
 const docs = fileURLToPath(new URL("..", import.meta.url));
 
-const sidebar = readSections(readFileSync(`${docs}README.md`, "utf8")).map(({ text, items }) => ({
+/** The sections that a learner needs first. The others open when the reader is in them. */
+const OPEN_SECTIONS = 3;
+
+const sidebar = readSections(readFileSync(`${docs}README.md`, "utf8")).map(({ text, items }, index) => ({
   text,
-  items: items.map((item) => ({ ...item, link: `/${item.link.replace("README.md", "")}` })),
+  collapsed: index >= OPEN_SECTIONS,
+  items: items.map((item) => ({ ...item, link: `/${item.link}` })),
 }));
+
+const { description } = JSON.parse(readFileSync(`${docs}../package.json`, "utf8"));
 
 /** Whether a link of a page leads to a file of the repository that is not in `docs`. */
 function isOutside(href, page) {
@@ -45,16 +53,20 @@ function renderForSearch(source, env, md) {
 
 export default defineConfig({
   title: "Simurgh",
-  description: "Phoenix Channels for TypeScript, built to scale out",
+  description,
   head: [["link", { rel: "icon", href: iconUrl }]],
   cacheDir: "node_modules/.vitepress",
   outDir: "dist",
-  rewrites: { "home.md": "index.md", "README.md": "pages.md", "decisions/README.md": "decisions/index.md" },
+  rewrites: { "home.md": "index.md", "README.md": "pages.md" },
+  srcExclude: ["architecture.md", "decisions/**"],
+  buildEnd: writeRedirects,
+  vite: { plugins: [redirects] },
   cleanUrls: true,
   ignoreDeadLinks: "localhostLinks",
   markdown: {
     anchor: { slugify: anchorOf },
-    config: (md) => md.use(outsideLinksAsText).use(stackedTables),
+    config: (md) => md.use(outsideLinksAsText).use(stackedTables).use(codeTabs).use(fileDiffs),
+    codeTransformers: [diffSigns],
     // Other themes have too little contrast on the background of the site.
     theme: { light: "github-light-high-contrast", dark: "github-dark-high-contrast" },
     languageAlias: { haproxy: "nginx", caddy: "nginx" },
@@ -62,7 +74,7 @@ export default defineConfig({
   themeConfig: {
     logo: iconUrl,
     nav: [
-      { text: "Start", link: "/start" },
+      { text: "Quickstart", link: "/start" },
       { text: "API", link: "/server-api" },
       { text: "All pages", link: "/pages" },
       { text: "Troubleshooting", link: "/troubleshooting" },

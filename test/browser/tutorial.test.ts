@@ -1,137 +1,246 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { Server } from "node:http";
-import { tmpdir } from "node:os";
+/** Follows the quickstart and the tutorial in one project, with two tabs. Each test goes on where the one before has ended. */
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import app, { type App } from "../../create-simurgh/template/src/server.js";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { type Browser, startBrowser, type Tab } from "../support/browser.js";
-import { picture } from "../support/chat-pictures.js";
-import { root } from "../support/installed-package.js";
-import { requireChromium } from "../support/servers.js";
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { startBrowser } from "../support/browser.js";
+import { codeBlocks } from "../support/code-blocks.js";
+import { ask, freePort } from "../support/http.js";
+import { createProject, install, root, runIn } from "../support/installed-package.js";
+import { createDatabase, startPostgres } from "../support/postgres.js";
+import { startProgram } from "../support/program.js";
+import { requireChromium, requireServer } from "../support/servers.js";
+import { pictureOfTabs } from "../support/tab-pictures.js";
+import { followStep, textOfStep } from "../support/tutorial.js";
 import { until } from "../support/wait.js";
 
 const chromium = requireChromium();
+const SIMURGH = "node_modules/simurgh/dist/cli/main.js";
 
-/** A module with a client of its own, which Vite replaces in the open page when the file changes. */
-const hotModule = (version: number) => `
-import { createElement, StrictMode } from "react";
-import { createRoot } from "react-dom/client";
-import { connect } from "simurgh/client";
-import { useChannel } from "simurgh/react";
+describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 120_000 }, () => {
+  const folder = createProject();
 
-const client = connect("/socket", { token: async () => (await fetch("/session?name=Hot")).text() });
-const Page = () => useChannel(client, "chat:hot").status + " ${version}";
-const { data } = import.meta.hot;
-data.root ??= createRoot(document.body);
-data.root.render(createElement(StrictMode, null, createElement(Page)));
-import.meta.hot.accept();
-`;
-
-describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's development server", () => {
-  const folder = mkdtempSync(join(tmpdir(), "simurgh-vite-"));
-  const hotPath = "src/web/hot.js";
-  const hotFile = join(folder, hotPath);
-  let reportEdit: () => void;
-  let endpoint: App;
-  let browser: Browser;
-  let vite: { readonly resolvedUrls: { readonly local: string[] } | null; close(): Promise<void> };
-
-  beforeAll(async () => {
+  beforeAll(() => {
     cpSync(join(root, "create-simurgh/template"), folder, { recursive: true });
-    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-    writeFileSync(
-      join(folder, "hot.html"),
-      '<link rel="icon" href="data:," /><body><script type="module" src="/src/web/hot.js"></script>',
+    for (const file of ["plain.html", "src/web/main.ts"]) rmSync(join(folder, file));
+
+    const { dependencies, devDependencies } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+    const others = Object.keys({ ...dependencies, ...devDependencies }).filter((name) => name !== "simurgh");
+    install(folder, [...others, ".bin"]);
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  async function run(command: string, ...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await runIn(folder, command, args);
+    expect(code, stdout + stderr).toBe(0);
+    return stdout;
+  }
+
+  /** Starts a server of the project, and waits until it is ready. It is stopped after the test. */
+  async function serve(args: readonly string[], port: number, env: NodeJS.ProcessEnv = {}) {
+    const program = startProgram(process.execPath, [...args, "--port", String(port)], env, folder);
+    const stop = async () => {
+      program.child.kill("SIGTERM");
+      await program.ended;
+    };
+    onTestFinished(stop);
+
+    await until(async () => (await ask(port, "/ready")).status === 200, "the server is ready", 60_000);
+    return stop;
+  }
+
+  const runDev = (port: number) => serve(["node_modules/.bin/vite", "--host", "127.0.0.1"], port);
+
+  /** Opens a tab, which gives this name when it is asked for one. */
+  async function openTab(port: number, name: string, prepare?: (page: Page) => Promise<void>) {
+    const browser = await startBrowser(chromium.path);
+    onTestFinished(() => browser.close());
+    const { page } = await browser.open("about:blank");
+    await page.setViewportSize({ width: 480, height: 340 });
+    page.on("dialog", (dialog) => dialog.message() === "Your name" && dialog.accept(name));
+
+    await prepare?.(page);
+    await page.goto(`http://127.0.0.1:${port}`);
+    await page.getByText("Connected").waitFor();
+    return page;
+  }
+
+  /** Makes the changes of a step, and opens two tabs with `npm run dev`. */
+  async function openStep(step: number, prepareAda?: (page: Page) => Promise<void>) {
+    if (step > 0) followStep(folder, step);
+    await run("node_modules/.bin/tsc");
+
+    const port = await freePort();
+    const stop = await runDev(port);
+    const ada = await openTab(port, "Ada", prepareAda);
+    const bob = await openTab(port, "Bob");
+    const picture = (name: string) =>
+      pictureOfTabs(name, [
+        [ada, "localhost:5173"],
+        [bob, "localhost:5173"],
+      ]);
+    return { ada, bob, port, stop, picture };
+  }
+
+  const vote = (page: Page, choice: string) => page.getByRole("button", { name: choice }).click();
+  const untilVotes = (page: Page, name: string) => page.getByRole("button", { name }).waitFor();
+  const noteOn = (page: Page, text: string) => page.locator("article", { hasText: text });
+  const leftOf = (page: Page, text: string) => noteOn(page, text).evaluate(({ style }) => style.left);
+
+  async function addNote(page: Page, text: string, x: number, y: number): Promise<void> {
+    page.once("dialog", (dialog) => dialog.accept(text));
+    await page.mouse.dblclick(x, y);
+    await noteOn(page, text).waitFor();
+  }
+
+  async function dragNote(page: Page, text: string, x: number, y: number): Promise<void> {
+    await noteOn(page, text).hover();
+    await page.mouse.down();
+    await page.mouse.move(x, y, { steps: 5 });
+    await page.mouse.up();
+  }
+
+  async function showCursors(ada: Page, bob: Page): Promise<void> {
+    await ada.mouse.move(50, 290);
+    await bob.mouse.move(340, 100);
+
+    await ada.locator('mark[style*="left: 340px"]').waitFor();
+    await bob.locator('mark[style*="left: 50px"]').waitFor();
+  }
+
+  test("two tabs share the poll", async () => {
+    const { ada, bob, picture } = await openStep(0);
+
+    await vote(ada, "pizza");
+    await vote(bob, "sushi");
+    await vote(bob, "pizza");
+
+    for (const page of [ada, bob]) await untilVotes(page, "pizza 2");
+    await untilVotes(ada, "sushi 1");
+    await picture("quickstart");
+  });
+
+  test("the votes are still there on three nodes, after a tab's node is killed", async () => {
+    await run("npm", "run", "build");
+    const port = await freePort();
+    await serve([SIMURGH, "up", "dist/server.js", "--nodes", "3"], port);
+    const [ada, bob] = [await openTab(port, "Ada"), await openTab(port, "Bob")];
+    await vote(ada, "pizza");
+    await untilVotes(bob, "pizza 3");
+
+    const nodes: { pid: number; connections: number }[] = JSON.parse(
+      await run(process.execPath, SIMURGH, "nodes", "--json", "--port", String(port)),
     );
-    writeFileSync(hotFile, hotModule(0));
-    // Vite has types for newer versions of Node only.
-    const { createServer } = await import("vite");
-    const server = await createServer({
-      configFile: false,
-      root: folder,
-      cacheDir: join(folder, "cache"),
-      logLevel: "error",
-      // The test reports its edits itself: the watcher would drop one that follows another within 50 ms.
-      server: { host: "127.0.0.1", port: 0, fs: { strict: false }, watch: null },
-    });
-    vite = server;
-    reportEdit = () => server.watcher.emit("change", join(server.config.root, hotPath));
-    endpoint = app({ secretKeyBase: "a secret only for this test" }, server.middlewares);
-    if (server.httpServer instanceof Server) await endpoint.attach(server.httpServer);
-    await server.listen();
-    browser = await startBrowser(chromium.path);
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await endpoint?.stop();
-    await vite?.close();
-    rmSync(folder, { recursive: true, force: true });
+    const { pid } = nodes.find(({ connections }) => connections > 0) ?? expect.fail("no node has a client");
+    process.kill(pid, "SIGKILL");
+    for (const page of [ada, bob]) await vote(page, "pizza");
+
+    for (const page of [ada, bob]) await untilVotes(page, "pizza 5");
   });
 
-  const open = (page = "") => browser.open(`${vite.resolvedUrls?.local[0]}${page}`);
+  test("1: a note appears and moves in the other tab", async () => {
+    const { ada, bob, picture } = await openStep(1);
 
-  /** Takes pictures of a page on a wide screen and on a phone, and checks that it is accessible. */
-  async function look({ page }: Tab, name: string): Promise<void> {
-    for (const [width, height] of [
-      [390, 844],
-      [1280, 800],
-    ] as const) {
-      await page.setViewportSize({ width, height });
-      expect(await accessibilityViolations(page)).toEqual([]);
-      for (const colorScheme of ["dark", "light"] as const) {
-        await page.emulateMedia({ colorScheme });
-        await picture(page, `template-${name}-${width}-${colorScheme}`);
-      }
-    }
-  }
+    await addNote(ada, "Order pizza", 120, 130);
+    await addNote(bob, "Book a room", 200, 200);
+    await dragNote(ada, "Book a room", 330, 220);
 
-  async function signIn(name: string, page = ""): Promise<Tab> {
-    const tab = await open(page);
-    await tab.page.getByLabel("Your name").fill(name);
-    if (name === "Ada") await look(tab, "sign-in");
-    await tab.page.getByText("Enter the lobby").click();
-    await tab.page.getByLabel("Who is here").getByText(name).waitFor();
-    return tab;
-  }
-
-  test("show who is typing, and show all messages, also in later tabs and after a reload", async () => {
-    const ada = await signIn("Ada");
-    await ada.page.getByText("It is quiet here.").waitFor();
-    await look(ada, "empty");
-    const omar = await signIn("Omar");
-    const message = ada.page.getByLabel("Message", { exact: true });
-    await message.fill("hello");
-    await omar.page.getByText("Ada is typing…").waitFor();
-    await ada.page.getByText("Send").click();
-    const hello = omar.page.getByLabel("Messages").getByText("hello");
-    await hello.waitFor();
-    await message.fill("x".repeat(501));
-    await ada.page.getByText("Send").click();
-    await ada.page.getByRole("alert").getByText("Not sent: invalid payload").waitFor();
-
-    await look(omar, "room");
-    const eve = await signIn("Eve", "plain.html");
-    for (const { page } of [omar, eve]) {
-      await page.reload();
-      await page.getByLabel("Messages").getByText("hello").waitFor();
-      expect(await page.getByLabel("Messages").getByRole("listitem").count()).toBe(1);
-    }
-    // StrictMode mounts each component twice.
-    expect(endpoint.stats().joins_total).toBe(5);
-    expect([ada, omar, eve].flatMap(({ problems }) => problems)).toEqual([]);
+    await until(async () => (await leftOf(bob, "Book a room")) === "330px", "Bob sees the move");
+    await picture("tutorial-1");
   });
 
-  test("leave no connections behind when a file is edited", async () => {
-    const before = endpoint.stats().connections;
-    const { page, problems } = await open("hot.html");
-    await page.getByText("joined 0").waitFor();
-    for (const version of [1, 2, 3]) {
-      writeFileSync(hotFile, hotModule(version));
-      reportEdit();
-      await page.getByText(`joined ${version}`).waitFor();
-    }
-    await until(() => endpoint.stats().connections === before + 1, "only the latest client is connected");
-    expect(problems).toEqual([]);
+  test("2: a note moves before the server has got the push", async () => {
+    let release: (() => void) | undefined;
+    const holdMove = (page: Page) =>
+      page.routeWebSocket(/\/socket/, (client) => {
+        const server = client.connectToServer();
+        client.onMessage((message) => {
+          if (message.includes('"move"')) release = () => server.send(message);
+          else server.send(message);
+        });
+      });
+    const { ada, bob, picture } = await openStep(2, holdMove);
+
+    await dragNote(ada, "Book a room", 130, 230);
+    await until(async () => (await leftOf(ada, "Book a room")) === "130px", "Ada sees her move");
+    expect(await leftOf(bob, "Book a room")).toBe("330px");
+    await picture("tutorial-2");
+
+    (await until(() => release, "the push is held"))();
+    await until(async () => (await leftOf(bob, "Book a room")) === "130px", "Bob sees the move");
   });
+
+  test("3: each tab shows the other's cursor, until that tab is closed", async () => {
+    const { ada, bob, picture } = await openStep(3);
+
+    await showCursors(ada, bob);
+    expect(await ada.locator("mark").allTextContents()).toEqual([expect.stringMatching(/^Guest \w+$/)]);
+    await picture("tutorial-3");
+
+    await bob.close();
+    await ada.locator("mark").waitFor({ state: "detached" });
+  });
+
+  test("4: cursors and new notes have the names of the users", async () => {
+    const { ada, bob, picture } = await openStep(4);
+
+    await addNote(ada, "Bring cake", 340, 210);
+    await showCursors(ada, bob);
+
+    await noteOn(bob, "Bring cake").getByText("Ada").waitFor();
+    expect(await ada.locator("mark").allTextContents()).toEqual(["Bob"]);
+    await picture("tutorial-4");
+  });
+
+  test("5: a deleted note is gone after a restart of the server, unless it was brought back", async () => {
+    const { ada, bob, port, stop, picture } = await openStep(5);
+
+    await noteOn(ada, "Order pizza").getByText("Delete").click();
+    await noteOn(bob, "Order pizza").getByText("Undo").click();
+    await noteOn(ada, "Order pizza").getByText("Delete").waitFor();
+    await noteOn(ada, "Book a room").getByText("Delete").click();
+    await noteOn(bob, "Book a room").getByText("Undo").waitFor();
+    await showCursors(ada, bob);
+    await picture("tutorial-5");
+
+    await stop();
+    await runDev(port);
+    const eve = await openTab(port, "Eve");
+    await noteOn(eve, "Bring cake").waitFor();
+
+    await noteOn(eve, "Book a room").waitFor({ state: "detached", timeout: 20_000 });
+    expect(await noteOn(eve, "Order pizza").count()).toBe(1);
+  });
+
+  test.skipIf(requireServer("pg_ctlcluster").missing)(
+    "6: two nodes on PostgreSQL serve one board",
+    async () => {
+      const server = await startPostgres(["fsync=on", "synchronous_commit=on"]);
+      onTestFinished(() => server.end());
+      const database = await createDatabase(server, "");
+      onTestFinished(() => database.end());
+
+      const script = codeBlocks("docs/tutorial.md", textOfStep(6))[0]?.text ?? "";
+      const printed = [...script.matchAll(/(\w+)=(\S+)/g)].map(([, name, value]) => [name, value]);
+      const env = {
+        ...Object.fromEntries(printed),
+        DATABASE_URL: database.url,
+        SIMURGH_SECRET: "s".repeat(44),
+      };
+      const [, command = ""] = /npx simurgh (.+) --port/.exec(script) ?? [];
+
+      await run("npm", "run", "build");
+      const [one, other] = [await freePort(), await freePort()];
+      for (const port of [one, other]) await serve([SIMURGH, ...command.split(" ")], port, env);
+      const [ada, bob] = [await openTab(one, "Ada"), await openTab(other, "Bob")];
+
+      await addNote(ada, "We are live!", 200, 190);
+      await noteOn(bob, "We are live!").waitFor();
+      await showCursors(ada, bob);
+      await pictureOfTabs("tutorial-6", [
+        [ada, "localhost:4001"],
+        [bob, "localhost:4002"],
+      ]);
+    },
+  );
 });

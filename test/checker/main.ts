@@ -1,4 +1,4 @@
-/** `npm run check`: see docs/checker.md. */
+/** `npm run check`: see README.md in this folder. */
 
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -14,23 +14,10 @@ import { joinChat } from "./users.js";
 
 const USERS = 12;
 
-/** The reply to `where` tells a user which instance it is connected to. */
-const listChannel = `channel()
-  .state((): { items: string[] } => ({ items: [] }))
-  .join(() => {})
-  .action("add", z.object({ item: z.string() }), (list, { item }) => {
-    list.state.items.push(item);
-    return {};
-  })
-  .on("where", () => ({ port: Number(process.env.PORT) }))`;
-
 const home = createProject();
 let folder = "";
 beforeAll(async () => {
-  const route = '.channel("chat:*", chat)';
-  folder = await buildProject(home, (server) =>
-    server.replace(route, `${route}.channel("list:*", ${listChannel})`),
-  );
+  folder = await buildProject(home);
 });
 afterAll(() => rmSync(home, { recursive: true }));
 

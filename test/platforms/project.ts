@@ -9,8 +9,8 @@ async function run(folder: string, command: string, ...args: string[]): Promise<
   if (code !== 0) throw new Error(`${command} ${args.join(" ")} failed:\n${stdout}${stderr}`);
 }
 
-/** Creates and builds the project of `npm create simurgh` in a folder below `home`. Returns that folder. */
-export async function buildProject(home: string, editServer = (source: string) => source): Promise<string> {
+/** Creates the project of `npm create simurgh` in a folder below `home`, and builds it with `server.ts` of this folder. Returns the project's folder. */
+export async function buildProject(home: string): Promise<string> {
   // Outside of the repository, the program only needs the name of an archive.
   for (const part of ["package.json", "dist", "template"])
     cpSync(join(root, "create-simurgh", part), join(home, "create-simurgh", part), { recursive: true });
@@ -22,8 +22,8 @@ export async function buildProject(home: string, editServer = (source: string) =
   const packages = Object.keys({ ...dependencies, ...devDependencies }).filter((name) => name !== "simurgh");
   install(folder, [...packages, ".bin"]);
 
-  const server = join(folder, "src/server.ts");
-  writeFileSync(server, editServer(readFileSync(server, "utf8")));
+  const server = readFileSync(new URL("server.ts", import.meta.url), "utf8");
+  writeFileSync(join(folder, "src/server.ts"), server.replaceAll("../../create-simurgh/template/src/", "./"));
 
   await run(folder, "npm", "run", "build");
   return folder;

@@ -94,7 +94,7 @@ describe("a topic with a keysMax of 0", () => {
   });
 });
 
-/** A client that keeps the refs of each key like phoenix.js, and counts keys as in `docs/presence.md`. */
+/** A client that keeps the refs of each key like phoenix.js, and counts keys as in `docs/protocol.md`. */
 class Client {
   readonly keys = new Map<string, Set<string>>();
   #unseen = 0;

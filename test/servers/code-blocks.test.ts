@@ -9,6 +9,7 @@ import {
   isAvailable,
   packagesOf,
   pageFiles,
+  pagesOfTemplate,
   writePages,
 } from "../support/code-blocks.js";
 import { commandLine, commandsIn } from "../support/command-line.js";
@@ -20,7 +21,9 @@ import { listFiles, readText } from "../tidy/repository.js";
 
 const pages = listFiles().filter((path) => path === "README.md" || /^docs\/.*\.md$/.test(path));
 const blocks = pages.flatMap((page) => codeBlocks(page));
-const programs = pages.flatMap((page) => pageFiles(blocks.filter((block) => block.page === page)));
+const programs = pages
+  .filter((page) => !pagesOfTemplate.includes(page))
+  .flatMap((page) => pageFiles(blocks.filter((block) => block.page === page)));
 /** They are compiled, but not run. */
 const examples = docExampleFiles();
 
@@ -44,9 +47,9 @@ describe("the programs in the documentation", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it("import only packages that the page or docs/start.md installs", () => {
+  it("import only packages that the page or docs/install.md installs", () => {
     const missing = programs.flatMap((program) => {
-      const installed = [...packagesOf("docs/start.md"), ...packagesOf(program.page)];
+      const installed = [...packagesOf("docs/install.md"), ...packagesOf(program.page)];
       const names = neededBy(program).filter((name) => !installed.includes(name));
       return names.map((name) => `${program.path}: add "npm install ${name}" to the page`);
     });

@@ -55,25 +55,34 @@ describe("create-simurgh", () => {
     return { program, port };
   }
 
+  /** Votes with an official client. Returns the state that includes the vote. */
+  async function vote(port: number): Promise<unknown> {
+    const socket = phoenixVariants[0]?.connect(port, {});
+    if (!socket) throw new Error("no official client");
+
+    try {
+      const poll = socket.channel("poll:lunch");
+      const states = payloadsOf(poll, "room_state");
+      expect(await answerOf(poll.join())).toMatchObject({ status: "ok" });
+      await until(() => states.length === 1, "the first state is received");
+
+      poll.push("vote", { choice: "sushi" });
+      return await until(() => states[1], "the vote is applied");
+    } finally {
+      socket.disconnect();
+    }
+  }
+
   test("creates a project that compiles, passes its tests, and serves its page and official clients", async () => {
-    const folder = await createInstalled("chat");
-    expect(pageFiles(folder)).toEqual(["chat.tsx", "client.ts", "main.tsx", "style.css"]);
+    const folder = await createInstalled("lunch");
+    expect(pageFiles(folder)).toEqual(["client.ts", "main.tsx", "poll.tsx", "style.css"]);
     await runScript(folder, "build");
     await runScript(folder, "test");
     const { program, port } = await startServer(folder);
     const [, script = ""] = /<script [^>]*src="([^"]+)"/.exec((await ask(port)).body) ?? [];
     for (const path of [script, "/an/address/of/a/router"]) expect((await ask(port, path)).status).toBe(200);
 
-    const authToken = (await ask(port, "/session?name=Ada")).body;
-    const socket = phoenixVariants[0]?.connect(port, { authToken });
-    const chat = socket?.channel("chat:lobby");
-    if (!socket || !chat) throw new Error("no official client");
-    const received = payloadsOf(chat, "new_msg");
-    expect(await answerOf(chat.join())).toMatchObject({ status: "ok" });
-    chat.push("new_msg", { body: "hello" });
-    await until(() => received.length > 0, "the message is received");
-    expect(received).toMatchObject([{ from: "Ada", body: "hello" }]);
-    socket.disconnect();
+    expect(await vote(port)).toMatchObject({ state: { sushi: 1 } });
     program.child.kill();
     expect(await program.ended).toMatchObject({ code: 0 });
   });
@@ -87,18 +96,10 @@ describe("create-simurgh", () => {
     return { program, port };
   }
 
-  /** Calls the action `add` of the room `count`, and kills the server. Returns the reply. */
-  async function addAndKill({ program, port }: { program: Program; port: number }) {
-    const authToken = (await ask(port, "/session?name=Ada")).body;
-    const socket = phoenixVariants[0]?.connect(port, { authToken });
-    if (!socket) throw new Error("no official client");
-
+  async function voteAndKill({ program, port }: { program: Program; port: number }) {
     try {
-      const count = socket.channel("count");
-      await answerOf(count.join());
-      return await answerOf(count.push("add", {}));
+      return await vote(port);
     } finally {
-      socket.disconnect();
       program.child.kill("SIGKILL");
       await program.ended;
     }
@@ -106,19 +107,15 @@ describe("create-simurgh", () => {
 
   test("creates a project whose rooms are in files during development, and then in the operator's store", async () => {
     const folder = await createInstalled("rooms", "--no-react");
-    const server = join(folder, "src/server.ts");
-    const room = `channel().state(() => ({ n: 0 })).join(() => {}).action("add", (room) => ({ n: ++room.state.n }))`;
-    const withRoom = readFileSync(server, "utf8").replace('"chat:*", chat)', `$&.channel("count", ${room})`);
-    writeFileSync(server, withRoom);
 
-    expect(await addAndKill(await startDevServer(folder))).toMatchObject({ response: { n: 1 } });
-    expect(await addAndKill(await startDevServer(folder))).toMatchObject({ response: { n: 2 } });
+    expect(await voteAndKill(await startDevServer(folder))).toMatchObject({ state: { sushi: 1 } });
+    expect(await voteAndKill(await startDevServer(folder))).toMatchObject({ state: { sushi: 2 } });
     expect(readFileSync(join(folder, ".dockerignore"), "utf8")).toContain(".simurgh/");
 
     await runScript(folder, "build");
     const env = { SIMURGH_STORE: "files", SIMURGH_STORE_FOLDER: join(home, "volume") };
-    expect(await addAndKill(await startServer(folder, env))).toMatchObject({ response: { n: 1 } });
-    expect(await addAndKill(await startServer(folder, env))).toMatchObject({ response: { n: 2 } });
+    expect(await voteAndKill(await startServer(folder, env))).toMatchObject({ state: { sushi: 1 } });
+    expect(await voteAndKill(await startServer(folder, env))).toMatchObject({ state: { sushi: 2 } });
   });
 
   test("creates a project without React that compiles", async () => {

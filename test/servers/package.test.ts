@@ -135,9 +135,7 @@ describe("the first programs of the documentation", () => {
     // As `npm init` creates it.
     writeFileSync(join(folder, "package.json"), '{ "type": "commonjs" }');
     port = await freePort();
-    for (const { page, path, text } of ["README.md", "docs/start.md"].flatMap((page) =>
-      pageFiles(codeBlocks(page)),
-    )) {
+    for (const { page, path, text } of pageFiles(codeBlocks("README.md"))) {
       mkdirSync(join(folder, page), { recursive: true });
       writeFileSync(join(folder, path), text.replace("4000", String(port)));
     }
@@ -150,19 +148,19 @@ describe("the first programs of the documentation", () => {
     }
   });
 
-  const start = (args: string[], input?: string) => {
-    const program = startProgram(process.execPath, args, {}, folder, input);
+  const start = (args: string[]) => {
+    const program = startProgram(process.execPath, args, {}, folder);
     programs.push(program);
     return program;
   };
 
-  test("docs/start.md: the client receives its message, and the server exits after SIGTERM", async () => {
-    const server = start(["--import", "tsx", "docs/start.md/server.mts"]);
+  test("README.md: the client sees its vote, and the server exits after SIGTERM", async () => {
+    const server = start(["--import", "tsx", "README.md/server.mts"]);
     await until(
       () => server.stderr.includes(`listening url=http://localhost:${port}`),
       "the server is listening",
     );
-    await start(["--import", "tsx", "docs/start.md/client.mts"], "hello\n").line("> hello");
+    await start(["--import", "tsx", "README.md/client.mts"]).line("0 1");
     server.child.kill("SIGTERM");
     expect(await server.ended).toEqual({ code: 0, signal: null });
   });

@@ -14,7 +14,7 @@ const room = channel<{ new_msg: { n: number }; typing: { n: number } }>()
   .join(() => {});
 const app = socket().channel("room:*", room);
 
-const guide = readFileSync(new URL("../../docs/guides/postgres.md", import.meta.url), "utf8");
+const guide = readFileSync(new URL("../../docs/reference/outbox.md", import.meta.url), "utf8");
 
 /** The SQL block of the guide that contains a text. */
 function guideSql(text: string): string {

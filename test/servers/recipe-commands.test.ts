@@ -11,10 +11,10 @@ import { UserProject } from "../support/user-project.js";
 
 const pages = readdirSync(join(root, "docs/recipes")).map((name) => `docs/recipes/${name}`);
 
-/** The files of a page, in a project as `docs/start.md` creates it. The packages of this repository stand in for `npm install`. */
+/** The files of a page, in a project as `docs/install.md` creates it. The packages of this repository stand in for `npm install`. */
 function createProject(page: string): UserProject {
   const files = pageFiles(codeBlocks(page)).map(({ path, text }) => [path.slice(page.length + 1), text]);
-  const packages = new Set([...packagesOf("docs/start.md"), ...packagesOf(page)].filter(isAvailable));
+  const packages = new Set([...packagesOf("docs/install.md"), ...packagesOf(page)].filter(isAvailable));
   // A project of Next has no type.
   const manifest = page.endsWith("/next.md") ? {} : { type: "module" };
   const project = new UserProject(

@@ -7,7 +7,7 @@ import { root } from "./installed-package.js";
 export function commandsIn(script: string): string[][] {
   const lines = script.replaceAll("\\\n", "").split("\n");
   return lines.map((line) => {
-    const words = line.replace(/(^| )[#<>|].*/, "").match(/(?:"[^"]*"|'[^']*'|[^\s'"])+/g) ?? [];
+    const words = line.replace(/(^| )[#<>|&].*/, "").match(/(?:"[^"]*"|'[^']*'|[^\s'"])+/g) ?? [];
     return words.map((word) => word.replaceAll(/["']/g, "")).filter((word) => word !== "npx");
   });
 }

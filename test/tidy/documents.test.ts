@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { errorCodes } from "../../src/shared/errors.js";
+import { codeBlocks, pageFiles } from "../support/code-blocks.js";
 import { readText } from "./repository.js";
 import { publicEntryFiles } from "./rules/all.js";
 
@@ -31,22 +32,24 @@ describe("the documentation", () => {
     expect(readText("docs/testing.md")).toContain(`\`\`\`ts\n${example}\`\`\`\n`);
   });
 
-  it("has only code in docs/tutorial.md that `npm create simurgh` also creates", () => {
-    const page = readText("docs/tutorial.md");
-    const blocks = page.matchAll(/^```(?!sh\n)\w+\n(?:\/\/|#) (.*?)\n(.*?)^```$/gms);
-    const shown: Record<string, string> = {};
-    for (const [, path = "", text] of blocks)
-      shown[path] = shown[path] ? `${shown[path]}\n${text}` : `${text}`;
-    const created = Object.keys(shown).map((path) => [path, readText(`create-simurgh/template/${path}`)]);
-    expect(created.length).toBeGreaterThan(0);
-    expect(shown).toEqual(Object.fromEntries(created));
+  it("shows whole files of the template in docs/start.md", () => {
+    const files = pageFiles(codeBlocks("docs/start.md"));
 
-    const withoutIndent = (text: string) => text.replaceAll(/^ +/gm, "");
-    const parts = [...page.matchAll(/^```\w+ unchecked\n\/\/ (.*?)\n(.*?)^```$/gms)];
-    expect(parts.length).toBeGreaterThan(0);
-    for (const [, path = "", part = ""] of parts)
-      expect(withoutIndent(readText(`create-simurgh/template/${path}`))).toContain(withoutIndent(part));
+    expect(files.length).toBeGreaterThan(0);
+    for (const { page, path, text } of files) {
+      const name = path.slice(page.length + 1);
+      expect(text.trimStart()).toBe(`// ${name}\n${readText(`create-simurgh/template/${name}`)}`);
+    }
   });
+
+  it.each(["README.md", "docs/home.md"])(
+    "introduces Simurgh in %s with the package's description",
+    (page) => {
+      const { description } = JSON.parse(readText("package.json"));
+
+      expect(readText(page).replaceAll("\n", " ")).toContain(description);
+    },
+  );
 });
 
 describe("tableRows and section", () => {

@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { movedPages } from "../../docs/.vitepress/moved.mjs";
 import { anchorOf, readSections } from "../../docs/.vitepress/pages.mjs";
 import { generatedPages, listFiles, readText } from "./repository.js";
 
@@ -77,6 +78,22 @@ describe("the pages of the documentation", () => {
     const decisions = linksOf("docs/decisions/README.md").map((link) => `docs/decisions/${link}`);
     const isIndex = (page: string) => ["docs/README.md", "docs/home.md"].includes(page);
     const missing = pages.filter((page) => page.startsWith("docs/") && !isIndex(page));
-    expect([...sidebar, ...decisions].toSorted()).toEqual(missing.toSorted());
+    const forContributors = ["docs/architecture.md", "docs/decisions/README.md", ...decisions];
+    expect([...sidebar, ...forContributors].toSorted()).toEqual(missing.toSorted());
+  });
+
+  it("that the source code names exist, so that its error messages lead somewhere", () => {
+    const named = listFiles()
+      .filter((path) => /^src\/.*\.ts$/.test(path))
+      .flatMap((path) => readText(path).match(/docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
+
+    expect(named.length).toBeGreaterThan(10);
+    expect(named.flatMap((link) => faultOf("README.md", link) ?? [])).toEqual([]);
+  });
+
+  it("that have moved lead to a page of the site", () => {
+    const fileOf = (address: string) => `docs/${address === "pages" ? "README" : address}.md`;
+
+    expect([...movedPages.values()].map(fileOf).filter((page) => !pages.includes(page))).toEqual([]);
   });
 });

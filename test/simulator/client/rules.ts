@@ -3,7 +3,7 @@
 import { gap, type Page } from "./page.js";
 import type { SimulatedServer } from "./server.js";
 
-/** As docs/client.md promises. */
+/** As docs/delivery-guarantees.md promises. */
 export const recoveryMs = 90_000;
 
 /**

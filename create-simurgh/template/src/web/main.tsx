@@ -1,27 +1,33 @@
-import { StrictMode, useState } from "react";
+import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
-import { Chat } from "./chat.tsx";
-import { restored, signIn } from "./client.ts";
+import { useConnectionStatus } from "simurgh/react";
+import { client } from "./client.ts";
+import { Poll } from "./poll.tsx";
 
-function App() {
-  const [session, setSession] = useState(restored);
-  if (session) return <Chat {...session} />;
+function Page() {
+  const status = useConnectionStatus(client);
+
   return (
-    <main className="sign-in">
-      <form action={(data) => setSession(signIn(String(data.get("name"))))}>
-        <img src="/icon.svg" alt="" width="64" height="64" />
-        <h1>Come in</h1>
-        <p>All people in the lobby see what you write.</p>
-        <label htmlFor="name">Your name</label>
-        <input id="name" name="name" placeholder="Ada" autoComplete="nickname" maxLength={40} required />
-        <button type="submit">Enter the lobby</button>
-      </form>
-    </main>
+    <>
+      <header>
+        <img src="/icon.svg" alt="" width="32" height="32" />
+        <h1>Simurgh</h1>
+        <p role="status" className={status}>
+          {status === "open" ? "Connected" : "Connecting…"}
+        </p>
+      </header>
+      <main>
+        <Poll />
+      </main>
+    </>
   );
 }
 
-createRoot(document.getElementById("root") as HTMLElement).render(
+const root = document.getElementById("root");
+if (!root) throw new Error("index.html has no #root");
+
+createRoot(root).render(
   <StrictMode>
-    <App />
+    <Page />
   </StrictMode>,
 );

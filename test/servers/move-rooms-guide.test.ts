@@ -10,7 +10,7 @@ import { main, startProgram } from "../support/program.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
-const blocks = codeBlocks("docs/guides/rooms-in-production.md");
+const blocks = codeBlocks("docs/guides/move-rooms.md");
 const HOLD_MS = 20_000;
 
 /** Runs the commands of the guide one by one, with free ports, and a shorter timer. */
