@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findProgram } from "../../scripts/lib/servers.mjs";
-import { startRedis } from "../support/brokers.js";
+import { durableRedis, startRedis } from "../support/brokers.js";
 import { ask, freePort } from "../support/http.js";
 import { createProject } from "../support/installed-package.js";
 import { requireServer } from "../support/servers.js";
@@ -30,12 +30,13 @@ async function expectPage(port: number): Promise<void> {
 
 /** Runs two instances, and replaces them by two others while users chat. */
 async function deploy(platform: Platform, startRouter: StartRouter, onTestFinished: OnTestFinished) {
-  const redisConfig = ["--bind", "127.0.0.1", ipv6Host, "--protected-mode", "no"];
+  const redisConfig = [...durableRedis, "--bind", "127.0.0.1", ipv6Host, "--protected-mode", "no"];
   const redis = await startRedis(requireServer("redis-server"), redisConfig);
   onTestFinished(() => redis.end());
   const redisHost = platform.hasOnlyIPv6 ? `[${ipv6Host}]` : "127.0.0.1";
   const release = releaseOn(platform, folder, {
     SIMURGH_ENGINE: "redis",
+    SIMURGH_STORE: "redis",
     REDIS_URL: `redis://${redisHost}:${redis.port}`,
   });
 
@@ -47,7 +48,7 @@ async function deploy(platform: Platform, startRouter: StartRouter, onTestFinish
   const router = await startRouter([...oldPorts, ...newPorts], onTestFinished);
   const { port } = router;
   for (const { program } of old) {
-    expect(program.stderr).toMatch(new RegExp(`engine=redis .*memoryMb=${platform.memoryMb}`));
+    expect(program.stderr).toMatch(new RegExp(`engine=redis store=redis memoryMb=${platform.memoryMb}`));
     expect(program.stderr).not.toContain("WARN");
   }
   await expectPage(port);

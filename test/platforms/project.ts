@@ -9,7 +9,7 @@ async function run(folder: string, command: string, ...args: string[]): Promise<
   if (code !== 0) throw new Error(`${command} ${args.join(" ")} failed:\n${stdout}${stderr}`);
 }
 
-/** Creates the project of `npm create simurgh` in a folder below `home`, and builds it with `server.ts` of this folder. Returns the project's folder. */
+/** Creates the project of `npm create simurgh` below `home`, builds it with the `server.ts` beside this file, and returns its folder. */
 export async function buildProject(home: string): Promise<string> {
   // Outside of the repository, the program only needs the name of an archive.
   for (const part of ["package.json", "dist", "template"])
