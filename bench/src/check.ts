@@ -2,6 +2,7 @@ import { contestantsOf, OWN, type Question } from "./contestants.js";
 import { missedLatencies } from "./latency.js";
 import { missedUnderOverload } from "./overload.js";
 import { measureNew, measureSpeed, type Pair, withPairs } from "./pair.js";
+import { missedReplies } from "./replies.js";
 import { BOARD } from "./rooms/actions/workloads.js";
 import { measureGuarded } from "./rooms/actions.js";
 import { measureDiffs } from "./rooms/diffs.js";
@@ -28,7 +29,6 @@ const GATES: readonly Gate[] = [
   { question: "bursts of 10", floor: BARE_SOCKET, least: 5 },
   { question: "connect+join", floor: BARE_WS, least: 0.55 },
   { question: "first joins", floor: BARE_WS, least: 0.5 },
-  { question: "ping+reply", floor: BARE_WS, least: 1.5 },
   // The heap, because the resident memory differs by 20 % between runs.
   { question: "idle heap", floor: BARE_WS, most: 0.85 },
 ];
@@ -37,6 +37,7 @@ const GATES: readonly Gate[] = [
 export async function benchCheck(): Promise<void> {
   for (const count of [
     missedGates,
+    missedReplies,
     missedLatencies,
     missedUnderOverload,
     missedActions,

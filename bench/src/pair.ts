@@ -192,6 +192,10 @@ export async function measureSpeed(pairs: readonly Pair[], slices: number): Prom
   await inTurn(pairs, "bursts of 10", slices, (pair) => pair.fanOut(100, 10, 80));
   for (const pair of pairs) await pair.leave();
   await inTurn(pairs, "connect+join", slices, (pair) => pair.connects());
+  await measureReplies(pairs, slices);
+}
+
+export async function measureReplies(pairs: readonly Pair[], slices: number): Promise<void> {
   for (const pair of pairs) await pair.join(PING_CLIENTS);
   await inTurn(pairs, "ping+reply", slices, (pair) => pair.pings());
 }
