@@ -1,6 +1,6 @@
 import { type Contestant, contestantsOf, OWN, QUESTIONS, type Question } from "./contestants.js";
 import { show } from "./figures.js";
-import { measureNew, measureSpeed, type Pair, SIZES, withPairs } from "./pair.js";
+import { measureNew, measureReplies, measureSpeed, type Pair, SIZES, withPairs } from "./pair.js";
 import { figure, median, table } from "./stats.js";
 
 const SLICES = 6;
@@ -11,6 +11,7 @@ const SLICES = 6;
 export async function benchCore(words: readonly string[]): Promise<void> {
   const pairs = await withPairs(contestantsOf(words).filter(isAvailable), async (all) => {
     await measureSpeed(all, SLICES);
+    await measureReplies(all, SLICES);
     return all;
   });
   await measureNew(pairs);

@@ -185,14 +185,13 @@ export async function inTurn(
 /** Number of slices until the code is compiled. */
 const WARM_UP = 3;
 
-/** All measurements of speed. */
+/** Measures broadcasts and joins. */
 export async function measureSpeed(pairs: readonly Pair[], slices: number): Promise<void> {
   for (const pair of pairs) await pair.join(ROOM_SIZE);
   await inTurn(pairs, "one at a time", slices, (pair) => pair.fanOut(40, 1, 20));
   await inTurn(pairs, "bursts of 10", slices, (pair) => pair.fanOut(100, 10, 80));
   for (const pair of pairs) await pair.leave();
   await inTurn(pairs, "connect+join", slices, (pair) => pair.connects());
-  await measureReplies(pairs, slices);
 }
 
 export async function measureReplies(pairs: readonly Pair[], slices: number): Promise<void> {
