@@ -23,7 +23,7 @@ export interface Lot {
 /** One auction for each topic. Nothing here depends on the number of nodes. */
 export const auction = channel<{ sold: Bid }, { name: string }>()
   .state((): Lot => ({ bids: [], closesAtMs: null, isSold: false }), { idleMs: 3_600_000 })
-  // A bidder who is reconnecting at that moment still hears of the sale.
+  // A bidder who is reconnecting during the sale still gets `sold`.
   .history("sold")
   .action("bid", z.object({ amount: z.number() }), (room, { amount }, { name }) => {
     const { bids, isSold } = room.state;
