@@ -14,7 +14,7 @@ import { lineLogger } from "../../src/system/logger.js";
 import { startBackend } from "../support/backend.js";
 import { withHaproxyStatus } from "../support/balancer/haproxy-status.js";
 import { ask, freePort, openSocket } from "../support/http.js";
-import { isRunning } from "../support/program.js";
+import { isRunning, suspend } from "../support/program.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -111,7 +111,7 @@ describe.skipIf(haproxy.missing)("the HAProxy balancer", () => {
     const [first, second, third] = [await backend("n1"), await backend("n2"), await backend("n3")];
     await balancer.start([first.server]);
     const pid = await pidOf();
-    process.kill(pid, "SIGSTOP");
+    suspend(pid);
     const changed = balancer.set(second.server);
     await until(() => lines.some((line) => line.includes("has not changed its servers")), "a line is logged");
     await expect(balancer.status()).rejects.toMatchObject({ code: "balancer_unreachable" });

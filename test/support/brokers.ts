@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort } from "./http.js";
+import { suspend } from "./program.js";
 import type { Server } from "./servers.js";
 import { until } from "./wait.js";
 
@@ -55,18 +56,6 @@ function answers(port: number, question: string, answer: string): Promise<boolea
   });
 }
 
-/** Returns when all threads have stopped. The signal goes to one of them, and the others go on serving until that one has had its turn. */
-function suspend(child: ChildProcess): void {
-  const threads = `/proc/${child.pid}/task`;
-  const hasStopped = (thread: string) => /\) T /.test(readFileSync(join(threads, thread, "stat"), "utf8"));
-  const untilMs = performance.now() + 10_000;
-
-  child.kill("SIGSTOP");
-  while (!readdirSync(threads).every(hasStopped)) {
-    if (performance.now() > untilMs) throw new Error(`process ${child.pid} has not stopped`);
-  }
-}
-
 async function startBroker({ server, files, args, isReady }: BrokerCommand): Promise<Broker> {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-broker-"));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -107,7 +96,7 @@ async function startBroker({ server, files, args, isReady }: BrokerCommand): Pro
     },
     kill,
     restart: start,
-    freeze: () => suspend(child),
+    freeze: () => suspend(Number(child.pid)),
     thaw: () => void child.kill("SIGCONT"),
     end: async () => {
       await kill();

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { until } from "./wait.js";
 
@@ -132,6 +132,21 @@ export function isRunning(pid: number): boolean {
     return !existsSync(stat) || !/\) [ZX] /.test(readFileSync(stat, "utf8"));
   } catch {
     return false;
+  }
+}
+
+/**
+ * Sends SIGSTOP, and returns when all threads of the process have stopped. The signal goes to one of them, and the others go on
+ * serving until that one has had its turn.
+ */
+export function suspend(pid: number): void {
+  const threads = `/proc/${pid}/task`;
+  const hasStopped = (thread: string) => /\) T /.test(readFileSync(`${threads}/${thread}/stat`, "utf8"));
+  const untilMs = performance.now() + 10_000;
+
+  process.kill(pid, "SIGSTOP");
+  while (!readdirSync(threads).every(hasStopped)) {
+    if (performance.now() > untilMs) throw new Error(`process ${pid} has not stopped`);
   }
 }
 
