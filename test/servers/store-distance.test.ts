@@ -144,6 +144,13 @@ describe.skipIf(inNats.missing)("a log in a distant NATS", () => {
     expectEntries(await inFewTrips(() => far.log("room:0", 0), 7), writes);
   });
 
+  it("is read within the time of one request if it is long, and has another room between its entries", async () => {
+    const { near } = await start();
+    const writes = await fillLog(near, 10_000, 1);
+
+    expectEntries(await near.log("room:0", 0), writes);
+  });
+
   it("is read from a cluster", async () => {
     const servers = await startJetStreamCluster(natsServer);
     for (const server of servers) onTestFinished(() => server.end());

@@ -26,9 +26,8 @@ export class RangeSearch<Message extends { readonly sequence: number; readonly b
     this.#unread = partAfter(0, span);
   }
 
-  /** Undefined when the search is complete. */
-  get firstUnread(): number | undefined {
-    return this.#unread[0]?.from;
+  get isComplete(): boolean {
+    return this.#unread.length === 0;
   }
 
   /** What was found so far, in order. */
@@ -38,7 +37,7 @@ export class RangeSearch<Message extends { readonly sequence: number; readonly b
 
   /** Reads until the search is complete, or has found enough messages. */
   async read(enough = Number.POSITIVE_INFINITY): Promise<void> {
-    while (this.#unread.length > 0 && this.#found.size < enough) {
+    while (!this.isComplete && this.#found.size < enough) {
       const reads = this.#readsOfRound();
       const partsOfEach = Math.max(1, Math.floor(reads / this.#unread.length));
       const spans = this.#unread.flatMap((span) => split(span, partsOfEach));
@@ -48,7 +47,7 @@ export class RangeSearch<Message extends { readonly sequence: number; readonly b
     }
   }
 
-  /** Takes messages that were read in another way: from `firstUnread` on, in order and without a hole. */
+  /** Takes messages that were read in another way: from the first one on, in order and without a hole. */
   add(messages: readonly Message[]): void {
     for (const message of messages) this.#found.set(message.sequence, message);
 

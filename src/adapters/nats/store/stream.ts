@@ -169,8 +169,11 @@ export class Stream<Head> {
     const search = new RangeSearch({ from, until }, (sequence) => this.next(subject, sequence));
     await search.read(SINGLE_READS_MAX);
 
-    const { firstUnread } = search;
-    if (firstUnread !== undefined) search.add(await this.#consume(`${this.#base}.${subject}`, firstUnread));
+    // The consumer begins with the first message, although that was read already. If it begins in the middle of a subject, a server
+    // before 2.9.15 can count all pending messages again for each one that it delivers.
+    const [first] = search.messages();
+    if (first !== undefined && !search.isComplete)
+      search.add(await this.#consume(`${this.#base}.${subject}`, first.sequence));
 
     // A consumer may be refused, or run on a replica that is behind, so single reads fetch what it leaves out.
     await search.read();
