@@ -1,5 +1,8 @@
 import { readdirSync } from "node:fs";
 
+/** Whether the tests of `npm test` run with all their rounds, seeds and variants. `npm run test:all` sets the variable. */
+export const isThorough = process.env.SIMURGH_THOROUGH === "1";
+
 /**
  * The parts of the test suite. Each is a project of Vitest.
  *

@@ -14,6 +14,7 @@ import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit, finishEdits } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
 import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { rounds } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -137,10 +138,16 @@ function change<Result>(state: Loose, callback: (state: Loose) => Result, choice
   return { result, next: loose(finishEdits(next, state)) };
 }
 
+/** These are frozen throughout, so they stay plain. Successive states share most of them. */
+const plainParts = new WeakSet<object>();
+
 /** Whether a value has no proxy, and is frozen throughout. */
 function isPlainState(value: unknown): boolean {
-  if (typeof value !== "object" || value === null) return true;
-  return !types.isProxy(value) && Object.isFrozen(value) && Object.values(value).every(isPlainState);
+  if (typeof value !== "object" || value === null || plainParts.has(value)) return true;
+
+  const isPlain = !types.isProxy(value) && Object.isFrozen(value) && Object.values(value).every(isPlainState);
+  if (isPlain) plainParts.add(value);
+  return isPlain;
 }
 
 /** A state with this is too large for a plain copy. */
@@ -192,7 +199,7 @@ describe("the state of a callback", () => {
           state = next;
         }
       }),
-      { numRuns },
+      { numRuns: rounds(numRuns) },
     );
   });
 
@@ -259,7 +266,7 @@ describe("the state of a callback", () => {
         // A commit has one diff for all its actions.
         expect(JSON.stringify(applyChanges(first, diff(first, state))) === JSON.stringify(state)).toBe(true);
       }),
-      { numRuns: 300 },
+      { numRuns: rounds(300) },
     );
   });
 
