@@ -97,6 +97,18 @@ describe("connections of an address", () => {
     expect(node.core.guards.reports.exceededBy.counts.socketsPerAddressMax).toBe(1);
   });
 
+  it("make room for exactly one more when they close", async () => {
+    await start(socket(), { limits: { socketsPerAddressMax: 2 }, trustedProxies: [] });
+    const leave = await connect(from("192.0.2.1"));
+    await connect(from("192.0.2.1"));
+    expect(await connect(from("192.0.2.1"))).toBe(429);
+
+    if (typeof leave === "function") leave();
+
+    expect(await connect(from("192.0.2.1"))).toBeTypeOf("function");
+    expect(await connect(from("192.0.2.1"))).toBe(429);
+  });
+
   it("are counted by the client's address behind a trusted proxy", async () => {
     await start(socket(), { limits: { socketsPerAddressMax: 1 }, trustedProxies: ["10.0.0.0/8"] });
     expect(await connect(from("10.0.0.1", "203.0.113.1"))).toBeTypeOf("function");

@@ -2,6 +2,7 @@ import { channel, memoryStore, type Store } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { counter } from "../support/room-apps.js";
+import { stateAt } from "../support/room-calls.js";
 import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -57,6 +58,19 @@ describe("a client that has missed something", () => {
     await pass(600);
 
     expect(ada.events.slice(0, 2)).toMatchObject([{ payload: { recovered: false } }, { event: "counted" }]);
+  });
+});
+
+describe("a retry of an action that the store has lost", () => {
+  it("runs again, instead of getting the reply of the lost commit", async () => {
+    const node = await cluster().start(counter);
+    const ada = await node.join("room:1");
+    await ada.ask("add", {}, "once:1");
+
+    await loseRoom();
+
+    expect(await ada.ask("add", {}, "once:1")).toMatchObject({ status: "ok", response: { count: 1 } });
+    expect(await stateAt(node)).toMatchObject({ count: 1 });
   });
 });
 

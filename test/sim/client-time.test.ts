@@ -109,21 +109,90 @@ describe("the client in time", () => {
     expect(await pauseAfter(60_000, 1013)).toBeGreaterThan(5_000);
   });
 
-  it("connects less and less often to a server that accepts and closes", async () => {
+  /** Connects to a server that closes each connection some time after it has answered. */
+  function startClosing(openMs: () => number) {
     let times: readonly number[] = [];
-    const { world, client } = start((world) => {
+    const started = start((world) => {
       const acceptor = new Acceptor(world);
       times = acceptor.times;
       acceptor.received = (end, data) => {
         Acceptor.prototype.received.call(acceptor, end, data);
-        end.cut(1011);
+        world.after(openMs(), () => end.cut(1011));
       };
       return acceptor;
     });
+    return { ...started, times };
+  }
+
+  it.each([
+    ["before its answer arrives", 0],
+    ["after its answer has arrived", 200],
+  ])("connects less and less often to a server that accepts, and closes %s", async (_when, openMs) => {
+    const { world, client, times } = startClosing(() => openMs);
     await world.run(60_000);
+
     expect(times.length).toBeGreaterThan(5);
     expect(times.length).toBeLessThan(25);
     client.disconnect();
+  });
+
+  it("reconnects quickly again once a connection has lasted", async () => {
+    let openMs = 200;
+    const { world, client, times } = startClosing(() => openMs);
+    await world.run(60_000);
+
+    const shortOnes = times.length;
+    openMs = 11_000;
+    await world.run(60_000);
+
+    const longOnes = times.slice(shortOnes);
+    const pausesMs = longOnes.slice(1).map((atMs, index) => atMs - (longOnes[index] ?? 0) - openMs);
+    expect(pausesMs.length).toBeGreaterThan(2);
+    expect(Math.max(...pausesMs)).toBeLessThan(1_000);
+    client.disconnect();
+  });
+
+  /** Connects to a server that refuses the first join with a code. Resolves with the topic's status a minute later. */
+  async function statusAfterRefusal(code: string): Promise<string> {
+    let joins = 0;
+    const { world, client } = start((world) => {
+      const acceptor = new Acceptor(world);
+      acceptor.received = (end, data) => {
+        const [joinRef, ref, topic, event] = JSON.parse(data);
+        const isRefused = event === "phx_join" && ++joins === 1;
+        const response = event === "heartbeat" ? { revision: 2, frame_bytes: 1_000_000 } : {};
+        const reply = isRefused ? { status: "error", code, response } : { status: "ok", response };
+        end.send([joinRef, ref, topic, "phx_reply", reply]);
+      };
+      return acceptor;
+    });
+
+    const room = client.channel("room:1");
+    void Promise.allSettled([room.join()]);
+    await world.run(60_000);
+
+    const { status } = room;
+    client.disconnect();
+    return status;
+  }
+
+  it.each([
+    "join_crashed",
+    "join_timeout",
+    "too_many_joins",
+    "rate_limited",
+    "history_not_available",
+    "token_unavailable",
+    "too_many_tokens",
+    "store_unavailable",
+    "nodes_have_no_common_store",
+    "room_needs_a_newer_release",
+  ])("joins again after the refusal %s", async (code) => {
+    expect(await statusAfterRefusal(code)).toBe("joined");
+  });
+
+  it("does not join again after a final refusal", async () => {
+    expect(await statusAfterRefusal("unmatched_topic")).toBe("closed");
   });
 
   it("says after some seconds why it cannot connect, until it can", async () => {

@@ -3,11 +3,12 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Awareness } from "y-protocols/awareness";
 import * as Y from "yjs";
 import { connect } from "../../src/client-node.js";
-import { channel, createEndpoint, error, memoryStore, socket } from "../../src/index.js";
+import { channel, createEndpoint, error, memoryStore, type Store, socket } from "../../src/index.js";
 import { toBase64 } from "../../src/yjs/protocol.js";
 import { type DocumentOptions, readDocument, withDocument } from "../../src/yjs.js";
 import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
 import { Prng } from "../support/prng.js";
+import { openRooms } from "../support/room-stores.js";
 import { deferred, until } from "../support/wait.js";
 
 const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });
@@ -19,6 +20,20 @@ function docWith(text: string): Y.Doc {
   const doc = new Y.Doc();
   doc.getText().insert(0, text);
   return doc;
+}
+
+/** Resolves with a function that puts the room's present record back into the store, and tells no node. */
+async function backUp(store: Store, room: string): Promise<() => Promise<void>> {
+  const rooms = await openRooms(store);
+  const { record } = await rooms.read(room);
+  const { version, tag } = JSON.parse(record ?? "");
+
+  return async () => {
+    const [expectedTag] = await rooms.tags([room]);
+    const write = { room, expectedTag, tag, version, record: record ?? "", dueAtMs: undefined };
+    const [entry = ""] = await rooms.log(room, version - 1);
+    expect(await rooms.write({ ...write, entry })).toBe(true);
+  };
 }
 
 async function start(options: DocumentOptions = {}, { store = memoryStore(), bytesMax = 1_000_000 } = {}) {
@@ -234,6 +249,21 @@ describe("a provider", () => {
 
     await eventually(() => origins.size).toBe(2);
     expect(guest.provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
+  });
+
+  it("saves its edits again if the store has lost them", async () => {
+    const store = memoryStore();
+    const site = await start({}, { store });
+    const ada = await site.synced("ada");
+    ada.text.insert(0, "in the backup");
+    await saved(ada.provider);
+    const restore = await backUp(store, "doc:1");
+
+    ada.text.insert(ada.text.length, ", and after it");
+    await saved(ada.provider);
+    await restore();
+
+    await eventually(site.storedText).toBe("in the backup, and after it");
   });
 
   it("has an error when its room is erased, and does not bring the document back", async () => {
