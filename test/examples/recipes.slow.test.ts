@@ -1,17 +1,15 @@
 /** Runs the programs in `docs/recipes` as they are printed. `test/servers/code-blocks.test.ts` checks their types. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { createElement, type FunctionComponent } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import * as Y from "yjs";
 import { phoenixToken } from "../../src/index.js";
 import { documentProvider } from "../../src/yjs-client.js";
-import { root } from "../support/installed-package.js";
 import { lasting } from "../support/lasting.js";
 import { openReactPage } from "../support/react-page.js";
 import { connect } from "../support/recipe-client.js";
 import { RecipeCluster } from "../support/recipe-cluster.js";
+import { releasedFiles } from "../support/released-files.js";
 import { deferred, until } from "../support/wait.js";
 
 const secretKeyBase = "a secret that signs the tokens of users";
@@ -208,10 +206,7 @@ describe("the recipes, on three nodes", () => {
   });
 
   describe("the shared document of 0.4.0, which is an ordinary room", () => {
-    const folder = join(root, "test/released/0.4.0/manual/recipes/yjs");
-    const files = Object.fromEntries(
-      readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]),
-    );
+    const files = releasedFiles("0.4.0", "manual/recipes/yjs");
 
     interface Editor {
       readonly text: Y.Text;

@@ -1,10 +1,10 @@
-import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeHead, decodeRecord, dueAtOf, encode } from "../../src/rooms/codec.js";
 import { failedJob } from "../../src/rooms/jobs/failed-jobs.js";
 import { connectedMember, withoutConnection } from "../../src/rooms/members/members.js";
 import { NO_JOBS_OR_MEMBERS } from "../../src/rooms/record.js";
+import { readStored, releasesWithStores } from "../support/releases.js";
 
 const NEVER_MS = 100_000_000_000_000;
 
@@ -20,7 +20,7 @@ describe("the records of earlier releases", () => {
 
   /** A record is a line of a string in a JSON dump, or a literal in SQL. */
   function recordsIn(release: string, file: string): string[] {
-    const dump = readFileSync(new URL(`../released/${release}/stored/${file}`, import.meta.url), "utf8");
+    const dump = readStored(release, file);
     const texts = file.endsWith(".sql")
       ? [...dump.matchAll(/'(\{"format":(?:[^']|'')*)'/g)].map(([, text = ""]) => text.replaceAll("''", "'"))
       : textsIn(JSON.parse(dump)).flatMap((text) => text.split("\n"));
@@ -28,7 +28,7 @@ describe("the records of earlier releases", () => {
     return texts.filter((text) => text.startsWith('{"format":') && text.includes('"jobs":['));
   }
 
-  const dumps = ["0.3.0", "0.4.0"].flatMap((release) =>
+  const dumps = releasesWithStores.flatMap((release) =>
     ["files.json", "nats.json", "postgres.sql", "redis.json"].map((file) => [release, file]),
   );
 

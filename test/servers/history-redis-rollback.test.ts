@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { createClient } from "redis";
 import { describe, expect, test } from "vitest";
 import { redis } from "../../src/adapters/redis/redis-engine.js";
@@ -8,7 +7,7 @@ import { type Broker, startRedis } from "../support/brokers.js";
 import { type Listening, useEndpoints } from "../support/endpoints.js";
 import { useHistoryNodes } from "../support/history-nodes.js";
 import { freePort } from "../support/http.js";
-import { lastRelease, loadRelease } from "../support/releases.js";
+import { lastRelease, loadRelease, readStored } from "../support/releases.js";
 import { ResumingClient } from "../support/resuming-client.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -229,9 +228,8 @@ describe.skipIf(server.missing)("a Redis that goes back in time", () => {
 
   test("has not lost what release 0.2.0 stored, and tells its clients only after a restart", async () => {
     const broker = await newBroker();
-    const file = new URL("../released/0.2.0/stored/redis-history.json", import.meta.url);
     const stored: { positions: string[]; keys: Record<string, string> } = JSON.parse(
-      readFileSync(file, "utf8"),
+      readStored("0.2.0", "redis-history.json"),
     );
     for (const [key, dump] of Object.entries(stored.keys))
       await command(broker, "RESTORE", key, "0", Buffer.from(dump, "base64"));

@@ -1,4 +1,12 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { createElement } from "react";
 import { phoenixToken } from "simurgh";
@@ -13,10 +21,16 @@ import { allMetrics } from "../support/metric-list.js";
 import { startMeasured } from "../support/metrics.js";
 import { runLoad, simurgh, startProgram } from "../support/program.js";
 import { openReactPage } from "../support/react-page.js";
+import { releasedFiles, releasedFolder, storedPaths, writeFiles } from "../support/released-files.js";
 import { releases, releasesWithMembers, releasesWithStores } from "../support/releases.js";
 import { until } from "../support/wait.js";
 
-const folder = join(root, "test/released");
+/** Has all files of each release, in a place from which they find the packages of this repository. */
+const folder = join(root, ".simurgh/released");
+
+rmSync(folder, { recursive: true, force: true });
+for (const release of releases) writeFiles(join(folder, release), releasedFiles(release));
+copyFileSync(join(releasedFolder, "tsconfig.json"), join(folder, "tsconfig.json"));
 
 /** Pages of the manual with a server and a client for Node. The answers are there up to 0.3.0, and the README has a room since then. */
 const startPage = "manual/start";
@@ -28,12 +42,17 @@ const isTimerOfPage = (fault: string) =>
   /\/web\/.*Type 'Timeout' is not assignable to type 'number'/.test(fault);
 
 beforeAll(async () => {
-  rmSync(join(folder, "dist"), { recursive: true, force: true });
   const { stdout } = await runIn(folder, join(root, "node_modules/.bin/tsc"), ["--pretty", "false"]);
   const faults = compilerFaults(stdout).filter((fault) => !isTimerOfPage(fault));
   expect(faults, faults.join("\n")).toEqual([]);
 });
-afterAll(() => rmSync(join(folder, "dist"), { recursive: true, force: true }));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it("stores each text of the releases once", () => {
+  const texts = storedPaths().map((path) => readFileSync(join(releasedFolder, path), "utf8"));
+
+  expect(new Set(texts).size).toBe(texts.length);
+});
 
 describe.each(releases)("the programs of release %s", (release) => {
   const built = join(folder, "dist", release);

@@ -5,6 +5,7 @@ import { brotliDecompressSync } from "node:zlib";
 import { freePort } from "./http.js";
 import { root } from "./installed-package.js";
 import { fixture, type Program, startProgram } from "./program.js";
+import { readReleased } from "./released-files.js";
 
 /** What the bundle of a release exports. */
 export type Release = Pick<
@@ -36,7 +37,7 @@ export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
 
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
-  return readFileSync(join(root, "test/released", version, "stored", file), "utf8");
+  return readReleased(version, `stored/${file}`);
 }
 
 /** The address of a release. An earlier one is written where it finds the packages of this repository. */

@@ -1,2 +1,0 @@
-import { channel, socket } from "simurgh";
-export const app = socket().channel("room:*", channel().join(() => {}));
