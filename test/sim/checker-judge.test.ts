@@ -4,6 +4,7 @@ import type { Excuse } from "../checker/journal.js";
 import { engines, faults, planOf, workloads } from "../checker/plan.js";
 import { verdictOf } from "../checker/report.js";
 import { judgeMessages, type Seen, type Sent, type View } from "../checker/workloads/message-judge.js";
+import { lastRelease } from "../support/releases.js";
 
 const topic = "room:1";
 const [sentAtMs, seenAtMs] = [1_000, 2_000];
@@ -183,15 +184,18 @@ describe("the plans of the checker", () => {
 
     expect(namesOf()).toEqual(["postgres", "postgres"]);
     expect(namesOf("--release", "0.3.0")).toEqual(["redis"]);
-    expect(namesOf("--from", "0.4.0")).toEqual(["postgres", "postgres"]);
+    expect(namesOf("--from", lastRelease)).toEqual(["postgres", "postgres"]);
     expect(namesOf("--release", "0.4.0")).toEqual(["postgres", "postgres"]);
   });
 
-  it.each(["--from", "--release", "--client"])("have each workload on PostgreSQL with %s 0.4.0", (option) => {
-    const { choices } = readCommand([option, "0.4.0", "--engine", "postgres"]);
-    const chosen = plans.map(({ seed }) => planOf(seed, choices).workload);
-    expect(new Set(chosen)).toEqual(new Set(workloads));
-  });
+  it.each(["--from", "--release", "--client"])(
+    "have each workload on PostgreSQL with %s and the last release",
+    (option) => {
+      const { choices } = readCommand([option, lastRelease, "--engine", "postgres"]);
+      const chosen = plans.map(({ seed }) => planOf(seed, choices).workload);
+      expect(new Set(chosen)).toEqual(new Set(workloads));
+    },
+  );
 
   it("have no workload that release 0.3.0 lacks", () => {
     const { choices } = readCommand(["--release", "0.3.0"]);
@@ -200,7 +204,7 @@ describe("the plans of the checker", () => {
   });
 
   it("have only the deploy and its rollback when they begin with an earlier release", () => {
-    const { choices } = readCommand(["--from", "0.4.0"]);
+    const { choices } = readCommand(["--from", lastRelease]);
     expect(planOf(1, choices).faults.map(({ name }) => name)).toEqual(["deploy", "deploy-back"]);
   });
 
@@ -210,7 +214,7 @@ describe("the plans of the checker", () => {
     ["--from 0.3.0", "only nodes of two successive releases"],
     ["--release 0.3.0 --engine postgres", "releases before 0.4.0 have no --engine postgres"],
     ["--release 9.9.9", 'no release "9.9.9"'],
-    ["--from 0.4.0 --faults kill", "--from allows no --faults"],
+    [`--from ${lastRelease} --faults kill`, "--from allows no --faults"],
   ])("are refused for %s", (line, error) => {
     expect(() => readCommand(line.split(" "))).toThrow(error);
   });

@@ -21,6 +21,13 @@ export type ReleaseWithStores = typeof import("../../src/index.js") &
   typeof import("../../src/postgres.js") &
   typeof import("../../src/redis.js");
 
+/** What the bundle of 0.5.0 or a later release exports. */
+export type ReleaseWithDocuments = ReleaseWithStores & typeof import("../../src/yjs.js");
+
+/** What the client of 0.5.0 or a later release exports. */
+type ClientWithProvider = typeof import("../../src/client-node.js") &
+  typeof import("../../src/yjs-client.js");
+
 /** The frozen releases, the oldest first. */
 export const releases = readdirSync(fixture("releases"))
   .flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? [])
@@ -34,6 +41,9 @@ export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
 
 /** The releases that have members, last tasks, format 2 and the engine on PostgreSQL. */
 export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
+
+/** The releases that have `simurgh/yjs`. */
+export const releasesWithDocuments = releases.slice(releases.indexOf("0.5.0"));
 
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
@@ -56,6 +66,11 @@ export function moduleOf(version: string): string {
 /** Loads an earlier release into this process. */
 export function loadRelease<Exports extends Release = Release>(version: string): Promise<Exports> {
   return import(moduleOf(version));
+}
+
+/** Loads the client of an earlier release, with its provider for Yjs. */
+export function loadReleasedProvider(version: string): Promise<ClientWithProvider> {
+  return import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
 }
 
 /** Starts a server of a release, alone. `keeps`: the patterns of the topics that it keeps. */

@@ -1,0 +1,170 @@
+import { nameCharsMax } from "../limits.js";
+import { Announcer } from "./announcer.js";
+import { Chat, type Entry } from "./chat.js";
+import { ChatsView, toChatName } from "./chats-view.js";
+import { Composer } from "./composer.js";
+import { Connection, type Reconnect } from "./connection.js";
+import { durationText, find } from "./dom.js";
+import { recallChats, recallName, rememberChats, rememberName } from "./memory.js";
+import { MessagesView } from "./messages-view.js";
+import { shortNodeName } from "./node-badge.js";
+import { PeopleView } from "./people-view.js";
+import { showPoll } from "./poll-view.js";
+import { Session } from "./session.js";
+import { StatusView } from "./status-view.js";
+import { TypingTeller } from "./typing.js";
+
+const firstChat = "lobby";
+
+const nameInput = find("name-input", HTMLInputElement);
+const nameSave = find("name-save", HTMLButtonElement);
+
+let chosenName = recallName();
+/** The guest name from the server. It is kept, so that a reconnect does not change it. */
+let guestName: string | undefined;
+
+const chats = new Map<string, Chat>();
+const session = new Session(() => chosenName ?? guestName);
+const connection = new Connection("/socket", () => session.sign(), connectionChanged);
+/** On a narrow screen, it opens over the messages. */
+const panel = find("panel", HTMLElement);
+const messages = new MessagesView((entry) => current.retry(entry));
+const status = new StatusView(() => current.killNode());
+const chatsView = new ChatsView({ open, leave });
+const peopleView = new PeopleView();
+const announcer = new Announcer();
+const typing = new TypingTeller((isTyping) => current.type(isTyping));
+const composer = new Composer(
+  (body) => current.send(body),
+  (isEmpty) => typing.wrote(isEmpty),
+);
+
+function enter(name: string): Chat {
+  const chat = new Chat(name, connection, () => chosenName ?? guestName, {
+    entered(_chat, welcome) {
+      if (chosenName === undefined) guestName = welcome.name;
+      showName();
+      connection.entered(welcome);
+    },
+    added(chat, entry) {
+      if (chat === current) messages.added(entry);
+      if (isNews(entry) && (chat !== current || document.hidden)) {
+        chat.unread += 1;
+        chatsView.show([...chats.values()], current);
+      }
+    },
+    changed(chat, entry) {
+      if (chat === current) messages.changed(entry);
+    },
+    dropped(chat, entry) {
+      if (chat === current) messages.dropped(entry);
+    },
+    loaded(chat) {
+      if (chat === current) messages.loaded(chat);
+    },
+    people(chat) {
+      chatsView.showPeople(chat);
+      if (chat === current) showPeople();
+    },
+  });
+  chats.set(name, chat);
+  rememberChats([...chats.keys()]);
+  return chat;
+}
+
+function showPeople(): void {
+  const { named, people } = current;
+  peopleView.show(named, people.count, current.myName);
+  announcer.show(current.name, people.isComplete ? named.map(({ name }) => name) : undefined);
+}
+
+function open(name: string): void {
+  typing.stop();
+  current = chats.get(name) ?? enter(name);
+  current.unread = 0;
+  const hash = `#${encodeURIComponent(name)}`;
+  if (location.hash === "") history.replaceState(null, "", hash);
+  else if (location.hash !== hash) history.pushState(null, "", hash);
+  messages.show(current);
+  showPeople();
+  chatsView.show([...chats.values()], current);
+  panel.hidePopover();
+  composer.focus();
+}
+
+function leave(name: string): void {
+  const chat = chats.get(name);
+  if (chat === undefined) return;
+  chat.leave();
+  chats.delete(name);
+  rememberChats([...chats.keys()]);
+  if (chat === current) open(firstChat);
+  else chatsView.show([...chats.values()], current);
+}
+
+function connectionChanged(reconnect?: Reconnect): void {
+  status.show(connection);
+  if (reconnect === undefined) return;
+  const { from, to, tookMs, hidden } = reconnect;
+  const took = hidden ? "" : ` after ${durationText(tookMs)}`;
+  const text = `Lost ${shortNodeName(from)}, back on ${shortNodeName(to)}${took}.`;
+  for (const chat of chats.values()) chat.note(text);
+}
+
+function isNews(entry: Entry): boolean {
+  return entry.kind === "message" && !entry.own && !entry.old;
+}
+
+function showName(): void {
+  nameInput.placeholder = guestName ?? "";
+  if (document.activeElement !== nameInput) nameInput.value = chosenName ?? "";
+}
+
+function saveName(): void {
+  const name = Array.from(nameInput.value.trim()).slice(0, nameCharsMax).join("").trim();
+  nameSave.hidden = true;
+  if (name === "" || name === chosenName) {
+    showName();
+    return;
+  }
+
+  chosenName = name;
+  rememberName(name);
+  connection.client.renewToken();
+  for (const chat of chats.values()) chat.rename(name);
+}
+
+nameInput.addEventListener("input", () => {
+  nameSave.hidden = nameInput.value.trim() === (chosenName ?? "");
+});
+nameInput.addEventListener("change", saveName);
+find("name-form", HTMLFormElement).addEventListener("submit", (event) => {
+  event.preventDefault();
+  saveName();
+  nameInput.blur();
+});
+
+function chatOfAddress(): string {
+  try {
+    return toChatName(decodeURIComponent(location.hash)) || firstChat;
+  } catch {
+    return firstChat; // The address contains an invalid escape.
+  }
+}
+
+matchMedia("(max-width: 799px)").addEventListener("change", () => panel.hidePopover());
+addEventListener("popstate", () => open(chatOfAddress()));
+document.addEventListener("visibilitychange", () => {
+  // A phone can stop the page at once.
+  if (document.hidden) return typing.stop();
+  if (current.unread === 0) return;
+  current.unread = 0;
+  chatsView.show([...chats.values()], current);
+});
+
+let current = enter(firstChat);
+for (const name of recallChats()) if (!chats.has(name)) enter(name);
+showPoll(connection);
+showName();
+status.show(connection);
+open(chatOfAddress());

@@ -1,0 +1,42 @@
+import type { Connection } from "./connection.js";
+import { find, make } from "./dom.js";
+import { numberText } from "./people-view.js";
+
+const choices = ["Tea", "Coffee", "Juice"] as const;
+
+/** Joins the poll, and shows its votes as they change. */
+export function showPoll({ client }: Connection): void {
+  const section = find("poll", HTMLElement);
+  const status = find("poll-status", HTMLElement);
+  const poll = client.channel("poll");
+
+  async function vote(choice: (typeof choices)[number]): Promise<void> {
+    status.textContent = "";
+    try {
+      await poll.push("vote", { choice });
+    } catch {
+      status.textContent = `Your vote for ${choice} was not confirmed.`;
+    }
+  }
+
+  for (const choice of choices) {
+    const count = make("strong");
+    const unit = make("span", { className: "unseen" });
+    const button = make("button", { type: "button" }, `${choice} `, count, unit);
+    button.addEventListener("click", () => void vote(choice));
+    find("poll-choices", HTMLElement).append(button);
+
+    poll.onState((votes) => {
+      const most = Math.max(1, ...Object.values(votes));
+      count.textContent = numberText(votes[choice]);
+      unit.textContent = votes[choice] === 1 ? " vote" : " votes";
+      button.style.setProperty("--share", `${(100 * votes[choice]) / most}%`);
+    });
+  }
+
+  // A node without a store refuses the join, and the poll stays hidden.
+  poll.onState(() => {
+    section.hidden = false;
+  });
+  poll.join().catch(() => {});
+}

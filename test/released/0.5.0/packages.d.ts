@@ -1,0 +1,11 @@
+declare module "@supabase/supabase-js";
+declare module "express";
+declare module "fastify";
+declare module "hono";
+declare module "@hono/node-server";
+declare module "next";
+declare module "better-auth";
+declare module "pino";
+declare module "@opentelemetry/exporter-trace-otlp-http";
+declare module "codemirror";
+declare module "bun";

@@ -1,0 +1,4 @@
+import { connect } from "simurgh/client";
+import type { App } from "../server.ts";
+
+export const client = connect<App>("/socket");
