@@ -13,7 +13,11 @@ const seed = process.env.SIMURGH_SEED ?? String(randomInt(1_000_000_000));
 console.log(`SIMURGH_SEED=${seed}`);
 
 const folders = foldersOf(basicLayers.filter(({ name }) => name === "features" || name === "sim"));
-const files = ["test/load/parts.test.ts", "test/load/inbox.test.ts", "test/servers/bad-input-fuzz.test.ts"];
+const files = [
+  "test/load/parts.test.ts",
+  "test/load/inbox.test.ts",
+  "test/servers/limits/bad-input-fuzz.test.ts",
+];
 const commands = [
   ["test", "--", ...folders, ...files],
   ["run", "sim", "--", "--from", seed, "--seeds", "200"],

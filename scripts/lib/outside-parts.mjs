@@ -117,20 +117,21 @@ function phoenix(wanted, alias = "phoenix") {
 }
 
 const redisTests = [
-  "servers/contract-pubsub",
-  "servers/redis-setups",
-  "servers/history-redis",
-  "servers/store-connections",
-  "servers/store-faults",
-  "servers/store-history",
-  "servers/store-redis",
+  "servers/engines/contract-pubsub",
+  "servers/engines/redis-setups",
+  "servers/history/history-redis",
+  "servers/stores/store-connections",
+  "servers/stores/store-faults",
+  "servers/stores/store-history",
+  "servers/stores/store-redis",
 ];
 
 /** The tests that ask for PostgreSQL, or import a helper that starts it. */
 function postgresTests() {
   const folder = new URL("../../test/servers/", import.meta.url);
   const usesPostgres = /pg_ctlcluster|support\/(postgres|postgres-broker|store-servers|lasting-stores)\.js/;
-  return readdirSync(folder)
+  return readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".test.ts"))
     .filter((file) => usesPostgres.test(readFileSync(new URL(file, folder), "utf8")))
     .map((file) => `servers/${file.replace(".test.ts", "")}`);
 }
@@ -140,11 +141,11 @@ export const parts = {
   haproxy: {
     name: "HAProxy",
     tests: [
-      "servers/haproxy-config",
-      "servers/balancer-haproxy",
-      "servers/elastic-haproxy",
-      "servers/production-config",
-      "servers/proxy-operations",
+      "servers/balancers/haproxy-config",
+      "servers/balancers/balancer-haproxy",
+      "servers/balancers/elastic-haproxy",
+      "servers/balancers/production-config",
+      "servers/balancers/proxy-operations",
     ],
     versions: [
       ["2.6", program(debian12, "haproxy")],
@@ -168,16 +169,16 @@ export const parts = {
   nats: {
     name: "nats-server",
     tests: [
-      "servers/contract-pubsub",
-      "servers/nats-setups",
-      "servers/store-connections",
-      "servers/store-distance",
-      "servers/store-faults",
-      "servers/store-history",
-      "servers/store-lists",
-      "servers/store-nats",
-      "servers/store-nats-setups",
-      "servers/store-nats-writers",
+      "servers/engines/contract-pubsub",
+      "servers/engines/nats-setups",
+      "servers/stores/store-connections",
+      "servers/stores/store-distance",
+      "servers/stores/store-faults",
+      "servers/stores/store-history",
+      "servers/stores/store-lists",
+      "servers/stores/store-nats",
+      "servers/stores/store-nats-setups",
+      "servers/stores/store-nats-writers",
     ],
     versions: [
       ["2.9", program(debian12, "nats-server")],
@@ -200,13 +201,13 @@ export const parts = {
       "transports/handshake",
       "transports/http-listener",
       "transports/longpoll-post",
-      "servers/dev-imports",
-      "servers/late-listen",
-      "servers/mesh-tls",
-      "servers/recipe-commands",
-      "servers/typescript-apps",
-      "servers/up-embedded",
-      "servers/young-generation",
+      "servers/cli/dev-imports",
+      "servers/cli/late-listen",
+      "servers/cluster/mesh-tls",
+      "servers/manual/recipe-commands",
+      "servers/cli/typescript-apps",
+      "servers/cli/up-embedded",
+      "servers/runtimes/young-generation",
     ],
     versions: [
       ["20", node("20")],
@@ -218,7 +219,7 @@ export const parts = {
   },
   phoenix: {
     name: "phoenix.js",
-    tests: ["servers/clients", "servers/clients-more"],
+    tests: ["servers/clients/clients", "servers/clients/clients-more"],
     versions: [
       ["1.6.0", phoenix("1.6.0", "phoenix16")],
       ["1.8", phoenix("latest")],

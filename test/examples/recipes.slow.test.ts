@@ -1,4 +1,4 @@
-/** Runs the programs in `docs/recipes` as they are printed. `test/servers/code-blocks.test.ts` checks their types. */
+/** Runs the programs in `docs/recipes` as they are printed. `test/servers/manual/code-blocks.test.ts` checks their types. */
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { createElement, type FunctionComponent } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";

@@ -1,4 +1,4 @@
-/** What one user chooses must not act for another. `test/servers/entrances.test.ts` has the rules of each entrance. */
+/** What one user chooses must not act for another. `test/servers/auth/entrances.test.ts` has the rules of each entrance. */
 
 import { channel, createEndpoint, mesh, socket } from "simurgh";
 import { describe, expect, it } from "vitest";

@@ -1,4 +1,4 @@
-/** The HTTP API for users, beyond the table of `test/servers/entrances.test.ts`. */
+/** The HTTP API for users, beyond the table of `test/servers/auth/entrances.test.ts`. */
 
 import { type ApiRights, channel, type EndpointOptions, type PublicApiOptions, socket } from "simurgh";
 import { describe, expect, it } from "vitest";

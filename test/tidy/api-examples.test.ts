@@ -1,4 +1,4 @@
-/** `test/servers/code-blocks.test.ts` compiles the examples. This checks that none is missing. */
+/** `test/servers/manual/code-blocks.test.ts` compiles the examples. This checks that none is missing. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { listFiles, readText, root } from "./repository.js";

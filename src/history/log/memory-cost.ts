@@ -1,5 +1,5 @@
 /**
- * What the history needs in memory beside the payloads, in bytes. `test/servers/history-memory.test.ts` compares these numbers with the
+ * What the history needs in memory beside the payloads, in bytes. `test/servers/history/history-memory.test.ts` compares these numbers with the
  * heap of a process.
  */
 

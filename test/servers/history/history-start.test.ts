@@ -1,0 +1,6 @@
+import { describe } from "vitest";
+import { historyStartCases } from "../../support/history-start-cases.js";
+
+describe("as soon as three nodes on the mesh are ready", () => {
+  historyStartCases();
+});

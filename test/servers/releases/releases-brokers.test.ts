@@ -1,0 +1,178 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import type * as main from "../../../src/index.js";
+import { startNats, startRedis } from "../../support/brokers.js";
+import { createDatabase, psql } from "../../support/postgres.js";
+import {
+  lastRelease,
+  loadRelease,
+  type Release,
+  type ReleaseWithStores,
+  readStored,
+} from "../../support/releases.js";
+import { requireServer } from "../../support/servers.js";
+import { thisRelease } from "../../support/stored-app.js";
+import { until } from "../../support/wait.js";
+
+const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };
+const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+
+/** Resolves with a function that makes the engine of a release. */
+async function startBroker(engine: "nats" | "redis") {
+  const broker = await (engine === "nats" ? startNats(servers.nats) : startRedis(servers.redis));
+  onTestFinished(() => broker.end());
+
+  return (release: Release) =>
+    engine === "nats"
+      ? release.nats({ servers: `127.0.0.1:${broker.port}` })
+      : release.redis({ url: `redis://127.0.0.1:${broker.port}` });
+}
+
+/** Nodes with a subscriber in one room. */
+async function start<Exports extends Release>(
+  engineOf: (release: Exports) => main.PubSubAdapter,
+  nodes: readonly (readonly [release: Exports, keeps: boolean])[],
+) {
+  const started: { readonly endpoint: main.Endpoint; readonly received: unknown[] }[] = [];
+  for (const [at, [release, keeps]] of nodes.entries()) {
+    const room = release.channel<{ said: object }>();
+    const joined = keeps ? room.history("said").join(() => {}) : room.join(() => {});
+    const endpoint = release.createEndpoint({
+      name: `n${at + 1}`,
+      logger,
+      sockets: { "/socket": release.socket().channel("room:*", joined) },
+      pubsub: engineOf(release),
+    });
+    onTestFinished(() => endpoint.stop());
+    await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    const received: unknown[] = [];
+    endpoint.subscribe("room:1", ({ payload }) => void received.push(payload));
+    started.push({ endpoint, received });
+  }
+  const isComplete = () => started.every(({ endpoint }) => endpoint.nodes().length === nodes.length - 1);
+  await until(isComplete, "each node lists the others");
+  // `subscribe` does not say when the broker has confirmed it.
+  const openedAt = performance.now();
+  await until(() => performance.now() > openedAt + 2_000, "all nodes have subscribed");
+  return started;
+}
+
+/** Each node broadcasts three numbers, and must receive those of all nodes once and in order. */
+async function talk(nodes: Awaited<ReturnType<typeof start>>): Promise<void> {
+  for (const n of [1, 2, 3])
+    for (const [from, { endpoint }] of nodes.entries()) endpoint.broadcast("room:1", "said", { from, n });
+  await until(
+    () => nodes.every(({ received }) => received.length >= 3 * nodes.length),
+    "all messages arrive",
+  );
+  for (const { received } of nodes) {
+    const numbersOf = (from: number) =>
+      received.flatMap((one) => (Object(one).from === from ? Object(one).n : []));
+    expect(nodes.map((_, from) => numbersOf(from))).toEqual(nodes.map(() => [1, 2, 3]));
+  }
+}
+
+describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two releases on one broker", () => {
+  test.each([
+    ["nats", "without history", false, false],
+    ["nats", "with history", true, true],
+    ["nats", "while a deploy adds history", false, true],
+    ["redis", "without history", false, false],
+    ["redis", "with history", true, true],
+    ["redis", "while a deploy adds history", false, true],
+  ] as const)("exchange messages on %s %s", async (engine, _, older, newer) => {
+    const before = await loadRelease(lastRelease);
+    await talk(
+      await start(await startBroker(engine), [
+        [before, older],
+        [thisRelease, newer],
+        [thisRelease, newer],
+      ]),
+    );
+  });
+});
+
+describe("a node that is more than one release behind", () => {
+  const game = ({ channel }: Release) =>
+    channel()
+      .state(() => ({}))
+      .join(() => {});
+  const chat = ({ channel }: Release) => channel().join(() => {});
+
+  /** Resolves with the warnings and errors of the node, to which later ones are added. */
+  async function startNode(
+    release: ReleaseWithStores,
+    pubsub: main.PubSubAdapter,
+    room: typeof chat | typeof game,
+  ) {
+    const lines: string[] = [];
+    const note = (message: string, fields?: object) =>
+      void lines.push(`${message} ${JSON.stringify(fields)}`);
+    const sockets = {
+      "/socket": release.socket().channel("room:*", room(release) as ReturnType<typeof chat>),
+    };
+    const endpoint = release.createEndpoint({
+      sockets,
+      pubsub,
+      logger: { ...logger, warn: note, error: note },
+    });
+
+    onTestFinished(() => endpoint.stop());
+    await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    return { endpoint, hasLogged: (line: RegExp) => lines.some((one) => line.test(one)) };
+  }
+
+  test.each(["0.1.0", "0.2.0", "0.3.0"])(
+    "is refused by the mesh, and both nodes say why: %s",
+    async (version) => {
+      const secret = "a secret of enough bytes for all of them";
+      const before = await loadRelease<ReleaseWithStores>(version);
+      const [oldMesh, youngMesh] = [before.mesh({ secret }), thisRelease.mesh({ secret })];
+      const old = await startNode(before, oldMesh, chat);
+      const young = await startNode(thisRelease, youngMesh, chat);
+
+      youngMesh.connect(`127.0.0.1:${oldMesh.address?.port}`);
+
+      await until(() => young.hasLogged(/mesh link refused.*0\.4 first/), "the new node names the fix");
+      await until(() => old.hasLogged(/mesh link refused.*version/), "the old node names the reason");
+      expect([old.endpoint.nodes(), young.endpoint.nodes()]).toEqual([[], []]);
+    },
+  );
+
+  test.skipIf(servers.nats.missing || servers.redis.missing).each([
+    ["0.1.0", "redis", chat],
+    ["0.2.0", "nats", chat],
+    ["0.3.0", "redis", game],
+  ] as const)("is reported with the fix: %s on %s", async (version, engine, room) => {
+    const engineOf = await startBroker(engine);
+    const before = await loadRelease<ReleaseWithStores>(version);
+    await startNode(before, engineOf(before), room);
+    const young = await startNode(thisRelease, engineOf(thisRelease), room);
+
+    await until(() => young.hasLogged(/peer runs Simurgh 0\.3 or older.*0\.4 first/), "the error is logged");
+  });
+});
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)(
+  "nodes of two releases on the engine postgres",
+  () => {
+    test.each([
+      ["before the migration", ""],
+      ["after the migration", thisRelease.installSql()],
+    ])("exchange messages %s", async (_, migration) => {
+      // The dump has the batches of an earlier run.
+      const { url, end } = await createDatabase(undefined, "");
+      onTestFinished(end);
+      await psql(url, readStored(lastRelease, "postgres.sql") + migration);
+
+      const before = await loadRelease<ReleaseWithStores>(lastRelease);
+      const engineOf = (release: ReleaseWithStores) => release.postgresEngine({ url });
+      await talk(
+        await start(engineOf, [
+          [before, true],
+          [thisRelease, true],
+          [thisRelease, true],
+        ]),
+      );
+    });
+  },
+);
