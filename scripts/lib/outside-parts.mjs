@@ -129,7 +129,8 @@ const redisTests = [
 /** The tests that ask for PostgreSQL, or import a helper that starts it. */
 function postgresTests() {
   const folder = new URL("../../test/servers/", import.meta.url);
-  const usesPostgres = /pg_ctlcluster|support\/(postgres|postgres-broker|store-servers|lasting-stores)\.js/;
+  const usesPostgres =
+    /pg_ctlcluster|support\/\w+\/(postgres|postgres-broker|store-servers|lasting-stores)\.js/;
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".test.ts"))
     .filter((file) => usesPostgres.test(readFileSync(new URL(file, folder), "utf8")))

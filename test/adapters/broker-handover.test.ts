@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { SimurghError } from "../../src/shared/errors.js";
-import { brokerNode } from "../support/broker-node.js";
-import type { FakeLink } from "../support/fake-broker.js";
+import { brokerNode } from "../support/brokers/broker-node.js";
+import type { FakeLink } from "../support/brokers/fake-broker.js";
 
 const topicName = "simurgh.t.a";
 

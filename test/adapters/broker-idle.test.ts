@@ -2,9 +2,9 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { BrokerEngine } from "../../src/adapters/broker/engine.js";
 import { resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
 import { presence, socket } from "../../src/index.js";
-import { brokerNode } from "../support/broker-node.js";
-import { FakeDriver } from "../support/fake-broker.js";
-import { startNodeOn } from "../support/node.js";
+import { brokerNode } from "../support/brokers/broker-node.js";
+import { FakeDriver } from "../support/brokers/fake-broker.js";
+import { startNodeOn } from "../support/channels/node.js";
 
 const idlePeriodMs = 90_000;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { brokerNode, turn } from "../support/broker-node.js";
+import { brokerNode, turn } from "../support/brokers/broker-node.js";
 
 /** Starts a node, and removes its first command, which subscribes to announcements. */
 async function start(options = {}) {

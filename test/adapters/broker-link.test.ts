@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { SimurghError } from "../../src/shared/errors.js";
-import { brokerNode, turn } from "../support/broker-node.js";
+import { brokerNode, turn } from "../support/brokers/broker-node.js";
 
 const fault = (reason: string) => new SimurghError("engine_unreachable", reason);
 const refusal = new SimurghError("engine_refused", "wrong password");

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { brokerNode } from "../support/broker-node.js";
+import { brokerNode } from "../support/brokers/broker-node.js";
 
 const start = () => brokerNode().started();
 

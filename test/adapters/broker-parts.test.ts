@@ -15,7 +15,7 @@ import {
   resolveBrokerOptions,
 } from "../../src/adapters/shared/broker-options.js";
 import { topicNames } from "../../src/adapters/shared/topic-names.js";
-import { systemParts } from "../support/pubsub-engines.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
 
 const nameOf = topicNames("simurgh", ".");
 const anyTopic = fc.oneof(

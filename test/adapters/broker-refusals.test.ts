@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { brokerNode } from "../support/broker-node.js";
+import { brokerNode } from "../support/brokers/broker-node.js";
 
 describe("a broker that refuses commands for a while", () => {
   test.each(["publish", "subscribe"])(

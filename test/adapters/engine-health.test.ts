@@ -3,11 +3,11 @@ import { mesh } from "../../src/adapters/mesh/mesh.js";
 import type { Network } from "../../src/cluster/network.js";
 import { createEndpoint } from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
-import { brokerNode } from "../support/broker-node.js";
+import { brokerNode } from "../support/brokers/broker-node.js";
+import { MemoryNetwork } from "../support/engines/memory-network.js";
+import { type MeshNode, startCluster, startNode } from "../support/engines/mesh-node.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
 import { ask, freePort } from "../support/http.js";
-import { MemoryNetwork } from "../support/memory-network.js";
-import { type MeshNode, startCluster, startNode } from "../support/mesh-node.js";
-import { testSecret } from "../support/pubsub-engines.js";
 import { until } from "../support/wait.js";
 
 const timing = { backoffBaseMs: 2, backoffMaxMs: 20, dialTimeoutMs: 200 };

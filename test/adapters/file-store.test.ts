@@ -11,7 +11,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
+import { newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
 
 function filesIn(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
-import { type MeshNode, startCluster } from "../support/mesh-node.js";
+import { type MeshNode, startCluster } from "../support/engines/mesh-node.js";
+import { dialLinked, dialRaw, encodeHello, rawHello } from "../support/engines/raw-peer.js";
 import { Prng } from "../support/prng.js";
-import { dialLinked, dialRaw, encodeHello, rawHello } from "../support/raw-peer.js";
 import { seeds } from "../support/seed.js";
 import { until } from "../support/wait.js";
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { Handshake, refusals } from "../../src/adapters/mesh/handshake.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
-import { startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
-import { testSecret } from "../support/pubsub-engines.js";
-import { dialLinked, dialRaw, encodeHello, listenRaw, rawHello } from "../support/raw-peer.js";
+import { startCluster, startNode, untilMeshed } from "../support/engines/mesh-node.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
+import { dialLinked, dialRaw, encodeHello, listenRaw, rawHello } from "../support/engines/raw-peer.js";
 import { until } from "../support/wait.js";
 
 const otherSecret = "another secret, also long enough";

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { decodeInterest, encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
+import { turn } from "../support/channels/node.js";
+import { MemoryNetwork } from "../support/engines/memory-network.js";
+import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/engines/mesh-node.js";
+import { dialLinked } from "../support/engines/raw-peer.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { freePort } from "../support/http.js";
-import { MemoryNetwork } from "../support/memory-network.js";
-import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
-import { turn } from "../support/node.js";
-import { dialLinked } from "../support/raw-peer.js";
 import { until } from "../support/wait.js";
 
 /** No heartbeats during a test that counts bytes. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { refusals } from "../../src/adapters/mesh/handshake.js";
 import type { Address } from "../../src/cluster/network.js";
+import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/engines/mesh-node.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
 import { freePort } from "../support/http.js";
-import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/mesh-node.js";
-import { systemParts } from "../support/pubsub-engines.js";
 import { Relay } from "../support/relay.js";
 import { until } from "../support/wait.js";
 

@@ -17,8 +17,8 @@ import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { formatHostPort } from "../../src/cluster/node-address.js";
 import { backoffMs } from "../../src/shared/backoff.js";
 import { SimurghError } from "../../src/shared/errors.js";
-import { testSecret } from "../support/pubsub-engines.js";
-import { rawHello } from "../support/raw-peer.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
+import { rawHello } from "../support/engines/raw-peer.js";
 
 it("the send queue of a link writes all waiting frames, in order, when the link drains", () => {
   const written: number[] = [];

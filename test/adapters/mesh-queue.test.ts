@@ -3,8 +3,8 @@ import { createCounters } from "../../src/adapters/mesh/counters.js";
 import { encodeInterest } from "../../src/adapters/mesh/interest-sync.js";
 import { SendQueue, Turn } from "../../src/adapters/mesh/send-queue.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
-import { startNode } from "../support/mesh-node.js";
-import { dialLinked, type RawFrame, type RawPeer } from "../support/raw-peer.js";
+import { startNode } from "../support/engines/mesh-node.js";
+import { dialLinked, type RawFrame, type RawPeer } from "../support/engines/raw-peer.js";
 import { until } from "../support/wait.js";
 
 const mebibyte = 1_048_576;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
-import { type MeshNode, startNode } from "../support/mesh-node.js";
-import { dialLinked, type RawPeer } from "../support/raw-peer.js";
+import { type MeshNode, startNode } from "../support/engines/mesh-node.js";
+import { dialLinked, type RawPeer } from "../support/engines/raw-peer.js";
 import { until } from "../support/wait.js";
 
 const id = Buffer.from("stream-1");

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import type { MeshOptions } from "../../src/adapters/mesh/options.js";
 import type { Link, Network } from "../../src/cluster/network.js";
-import { MemoryNetwork } from "../support/memory-network.js";
-import { type MeshNode, startNode, untilMeshed } from "../support/mesh-node.js";
+import { MemoryNetwork } from "../support/engines/memory-network.js";
+import { type MeshNode, startNode, untilMeshed } from "../support/engines/mesh-node.js";
 import { until } from "../support/wait.js";
 
 const timing = { backoffBaseMs: 2, backoffMaxMs: 20 };

@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerLink } from "../../src/adapters/mesh/peer-link.js";
 import type { Link, LinkHandler, Network } from "../../src/cluster/network.js";
+import { MemoryNetwork } from "../support/engines/memory-network.js";
+import { startNode, untilMeshed } from "../support/engines/mesh-node.js";
 import { freePort } from "../support/http.js";
-import { MemoryNetwork } from "../support/memory-network.js";
-import { startNode, untilMeshed } from "../support/mesh-node.js";
 import { until } from "../support/wait.js";
 
 const quick = { backoffBaseMs: 5, backoffMaxMs: 50 };

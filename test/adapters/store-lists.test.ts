@@ -18,7 +18,7 @@ import {
   newStoreFolder,
   openRooms,
   writeAfter,
-} from "../support/room-stores.js";
+} from "../support/stores/room-stores.js";
 
 function filesWith(text: string, folder: string): string[] {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>

@@ -7,8 +7,8 @@ import { type ChatState, withAnswers } from "../../src/ai.js";
 import { chatTransport } from "../../src/ai-client.js";
 import { connect } from "../../src/client-node.js";
 import { channel, createEndpoint, memoryStore, socket } from "../../src/index.js";
-import { openReactPage } from "../support/react-page.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { until } from "../support/wait.js";
 
 const base = channel()

@@ -2,7 +2,7 @@
 import type { UIMessage, UIMessageChunk } from "ai7";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { withAnswers } from "../../src/ai.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { chatChannel } from "./chats.js";
 import { anthropicFaults, openaiFaults } from "./provider-rules.js";
 import { sdks } from "./sdks.js";

@@ -1,16 +1,16 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { connectChannels, replyFrame } from "../support/channel-client.js";
+import { type Claims, jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { type Listening, useEndpoints } from "../support/channels/endpoints.js";
+import { connectChannels, replyFrame } from "../support/clients/channel-client.js";
+import { askPoll } from "../support/clients/wire-client.js";
 import type { PubSubEngineUnderTest } from "../support/contract/pubsub-env.js";
-import { type Listening, useEndpoints } from "../support/endpoints.js";
-import { type Claims, jsonToken, jsonVerifier } from "../support/json-tokens.js";
-import { memoryEngine } from "../support/memory-engine.js";
-import { startPolling } from "../support/poll-client.js";
-import { meshEngine } from "../support/pubsub-engines.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
+import { meshEngine } from "../support/engines/pubsub-engines.js";
+import { startPolling } from "../support/transports/poll-client.js";
 import { until } from "../support/wait.js";
-import { askPoll } from "../support/wire-client.js";
 
 const secretKeyBase = "a secret of enough bytes for tests";
 const users = socket({

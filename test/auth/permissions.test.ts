@@ -5,10 +5,10 @@ import { SessionAuth } from "../../src/auth/session-auth.js";
 import { channel } from "../../src/channels/channel-definition.js";
 import { presence } from "../../src/presence/presence.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
-import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { type FakeClient, heads, startNode, startNodeOn, turn } from "../support/node.js";
+import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { type FakeClient, heads, startNode, startNodeOn, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 
 async function start(
   permissions: PermissionSource = "permissions",

@@ -5,11 +5,11 @@ import { decodeRevocations } from "../../src/auth/revocation-codec.js";
 import { channel } from "../../src/channels/channel-definition.js";
 import { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
+import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { type FakeNode, startNode, startNodeOn, turn } from "../support/channels/node.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeCluster } from "../support/fake-cluster.js";
-import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { type FakeNode, startNode, startNodeOn, turn } from "../support/node.js";
 
 const users = socket({
   auth: { verifier: jsonVerifier },

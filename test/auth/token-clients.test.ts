@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from "vitest";
 import type { Endpoint } from "../../src/endpoint/endpoint-types.js";
 import { channel, phoenixToken, phoenixTokenVerifier, socket } from "../../src/index.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { shakeHands } from "../support/handshake.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { disconnect, joinTopic, outcome, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { ask } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
-import { disconnect, joinTopic, outcome, phoenixVariants } from "../support/phoenix-clients.js";
+import { shakeHands } from "../support/transports/handshake.js";
 import { until } from "../support/wait.js";
 
 const tokens = phoenixToken({ secret: "a secret of more than twenty bytes", salt: "user auth" });

@@ -3,9 +3,9 @@ import type { TokenLifeOptions } from "../../src/auth/auth-options.js";
 import type { TokenVerifier, Verification } from "../../src/auth/token.js";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { type FakeClient, handshake, heads, startNode, tryConnect, turn } from "../support/node.js";
+import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { type FakeClient, handshake, heads, startNode, tryConnect, turn } from "../support/channels/node.js";
 
 const DAY_S = 86_400;
 

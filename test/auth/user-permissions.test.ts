@@ -1,10 +1,10 @@
 import { channel, type PermissionSource, socket } from "simurgh";
 import { jwt } from "simurgh/jwt";
 import { afterEach, describe, expect, it } from "vitest";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { openWire } from "../support/clients/wire-client.js";
 import { secret, tokenOf } from "../support/entrances/cluster.js";
 import { Visitor } from "../support/entrances/visitor.js";
-import { openWire } from "../support/wire-client.js";
 
 describe("permissions", () => {
   const startEndpoint = useEndpoints();

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { createPublisher } from "simurgh/publisher";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { type Browser, startBrowser, type Tab } from "../support/browser.js";
-import { type ExampleFleet, startExample } from "../support/example-fleet.js";
+import { type Browser, startBrowser, type Tab } from "../support/browser/browser.js";
+import { type ExampleFleet, startExample } from "../support/fleet/example-fleet.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -1,11 +1,11 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { requestFleet } from "../../src/cli/control/client.js";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { type Browser, startBrowser } from "../support/browser.js";
-import { pidOf } from "../support/chat-nodes.js";
-import { type ExampleFleet, startExample } from "../support/example-fleet.js";
-import { untilGone } from "../support/fleet.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { type Browser, startBrowser } from "../support/browser/browser.js";
+import { pidOf } from "../support/chat/chat-nodes.js";
+import { type ExampleFleet, startExample } from "../support/fleet/example-fleet.js";
+import { untilGone } from "../support/fleet/fleet.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

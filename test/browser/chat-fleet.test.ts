@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { openOnThreeNodes, pidOf } from "../support/chat-nodes.js";
-import type { ChatPage } from "../support/chat-page.js";
-import { useChatTabs } from "../support/chat-tabs.js";
+import { openOnThreeNodes, pidOf } from "../support/chat/chat-nodes.js";
+import type { ChatPage } from "../support/chat/chat-page.js";
+import { useChatTabs } from "../support/chat/chat-tabs.js";
 import { isRunning } from "../support/program.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";

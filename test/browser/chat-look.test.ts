@@ -1,9 +1,9 @@
 import type { Page } from "playwright-core";
 import { describe, expect, test } from "vitest";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { answerOf, useOfficialClients } from "../support/chat-client.js";
-import { picture } from "../support/chat-pictures.js";
-import { useChatTabs } from "../support/chat-tabs.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import { picture } from "../support/chat/chat-pictures.js";
+import { useChatTabs } from "../support/chat/chat-tabs.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { answerOf, useOfficialClients } from "../support/chat-client.js";
-import type { ChatPage } from "../support/chat-page.js";
-import { useChatTabs } from "../support/chat-tabs.js";
+import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import type { ChatPage } from "../support/chat/chat-page.js";
+import { useChatTabs } from "../support/chat/chat-tabs.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { openOnThreeNodes, pidOf } from "../support/chat-nodes.js";
-import type { ChatPage } from "../support/chat-page.js";
-import { picture } from "../support/chat-pictures.js";
-import { useChatTabs } from "../support/chat-tabs.js";
-import { untilGone } from "../support/fleet.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { openOnThreeNodes, pidOf } from "../support/chat/chat-nodes.js";
+import type { ChatPage } from "../support/chat/chat-page.js";
+import { picture } from "../support/chat/chat-pictures.js";
+import { useChatTabs } from "../support/chat/chat-tabs.js";
+import { untilGone } from "../support/fleet/fleet.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { useChatTabs } from "../support/chat-tabs.js";
+import { useChatTabs } from "../support/chat/chat-tabs.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

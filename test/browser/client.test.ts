@@ -4,7 +4,7 @@ import { build } from "esbuild";
 import { channel, createEndpoint, type Endpoint, socket } from "simurgh";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
-import { type Browser, startBrowser } from "../support/browser.js";
+import { type Browser, startBrowser } from "../support/browser/browser.js";
 import { freePort } from "../support/http.js";
 import { requireChromium } from "../support/servers.js";
 

@@ -1,8 +1,8 @@
 import { channel, type Endpoint, socket } from "simurgh";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startBrowser } from "../support/browser.js";
-import { servePages } from "../support/client-page.js";
-import { authJsApp, betterAuthApp, expressSessionApp } from "../support/cookie-sessions.js";
+import { authJsApp, betterAuthApp, expressSessionApp } from "../support/auth/cookie-sessions.js";
+import { startBrowser } from "../support/browser/browser.js";
+import { servePages } from "../support/browser/client-page.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -1,12 +1,12 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { type Browser, startBrowser, type Tab } from "../support/browser.js";
-import { answerOf, useOfficialClients } from "../support/chat-client.js";
-import { startChat } from "../support/chat-fleet.js";
-import { pidOf } from "../support/chat-nodes.js";
-import { picture } from "../support/chat-pictures.js";
-import type { Fleet } from "../support/fleet.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { type Browser, startBrowser, type Tab } from "../support/browser/browser.js";
+import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import { startChat } from "../support/chat/chat-fleet.js";
+import { pidOf } from "../support/chat/chat-nodes.js";
+import { picture } from "../support/chat/chat-pictures.js";
+import type { Fleet } from "../support/fleet/fleet.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

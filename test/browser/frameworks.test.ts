@@ -8,8 +8,8 @@ import { compileScript, parse } from "vue/compiler-sfc";
 import { silentLogger } from "../../src/system/logger.js";
 import { checkRoom } from "../frameworks/checks.mjs";
 import { createRooms } from "../frameworks/project/servers/endpoint.mjs";
-import { startBrowser } from "../support/browser.js";
-import { root } from "../support/installed-package.js";
+import { startBrowser } from "../support/browser/browser.js";
+import { root } from "../support/package/installed-package.js";
 import { requireChromium } from "../support/servers.js";
 
 const chromium = requireChromium();

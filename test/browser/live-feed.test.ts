@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { startBrowser } from "../support/browser.js";
-import { startFleet } from "../support/fleet.js";
+import { startBrowser } from "../support/browser/browser.js";
+import { startFleet } from "../support/fleet/fleet.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

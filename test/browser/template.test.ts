@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import app, { type App } from "../../create-simurgh/template/src/server.js";
-import { accessibilityViolations } from "../support/accessibility.js";
-import { type Browser, startBrowser, type Tab } from "../support/browser.js";
-import { picture } from "../support/chat-pictures.js";
-import { root } from "../support/installed-package.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { type Browser, startBrowser, type Tab } from "../support/browser/browser.js";
+import { picture } from "../support/chat/chat-pictures.js";
+import { root } from "../support/package/installed-package.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EditorTab, type Site, type Visit } from "../fixtures/yjs/editor-tab.js";
-import { pidOf } from "../support/chat-nodes.js";
-import { type Fleet, startFleet, untilGone } from "../support/fleet.js";
+import { pidOf } from "../support/chat/chat-nodes.js";
+import { type Fleet, startFleet, untilGone } from "../support/fleet/fleet.js";
 import { fixture } from "../support/program.js";
 import { requireChromium } from "../support/servers.js";
 

@@ -4,8 +4,7 @@ import { presence } from "../../src/presence/presence.js";
 import { SimurghError } from "../../src/shared/errors.js";
 import { type SocketOptions, socket } from "../../src/sockets/socket-definition.js";
 import { guardLogger } from "../../src/system/logger.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
 import {
   type FakeNode,
   handshake,
@@ -14,7 +13,8 @@ import {
   startNodeOn,
   tryConnect,
   turn,
-} from "../support/node.js";
+} from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 
 /** Returns a promise where the types forbid it, as plain JavaScript can. */
 const rejecting = () => Promise.reject(new Error("late fault")) as never;

@@ -4,8 +4,8 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { HandlerContext } from "../../src/channels/handler-context.js";
 import { error, type Reply, stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { heads, startNode, turn } from "../support/channels/node.js";
 
 /** Work that the test settles: with undefined for a success, or with an error reply. */
 function pendingWork() {

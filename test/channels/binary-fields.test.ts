@@ -4,7 +4,7 @@ import { channel, createEndpoint, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
 import { binaryFieldOf } from "../../src/shared/binary-field.js";
 import { connect } from "../../src/testing/index.js";
-import { MemoryLogger } from "../support/node.js";
+import { MemoryLogger } from "../support/channels/node.js";
 
 /** As from a program in JavaScript: the types do not know the field. */
 const file: object = { name: "a.png", data: new ArrayBuffer(2) };

@@ -3,7 +3,7 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { startNode } from "../support/node.js";
+import { startNode } from "../support/channels/node.js";
 
 async function setUp() {
   const compute = (payload: unknown): void => node.clock.skip(Number(Object(payload).ms ?? 0));

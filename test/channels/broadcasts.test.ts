@@ -3,9 +3,9 @@ import { type AnyChannel, channel } from "../../src/channels/channel-definition.
 import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
 import { stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { closeFrame, connectChannels } from "../support/channel-client.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { memoryEngine } from "../support/memory-engine.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { closeFrame, connectChannels } from "../support/clients/channel-client.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();

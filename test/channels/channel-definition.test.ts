@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { startNode } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { startNode } from "../support/channels/node.js";
 
 const room = channel().join(() => {});
 /** For calls that the types forbid and plain JavaScript allows. */

@@ -3,8 +3,8 @@ import { channel } from "../../src/channels/channel-definition.js";
 import type { ChannelContext, TerminateReason } from "../../src/channels/channel-types.js";
 import { type HandlerResult, stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { type FakeClient, type FakeNode, heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, heads, startNode, turn } from "../support/channels/node.js";
 
 type Context = ChannelContext<Record<never, never>, { readonly [event: string]: object }>;
 

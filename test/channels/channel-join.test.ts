@@ -4,8 +4,8 @@ import type { ChannelContext, TerminateReason } from "../../src/channels/channel
 import type { SocketLimits } from "../../src/options/socket-limits.js";
 import { error, stop } from "../../src/shared/result.js";
 import { refuse, socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { type FakeNode, heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { type FakeNode, heads, startNode, turn } from "../support/channels/node.js";
 
 type Context = ChannelContext<Record<never, never>, { readonly [event: string]: object }>;
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { reply } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { heads, startNode, turn } from "../support/channels/node.js";
 
 /** A promise that the test settles. */
 function gate() {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { type FakeClient, type FakeNode, heads, startNode } from "../support/node.js";
+import { type FakeClient, type FakeNode, heads, startNode } from "../support/channels/node.js";
 
 const users = socket();
 

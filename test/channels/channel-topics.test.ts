@@ -3,8 +3,8 @@ import { channel } from "../../src/channels/channel-definition.js";
 import type { ChannelContext, SocketRef } from "../../src/channels/channel-types.js";
 import { error, reply, stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { heads, startNode, turn } from "../support/channels/node.js";
 
 const users = socket();
 

@@ -3,9 +3,15 @@ import type { Endpoint } from "simurgh";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createConformanceServer } from "../../examples/conformance/src/server.js";
 import { silentLogger } from "../../src/system/logger.js";
-import { memoryEngine } from "../support/memory-engine.js";
+import {
+  nextJson,
+  openLongPoll,
+  openWire,
+  sendJson,
+  type WireClient,
+} from "../support/clients/wire-client.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
 import { until } from "../support/wait.js";
-import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../support/wire-client.js";
 
 /**
  * A step of a transcript: a message from the client, the expected messages from the server, or an action on the

@@ -5,9 +5,9 @@ import { z } from "zod";
 import { connect } from "../../src/client-node.js";
 import { formatHostPort } from "../../src/cluster/node-address.js";
 import { channel, type EndpointOptions, mesh, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { collect, disconnect, phoenixVariants } from "../support/phoenix-clients.js";
-import { testSecret } from "../support/pubsub-engines.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { collect, disconnect, phoenixVariants } from "../support/clients/phoenix-clients.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
 import { Relay } from "../support/relay.js";
 import { deferred, until } from "../support/wait.js";
 

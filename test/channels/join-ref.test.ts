@@ -3,8 +3,8 @@ import { channel } from "../../src/channels/channel-definition.js";
 import type { Json } from "../../src/shared/json.js";
 import { stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { heads, startNode } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { heads, startNode } from "../support/channels/node.js";
 
 const room = channel<AnyEvents>()
   .join(() => {})

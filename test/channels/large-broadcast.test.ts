@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { startNode, turn } from "../support/node.js";
+import { startNode, turn } from "../support/channels/node.js";
 
 it("a large broadcast is written in turns of about 20 ms, also to few clients", async () => {
   const room = channel<{ file: { text: string } }>().join(() => {});

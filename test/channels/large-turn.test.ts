@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { channel, socket } from "../../src/index.js";
-import { startNode } from "../support/node.js";
+import { startNode } from "../support/channels/node.js";
 
 test("megabytes of broadcasts do not wait for the end of the turn, where no limit counts them", async () => {
   const room = channel().join(() => {});

@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { error, type HandlerResult } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { type FakeClient, type FakeNode, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, startNode, turn } from "../support/channels/node.js";
 
 let node: FakeNode;
 let log: string[];

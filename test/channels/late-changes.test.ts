@@ -2,11 +2,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { openSession } from "../../src/sockets/connect.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
-import { FakeSink } from "../support/fake-sink.js";
-import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { type FakeNode, handshake, startNodeOn, tryConnect, turn } from "../support/node.js";
+import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { FakeSink } from "../support/channels/fake-sink.js";
+import { type FakeNode, handshake, startNodeOn, tryConnect, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 
 const ALL = { "room:*": ["*"] };
 let node: FakeNode;

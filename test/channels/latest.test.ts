@@ -6,8 +6,8 @@ import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import { admitHandshake, openSession } from "../../src/sockets/connect.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { FakeSink } from "../support/fake-sink.js";
-import { type FakeNode, handshake, startNode, turn } from "../support/node.js";
+import { FakeSink } from "../support/channels/fake-sink.js";
+import { type FakeNode, handshake, startNode, turn } from "../support/channels/node.js";
 
 interface Tick {
   readonly key: string;

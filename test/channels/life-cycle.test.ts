@@ -4,8 +4,8 @@ import { channel } from "../../src/channels/channel-definition.js";
 import type { ChannelContext } from "../../src/channels/channel-types.js";
 import { type ChannelEvent, type ChannelState, nextState } from "../../src/channels/life-cycle.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { heads, startNode, turn } from "../support/channels/node.js";
 
 type Context = ChannelContext<object, AnyEvents>;
 

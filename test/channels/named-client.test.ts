@@ -3,9 +3,9 @@ import { local } from "../../src/adapters/memory/local-engine.js";
 import { channel } from "../../src/channels/channel-definition.js";
 import type { SocketLimits } from "../../src/options/socket-limits.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { type FakeClient, type FakeNode, startNodeOn } from "../support/node.js";
+import { jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, startNodeOn } from "../support/channels/node.js";
 
 const room = channel<AnyEvents>()
   .history("said")

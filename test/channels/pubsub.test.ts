@@ -4,10 +4,10 @@ import { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import { PubSub, type Subscriber } from "../../src/channels/delivery/pubsub.js";
 import { SimurghError } from "../../src/shared/errors.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeNode, heads, MemoryLogger, startNode, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { type FakeNode, heads, MemoryLogger, startNode, turn } from "../support/node.js";
 import { deferred } from "../support/wait.js";
 
 async function setUp() {

@@ -5,7 +5,7 @@ import type { OutboxHost } from "../../src/endpoint/outbox-relay.js";
 import { channel, createEndpoint, type Endpoint, presence, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
 import { connect } from "../../src/testing/index.js";
-import { buildDashboardPage } from "../support/dashboard-build.js";
+import { buildDashboardPage } from "../support/monitoring/dashboard-build.js";
 import { until } from "../support/wait.js";
 
 beforeAll(buildDashboardPage);

@@ -4,9 +4,9 @@ import { Flusher } from "../../src/channels/delivery/flusher.js";
 import { SessionWriter } from "../../src/channels/delivery/session-writer.js";
 import { BufferBudget } from "../../src/limits/buffer-budget.js";
 import { Counters } from "../../src/metrics/counters.js";
+import { FakeSink } from "../support/channels/fake-sink.js";
+import { turn } from "../support/channels/node.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeSink } from "../support/fake-sink.js";
-import { turn } from "../support/node.js";
 
 const clock = new FakeClock();
 const budget = new BufferBudget(1_000_000_000, { clock, counters: new Counters(), connections: () => [] });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { stackOf } from "../../src/shared/errors.js";
 import { ThrottledLogger } from "../../src/shared/throttled-logger.js";
-import { MemoryLogger } from "../support/node.js";
+import { MemoryLogger } from "../support/channels/node.js";
 
 /** The lines without those of the stack. */
 const shown = (thrown: unknown) => stackOf(thrown).replace(/\n {4}at .*/g, "");

@@ -2,9 +2,9 @@ import { constants, deflateRawSync } from "node:zlib";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { socket } from "../../src/index.js";
 import { lineLogger } from "../../src/system/logger.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { sendRaw } from "../support/http.js";
-import { frame, handshakeText, RawWebSocket } from "../support/raw-websocket.js";
+import { frame, handshakeText, RawWebSocket } from "../support/transports/raw-websocket.js";
 
 const target = "/socket/websocket?vsn=2.0.0";
 

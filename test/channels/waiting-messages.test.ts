@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { channel, socket } from "../../src/index.js";
+import { startNode } from "../support/channels/node.js";
 import { collectGarbage } from "../support/collect-garbage.js";
-import { startNode } from "../support/node.js";
 
 /** Its 6 KB of text fill the memory that this node has for messages. */
 const heavy = { rows: Array.from({ length: 2_000 }, () => ({})) };

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { fixture } from "../support/program.js";
-import { lastRelease } from "../support/releases.js";
+import { lastRelease } from "../support/releases/releases.js";
 import { allowsPostgresEngine, type Choices, engines, faults, workloads } from "./plan.js";
 import { currentRelease } from "./releases.js";
 import { stores } from "./setups/stores.js";

@@ -3,7 +3,7 @@
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "node:util";
-import { root } from "../support/installed-package.js";
+import { root } from "../support/package/installed-package.js";
 import { keepCoresBusy } from "./busy-cores.js";
 import { type Command, readCommand, usage } from "./command-line.js";
 import { planOf } from "./plan.js";

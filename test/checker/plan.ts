@@ -1,5 +1,5 @@
 import { Prng } from "../support/prng.js";
-import { releasesWithMembers, releasesWithStores } from "../support/releases.js";
+import { releasesWithMembers, releasesWithStores } from "../support/releases/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy, deployBack } from "./faults/deploy.js";

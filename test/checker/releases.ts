@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
-import { root } from "../support/installed-package.js";
+import { root } from "../support/package/installed-package.js";
 import { fixture } from "../support/program.js";
-import { moduleOf } from "../support/releases.js";
+import { moduleOf } from "../support/releases/releases.js";
 
 /** The name of the release that the sources in `src` are. */
 export const currentRelease = "current";

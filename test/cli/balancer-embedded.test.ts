@@ -6,7 +6,7 @@ import {
 } from "../../src/cli/balancer/embedded/embedded-balancer.js";
 import type { Address } from "../../src/cluster/network.js";
 import { lineLogger, silentLogger } from "../../src/system/logger.js";
-import { startBackend } from "../support/backend.js";
+import { startBackend } from "../support/balancer/backend.js";
 import { balancerCases } from "../support/balancer/balancer-cases.js";
 import { startBalancer } from "../support/balancer/fixture.js";
 import { withStatus } from "../support/balancer/status.js";

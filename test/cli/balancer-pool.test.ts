@@ -5,7 +5,7 @@ import type { ServerState } from "../../src/cli/balancer/balancer.js";
 import { Pool } from "../../src/cli/balancer/embedded/pool.js";
 import { type ProbeAnswer, type ProbeFailure, startTimeout } from "../../src/system/probe.js";
 import { statusOf } from "../support/balancer/status.js";
-import { turn } from "../support/node.js";
+import { turn } from "../support/channels/node.js";
 
 /** A server with a process that counts its connections. */
 function serverOf(name: string) {

@@ -5,7 +5,7 @@ import type { FleetNode } from "../../src/cli/fleet/fleet-node.js";
 import { requestHandler } from "../../src/cli/fleet/request-handler.js";
 import { policyDefaults } from "../../src/cluster/autoscale/policy.js";
 import type { NodeStage } from "../../src/cluster/node-report.js";
-import { noProcess } from "../support/backend.js";
+import { noProcess } from "../support/balancer/backend.js";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -3,7 +3,7 @@ import { readApiKeys } from "../../src/cli/fleet/messages.js";
 import type { NodeOptions } from "../../src/cli/node/node-options.js";
 import { automaticHost } from "../../src/cli/node/platform.js";
 import { warnAboutSettings, warnOnPlatform } from "../../src/cli/node/settings-check.js";
-import { MemoryLogger } from "../support/node.js";
+import { MemoryLogger } from "../support/channels/node.js";
 
 const defaults: NodeOptions = {
   name: "n1@test",

@@ -3,11 +3,11 @@ import { openStores } from "../../src/endpoint/open-stores.js";
 import { createEndpoint } from "../../src/index.js";
 import { StoreUnreachableError } from "../../src/shared/errors.js";
 import { NodeServer } from "../../src/transports/node/node-server.js";
+import { MemoryLogger, turn } from "../support/channels/node.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { ask, freePort } from "../support/http.js";
-import { MemoryLogger, turn } from "../support/node.js";
 import { fixture } from "../support/program.js";
-import { systemParts } from "../support/pubsub-engines.js";
 import { deferred, until } from "../support/wait.js";
 
 const host = "127.0.0.1";

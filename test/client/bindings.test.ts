@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type Binding, bindChannel, bindConnection } from "../../src/bindings.js";
-import { useLockedRooms } from "../support/locked-rooms.js";
+import { useLockedRooms } from "../support/clients/locked-rooms.js";
 import { until } from "../support/wait.js";
 
 /** Subscribes, and collects the values. */

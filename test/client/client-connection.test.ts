@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { type Client, connect } from "../../src/client.js";
 import { channel, socket, type TokenVerifier } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 const verifier: TokenVerifier = {

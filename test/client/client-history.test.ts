@@ -3,7 +3,7 @@ import { WebSocket } from "ws";
 import { z } from "zod";
 import { type Client, connect, history } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {

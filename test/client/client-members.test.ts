@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { channel, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { tappedClient } from "../support/tapped-client.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { tappedClient } from "../support/clients/tapped-client.js";
 
 const table = channel()
   .state(() => ({ enters: 0 }))

@@ -5,10 +5,10 @@ import { z } from "zod";
 import { channel, error, socket } from "../../src/index.js";
 import { useChannel } from "../../src/react.js";
 import { useChannel as useVueChannel } from "../../src/vue.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { openReactPage } from "../support/react-page.js";
-import { mountSvelte } from "../support/svelte-page.js";
-import { asOldServer, type Rewrite, tappedClient } from "../support/tapped-client.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { mountSvelte } from "../support/browser/svelte-page.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { asOldServer, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { deferred, until } from "../support/wait.js";
 
 interface State {

@@ -11,10 +11,10 @@ import {
   SimurghError,
   socket,
 } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { tappedClient } from "../support/clients/tapped-client.js";
 import { lasting } from "../support/lasting.js";
-import { tappedClient } from "../support/tapped-client.js";
-import { unreliableStore } from "../support/unreliable-store.js";
+import { unreliableStore } from "../support/stores/unreliable-store.js";
 import { deferred, until } from "../support/wait.js";
 
 const start = useEndpoints();

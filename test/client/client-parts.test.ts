@@ -5,7 +5,7 @@ import { IncomingQueue } from "../../src/client/incoming-queue.js";
 import { LongPoll } from "../../src/client/long-poll.js";
 import { type Client, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 const people = presence();

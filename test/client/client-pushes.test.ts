@@ -3,7 +3,7 @@ import { WebSocket } from "ws";
 import { Pushes } from "../../src/client/pushes.js";
 import { type Client, connect } from "../../src/client.js";
 import { channel, socket, type TokenVerifier } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {

@@ -3,7 +3,7 @@ import { WebSocket } from "ws";
 import { z } from "zod";
 import { connect } from "../../src/client.js";
 import { channel, error, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 /** What the next joins do in place of the usual checks. */

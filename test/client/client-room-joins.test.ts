@@ -4,8 +4,8 @@ import { WebSocket } from "ws";
 import { bindChannel } from "../../src/bindings.js";
 import { connect } from "../../src/client.js";
 import { channel, error, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { asOldServer, type Rewrite, tappedClient } from "../support/tapped-client.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { asOldServer, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { deferred, until } from "../support/wait.js";
 
 const initial = () => ({ count: 0 });

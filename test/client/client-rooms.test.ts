@@ -10,10 +10,10 @@ import { channel, createEndpoint, socket } from "../../src/index.js";
 import { useChannel } from "../../src/react.js";
 import { connect as connectInTest } from "../../src/testing/index.js";
 import { useChannel as useVueChannel } from "../../src/vue.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { openReactPage } from "../support/react-page.js";
-import { mountSvelte } from "../support/svelte-page.js";
-import { unreliableStore } from "../support/unreliable-store.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { mountSvelte } from "../support/browser/svelte-page.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { unreliableStore } from "../support/stores/unreliable-store.js";
 import { until } from "../support/wait.js";
 
 const list = channel<{ cleared: object }>()

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { type ConnectOptions, connect } from "../../src/client.js";
 import { channel, refuse, socket, type TokenVerifier } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();

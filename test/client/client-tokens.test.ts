@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { connect } from "../../src/client.js";
 import { channel, phoenixToken, phoenixTokenVerifier, socket, type TokenVerifier } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 /** Accepts tokens that consist of their lifetime in seconds. */

@@ -6,8 +6,8 @@ import { channel, createEndpoint, error, socket, type TokenVerifier } from "../.
 import { useChannel, useClient, useConnectionError, useEventList } from "../../src/react.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { connect as connectTestClient, takeErrors, webSocketTo } from "../../src/testing/index.js";
+import { openReactPage } from "../support/browser/react-page.js";
 import { lasting } from "../support/lasting.js";
-import { openReactPage } from "../support/react-page.js";
 import { until } from "../support/wait.js";
 
 const tokens: string[] = [];

@@ -5,8 +5,8 @@ import { z } from "zod";
 import { type Client, connect } from "../../src/client.js";
 import { channel, type Endpoint, error, presence, socket } from "../../src/index.js";
 import { useChannel, useConnectionStatus, useEvent, useEventList, usePresence } from "../../src/react.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { openReactPage, type ReactPage } from "../support/react-page.js";
+import { openReactPage, type ReactPage } from "../support/browser/react-page.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 const people = presence<{ color: string }>();

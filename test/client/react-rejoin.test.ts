@@ -1,8 +1,8 @@
 import { createElement, StrictMode, useEffect } from "react";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { useChannel, useEventList, usePresence } from "../../src/react.js";
-import { useLockedRooms } from "../support/locked-rooms.js";
-import { openReactPage, type ReactPage } from "../support/react-page.js";
+import { openReactPage, type ReactPage } from "../support/browser/react-page.js";
+import { useLockedRooms } from "../support/clients/locked-rooms.js";
 import { until } from "../support/wait.js";
 
 describe("useChannel", () => {

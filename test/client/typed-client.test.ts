@@ -3,7 +3,7 @@ import { WebSocket } from "ws";
 import { z } from "zod";
 import { ChannelError, type Client, connect, presenceList } from "../../src/client.js";
 import { channel, type Endpoint, error, presence, refuse, reply, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
 const people = presence<{ color: string }, { initial: string }>({

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { effectScope, reactive, ref } from "vue";
 import { useChannel, useConnectionStatus, useEventList, usePresence } from "../../src/vue.js";
-import { useLockedRooms } from "../support/locked-rooms.js";
+import { useLockedRooms } from "../support/clients/locked-rooms.js";
 import { until } from "../support/wait.js";
 
 /** Runs composables outside of a component, as Pinia does. */

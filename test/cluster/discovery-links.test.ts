@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { DiscoveryUnderTest } from "../support/contract/discovery-env.js";
-import { dnsUnderTest } from "../support/discovery-fixtures.js";
+import { dnsUnderTest } from "../support/discovery/discovery-fixtures.js";
+import { type MeshNode, startNode } from "../support/engines/mesh-node.js";
 import { freePort } from "../support/http.js";
-import { type MeshNode, startNode } from "../support/mesh-node.js";
 import { until } from "../support/wait.js";
 
 const quick = { backoffBaseMs: 5, backoffMaxMs: 50, redialAfterLeaveMs: 100 };

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { Discovery } from "../../src/cluster/discovery/discovery.js";
 import { formatHostPort } from "../../src/cluster/node-address.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { FakeDiscovery } from "../support/discovery/fake-discovery.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeDiscovery } from "../support/fake-discovery.js";
-import { MemoryLogger } from "../support/node.js";
 
 /** Starts discovery with a fake clock. */
 async function startDiscovery(strategies: readonly FakeDiscovery[]) {

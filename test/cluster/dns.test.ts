@@ -3,8 +3,8 @@ import os from "node:os";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type DnsOptions, dns } from "../../src/cluster/discovery/dns.js";
 import { domainOf, type KubernetesOptions, kubernetes } from "../../src/cluster/discovery/kubernetes.js";
-import { type DnsReply, DnsServer } from "../support/dns-server.js";
-import { startStrategy } from "../support/strategy.js";
+import { type DnsReply, DnsServer } from "../support/discovery/dns-server.js";
+import { startStrategy } from "../support/discovery/strategy.js";
 import { until } from "../support/wait.js";
 
 const name = "nodes.example.org";

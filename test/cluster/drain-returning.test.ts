@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
 import { socket } from "../../src/index.js";
-import { type FakeClient, handshake, startNode, turn } from "../support/node.js";
+import { type FakeClient, handshake, startNode, turn } from "../support/channels/node.js";
 
 /** Drains a node. Each closed client reconnects, and every `nth` of them is sent to this node again. */
 async function drainWithReturns(count: number, nth: number) {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { channel, socket } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { type FakeClient, type FakeNode, heads, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, heads, startNode, turn } from "../support/channels/node.js";
 
 const users = socket();
 let release: () => void = () => {};

@@ -7,9 +7,9 @@ import {
   gossip,
 } from "../../src/cluster/discovery/gossip.js";
 import type { DiscoveredNode, DiscoveryHost } from "../../src/cluster/discovery/strategy.js";
-import { keepingLogger, type LogLine } from "../support/mesh-node.js";
-import { systemParts, testSecret } from "../support/pubsub-engines.js";
-import { freeUdpPort, gossipTap } from "../support/udp.js";
+import { freeUdpPort, gossipTap } from "../support/discovery/udp.js";
+import { keepingLogger, type LogLine } from "../support/engines/mesh-node.js";
+import { systemParts, testSecret } from "../support/engines/pubsub-engines.js";
 import { until } from "../support/wait.js";
 
 const timing = { periodMs: 40, expiryMs: 60_000 };

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { socket } from "../../src/index.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { MemoryLogger, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger, turn } from "../support/node.js";
 
 it("a node with a made-up key listens for older nodes before it is ready, also after a reconnect", async () => {
   const adapter = new FakeAdapter();

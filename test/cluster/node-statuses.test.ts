@@ -5,10 +5,10 @@ import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import { socket } from "../../src/index.js";
 import { metricsText } from "../../src/metrics/text.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { MemoryLogger, startNodeOn, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
+import { FakeLan } from "../support/engines/fake-lan.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeLan } from "../support/fake-lan.js";
-import { MemoryLogger, startNodeOn, turn } from "../support/node.js";
 import { deferred } from "../support/wait.js";
 
 const sockets = { "/socket": socket() };

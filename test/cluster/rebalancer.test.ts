@@ -3,10 +3,10 @@ import { Dashboard } from "../../src/dashboard/dashboard.js";
 import { EndpointCore, type EndpointCoreOptions } from "../../src/endpoint/endpoint.js";
 import { channel, socket } from "../../src/index.js";
 import type { FleetOptions } from "../../src/options/option-groups.js";
-import type { AnyEvents } from "../support/any-events.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, MemoryLogger, openClient, turn } from "../support/channels/node.js";
+import { FakeLan } from "../support/engines/fake-lan.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeLan } from "../support/fake-lan.js";
-import { type FakeClient, MemoryLogger, openClient, turn } from "../support/node.js";
 
 const users = socket();
 const room = channel<AnyEvents>()

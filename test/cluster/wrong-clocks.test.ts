@@ -4,11 +4,11 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import { ClusterClock } from "../../src/cluster/cluster-clock.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
+import { jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { startNode, startNodeOn } from "../support/channels/node.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeCluster } from "../support/fake-cluster.js";
-import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { startNode, startNodeOn } from "../support/node.js";
 
 const users = socket({
   auth: { verifier: jsonVerifier },

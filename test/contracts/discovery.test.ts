@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { ContractViolation } from "../support/contract/contract-case.js";
 import { discoveryContract } from "../support/contract/discovery-contract.js";
-import { dnsUnderTest, gossipUnderTest } from "../support/discovery-fixtures.js";
-import { type DiscoveryFault, fakeDiscoveryUnderTest } from "../support/fake-discovery.js";
+import { dnsUnderTest, gossipUnderTest } from "../support/discovery/discovery-fixtures.js";
+import { type DiscoveryFault, fakeDiscoveryUnderTest } from "../support/discovery/fake-discovery.js";
 
 const strategies = [
   ["gossip", gossipUnderTest],

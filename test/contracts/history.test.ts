@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { local } from "../../src/adapters/memory/local-engine.js";
 import type { HistoryStore } from "../../src/history/store.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../src/testing/index.js";
-import { storesOf } from "../support/history-stores.js";
-import { startCluster } from "../support/mesh-node.js";
+import { startCluster } from "../support/engines/mesh-node.js";
+import { storesOf } from "../support/history/history-stores.js";
 
 describe("the history store of a single node", () => {
   it.each(historyStoreCases(storesOf(local), 1))("$name", ({ run }) => run());

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { ContractViolation } from "../support/contract/contract-case.js";
 import { pubSubContract } from "../support/contract/pubsub-contract.js";
-import { type MemoryFault, memoryEngine } from "../support/memory-engine.js";
-import { localEngine, meshEngine } from "../support/pubsub-engines.js";
+import { type MemoryFault, memoryEngine } from "../support/engines/memory-engine.js";
+import { localEngine, meshEngine } from "../support/engines/pubsub-engines.js";
 
 describe.each([localEngine, meshEngine, memoryEngine()])("the $engine engine", (engine) => {
   it.each(pubSubContract(engine).cases)("$name", (one) => one.run());

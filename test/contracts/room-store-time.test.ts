@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Clock } from "../../src/shared/clock.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { systemParts } from "../support/pubsub-engines.js";
-import { clockAheadBy, newStoreFolder, openRooms, writeAfter } from "../support/room-stores.js";
+import { clockAheadBy, newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
 
 const logMs = 150_000;
 

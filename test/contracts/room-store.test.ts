@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
 import { type OpenRoomStores, roomStoreCases } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { systemParts } from "../support/pubsub-engines.js";
-import { newStoreFolder } from "../support/room-stores.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
+import { newStoreFolder } from "../support/stores/room-stores.js";
 import { until } from "../support/wait.js";
 
 function opener(createStore: () => Store): OpenRoomStores {

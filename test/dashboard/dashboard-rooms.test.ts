@@ -3,7 +3,7 @@ import { z } from "zod";
 import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { fleetRoomsOf } from "../../src/dashboard/web/fleet-rooms.js";
 import { channel } from "../../src/index.js";
-import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

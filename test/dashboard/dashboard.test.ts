@@ -4,14 +4,14 @@ import { DASHBOARD_PATH } from "../../src/dashboard/dashboard.js";
 import { Follower } from "../../src/dashboard/follower.js";
 import { FOLLOW_PREFIX, type FrameLines, VIEW_TOPIC } from "../../src/dashboard/protocol.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { type ChannelClient, connectChannels, replyFrame } from "../support/channel-client.js";
-import { buildDashboardPage } from "../support/dashboard-build.js";
+import { startNode } from "../support/channels/node.js";
+import { type ChannelClient, connectChannels, replyFrame } from "../support/clients/channel-client.js";
+import { nextJson, openWire, sendJson, type WireClient } from "../support/clients/wire-client.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
 import { ask } from "../support/http.js";
-import { memoryEngine } from "../support/memory-engine.js";
-import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/metrics.js";
-import { startNode } from "../support/node.js";
+import { buildDashboardPage } from "../support/monitoring/dashboard-build.js";
+import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/monitoring/metrics.js";
 import { until } from "../support/wait.js";
-import { nextJson, openWire, sendJson, type WireClient } from "../support/wire-client.js";
 
 beforeAll(buildDashboardPage);
 

@@ -5,10 +5,10 @@ import { type AddressInfo, connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { type WebSocket, WebSocketServer } from "ws";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { ask, askRaw, nextMessage, openSocket } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
-import { handshakeText, RawWebSocket } from "../support/raw-websocket.js";
+import { handshakeText, RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
 
 const users = socket();

@@ -5,10 +5,8 @@ import { EndpointCore, type EndpointCoreOptions } from "../../src/endpoint/endpo
 import { presence } from "../../src/presence/presence.js";
 import { SimurghError } from "../../src/shared/errors.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
-import { FakeClock } from "../support/fake-clock.js";
-import { jsonVerifier } from "../support/json-tokens.js";
+import { jsonVerifier } from "../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 import {
   handshake,
   heads,
@@ -18,8 +16,10 @@ import {
   startNodeOn,
   tryConnect,
   turn,
-} from "../support/node.js";
-import { counter } from "../support/room-apps.js";
+} from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
+import { FakeClock } from "../support/fake-clock.js";
+import { counter } from "../support/rooms/room-apps.js";
 import { deferred } from "../support/wait.js";
 
 const users = socket();

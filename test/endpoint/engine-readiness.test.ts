@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { PubSubEvent } from "../../src/cluster/pubsub-adapter.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { ask } from "../support/http.js";
 
 describe("a node with an unavailable PubSub engine", () => {

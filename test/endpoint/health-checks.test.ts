@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { askRaw } from "../support/http.js";
 
 describe("the port of an endpoint", () => {

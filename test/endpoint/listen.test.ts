@@ -3,10 +3,10 @@ import { connect, createServer, type Socket } from "node:net";
 import { expect, it } from "vitest";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
 import { answerAndClose } from "../../src/transports/http-responses.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { ask, freePort, openSocket } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
 import { until } from "../support/wait.js";
 
 const users = socket({

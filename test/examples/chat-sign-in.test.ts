@@ -7,11 +7,11 @@ import chat from "../../examples/chat/src/server.js";
 import { createSignIn } from "../../examples/chat/src/sign-in.js";
 import { type NodeContext, phoenixToken } from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { shakeHands } from "../support/handshake.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { disconnect, outcome, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { type AskOptions, ask } from "../support/http.js";
-import { root } from "../support/installed-package.js";
-import { disconnect, outcome, phoenixVariants } from "../support/phoenix-clients.js";
+import { root } from "../support/package/installed-package.js";
+import { shakeHands } from "../support/transports/handshake.js";
 
 const secret = "a secret of the chat's own tests";
 const json = { "content-type": "application/json" };

@@ -11,10 +11,10 @@ import {
 } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { phoenixToken } from "../../src/index.js";
-import { modelCalls, nextModelCall, nextRefund, refunds } from "../support/ai-services.js";
-import { root } from "../support/installed-package.js";
-import { openReactPage } from "../support/react-page.js";
-import { RecipeCluster } from "../support/recipe-cluster.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { modelCalls, nextModelCall, nextRefund, refunds } from "../support/manual/ai-services.js";
+import { RecipeCluster } from "../support/manual/recipe-cluster.js";
+import { root } from "../support/package/installed-package.js";
 import { until } from "../support/wait.js";
 import { readText } from "../tidy/repository.js";
 
@@ -22,7 +22,7 @@ type Page = { chatPage(user: string, token: () => Promise<string>): FunctionComp
 
 const secret = "a secret that signs the tokens of users";
 const tokens = phoenixToken({ secret, salt: "user" });
-const services = `export * from ${JSON.stringify(join(root, "test/support/ai-services.ts"))};`;
+const services = `export * from ${JSON.stringify(join(root, "test/support/manual/ai-services.ts"))};`;
 
 const NeverLoaded = lazy(() => new Promise<never>(() => {}));
 

@@ -5,11 +5,11 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import * as Y from "yjs";
 import { phoenixToken } from "../../src/index.js";
 import { documentProvider } from "../../src/yjs-client.js";
+import { openReactPage } from "../support/browser/react-page.js";
 import { lasting } from "../support/lasting.js";
-import { openReactPage } from "../support/react-page.js";
-import { connect } from "../support/recipe-client.js";
-import { RecipeCluster } from "../support/recipe-cluster.js";
-import { releasedFiles } from "../support/released-files.js";
+import { connect } from "../support/manual/recipe-client.js";
+import { RecipeCluster } from "../support/manual/recipe-cluster.js";
+import { releasedFiles } from "../support/releases/released-files.js";
 import { deferred, until } from "../support/wait.js";
 
 const secretKeyBase = "a secret that signs the tokens of users";

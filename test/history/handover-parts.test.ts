@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { channel, memoryStore, type Store, socket } from "../../src/index.js";
+import { MemoryLogger, turn } from "../support/channels/node.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeCluster } from "../support/fake-cluster.js";
-import { MemoryLogger, turn } from "../support/node.js";
-import { unusedHistory } from "../support/unused-history.js";
+import { unusedHistory } from "../support/history/unused-history.js";
 
 const DAY_MS = 86_400_000;
 

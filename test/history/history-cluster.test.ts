@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { formatHostPort } from "../../src/cluster/node-address.js";
 import { type MeshAdapter, mesh } from "../../src/index.js";
-import type { Listening } from "../support/endpoints.js";
-import { useHistoryNodes } from "../support/history-nodes.js";
-import { testSecret } from "../support/pubsub-engines.js";
-import { faultsOf, ResumingClient, untilCaughtUp } from "../support/resuming-client.js";
+import type { Listening } from "../support/channels/endpoints.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
+import { useHistoryNodes } from "../support/history/history-nodes.js";
+import { faultsOf, ResumingClient, untilCaughtUp } from "../support/history/resuming-client.js";
 import { until } from "../support/wait.js";
 
 describe("a topic with history on several nodes", () => {

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from "vitest";
 import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { channel, createEndpoint, socket } from "../../src/index.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger } from "../support/node.js";
-import { unusedHistory } from "../support/unused-history.js";
+import { unusedHistory } from "../support/history/unused-history.js";
 
 it("names the method that a history lacks to erase, but only for a topic with history", async () => {
   const chat = channel<{ new_msg: object }>()

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { HistoryStore } from "../../src/history/store.js";
+import { MemoryNetwork } from "../support/engines/memory-network.js";
+import { type MeshNode, startNode } from "../support/engines/mesh-node.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryNetwork } from "../support/memory-network.js";
-import { type MeshNode, startNode } from "../support/mesh-node.js";
 
 /** Enough topics for each node to lead some of them. */
 const topics = Array.from({ length: 16 }, (_, at) => `room:${at}`);

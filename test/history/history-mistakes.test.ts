@@ -1,9 +1,9 @@
 import type { Socket } from "phoenix";
 import { describe, expect, it } from "vitest";
 import { channel, type EndpointOptions, error, socket } from "../../src/index.js";
-import { answerOf, useOfficialClients } from "../support/chat-client.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { Follower } from "../support/follower.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import { Follower } from "../support/history/follower.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {

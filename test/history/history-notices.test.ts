@@ -4,9 +4,9 @@ import { effectScope } from "vue";
 import { bindChannel } from "../../src/bindings.js";
 import * as react from "../../src/react.js";
 import * as vue from "../../src/vue.js";
-import { useLockedRooms } from "../support/locked-rooms.js";
-import { openReactPage } from "../support/react-page.js";
-import { mountSvelte } from "../support/svelte-page.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { mountSvelte } from "../support/browser/svelte-page.js";
+import { useLockedRooms } from "../support/clients/locked-rooms.js";
 import { until } from "../support/wait.js";
 
 type Client = Awaited<ReturnType<ReturnType<typeof useLockedRooms>>>["client"];

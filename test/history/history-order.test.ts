@@ -4,7 +4,7 @@ import { type AnyChannel, channel } from "../../src/channels/channel-definition.
 import { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import { stop } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { type FakeClient, startNodeOn, turn } from "../support/node.js";
+import { type FakeClient, startNodeOn, turn } from "../support/channels/node.js";
 
 type Numbered = { n: number };
 type Events = { new_msg: Numbered; typing: Numbered; welcome: Numbered };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { channel, socket } from "../../src/index.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { MemoryLogger, turn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger, turn } from "../support/node.js";
-import { unusedHistory } from "../support/unused-history.js";
+import { unusedHistory } from "../support/history/unused-history.js";
 
 const chat = channel<{ new_msg: object }>()
   .history("new_msg")

@@ -1,9 +1,9 @@
 import { afterEach, expect, it } from "vitest";
 import { z } from "zod";
 import { channel, socket } from "../../src/index.js";
-import { connectChannels } from "../support/channel-client.js";
-import { type Listening, useEndpoints } from "../support/endpoints.js";
-import { meshEngine } from "../support/pubsub-engines.js";
+import { type Listening, useEndpoints } from "../support/channels/endpoints.js";
+import { connectChannels } from "../support/clients/channel-client.js";
+import { meshEngine } from "../support/engines/pubsub-engines.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {

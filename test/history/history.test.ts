@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { channel, createEndpoint, type EndpointOptions, local, socket, stop } from "../../src/index.js";
-import { answerOf, useOfficialClients } from "../support/chat-client.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { Follower } from "../support/follower.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import { Follower } from "../support/history/follower.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {

@@ -4,8 +4,8 @@ import { NOTICE_WAIT_MS } from "../../src/history/stored/notice-order.js";
 import { PolledHistory } from "../../src/history/stored/polled-history.js";
 import { encodeEntry, type StreamEntry } from "../../src/history/stored/stream-link.js";
 import { defaultLimits } from "../../src/options/history-limits.js";
+import { systemParts } from "../support/engines/pubsub-engines.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { systemParts } from "../support/pubsub-engines.js";
 
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 

@@ -3,9 +3,9 @@
 import { channel, createEndpoint, mesh, socket } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
-import type { Listening } from "../support/endpoints.js";
-import { lastRelease, loadRelease, type Release } from "../support/releases.js";
-import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/two-users.js";
+import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/auth/two-users.js";
+import type { Listening } from "../support/channels/endpoints.js";
+import { lastRelease, loadRelease, type Release } from "../support/releases/releases.js";
 
 const secret = "a secret of at least 20 bytes";
 

@@ -2,8 +2,8 @@ import { createServer } from "node:http";
 import { channel, createEndpoint, socket } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
-import { connectChannels } from "../support/channel-client.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { connectChannels } from "../support/clients/channel-client.js";
 import { ask } from "../support/http.js";
 
 const app = socket().channel(

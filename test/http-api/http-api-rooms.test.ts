@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { socket } from "../../src/index.js";
 import { createPublisher, type PublisherOptions } from "../../src/publisher.js";
-import { expectDocumented } from "../support/api-document.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { auction, counter } from "../support/room-apps.js";
-import { unreliableStore } from "../support/unreliable-store.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { expectDocumented } from "../support/manual/api-document.js";
+import { auction, counter } from "../support/rooms/room-apps.js";
+import { unreliableStore } from "../support/stores/unreliable-store.js";
 
 const key = "key-of-at-least-20-bytes";
 const otherKey = "another-key-of-20-bytes";

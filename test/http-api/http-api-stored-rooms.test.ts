@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { allActions } from "../../src/http-api/caller.js";
 import { socket } from "../../src/index.js";
-import { expectDocumented } from "../support/api-document.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { auction } from "../support/room-apps.js";
-import { unreliableStore } from "../support/unreliable-store.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { expectDocumented } from "../support/manual/api-document.js";
+import { auction } from "../support/rooms/room-apps.js";
+import { unreliableStore } from "../support/stores/unreliable-store.js";
 
 const keys = {
   operator: "the-key-of-the-operator",

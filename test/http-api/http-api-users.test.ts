@@ -2,7 +2,7 @@
 
 import { type ApiRights, channel, type EndpointOptions, type PublicApiOptions, socket } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { tokenOf } from "../support/entrances/cluster.js";
 import { ask } from "../support/http.js";
 

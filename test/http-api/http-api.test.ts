@@ -8,11 +8,11 @@ import type { PubSub } from "../../src/channels/delivery/pubsub.js";
 import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
 import { actions, allActions } from "../../src/http-api/caller.js";
 import { IdempotencyKeys, identifyRequest } from "../../src/http-api/idempotency-keys.js";
-import { actionOf, apiDocument, expectDocumented } from "../support/api-document.js";
-import { connectChannels } from "../support/channel-client.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { connectChannels } from "../support/clients/channel-client.js";
 import { type AskOptions, ask } from "../support/http.js";
-import { type MeasuredEndpoint, startMeasured } from "../support/metrics.js";
-import { MemoryLogger } from "../support/node.js";
+import { actionOf, apiDocument, expectDocumented } from "../support/manual/api-document.js";
+import { type MeasuredEndpoint, startMeasured } from "../support/monitoring/metrics.js";
 import { until } from "../support/wait.js";
 
 const key = "key-of-at-least-20-bytes";

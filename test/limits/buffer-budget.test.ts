@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { type FakeClient, type FakeNode, startNode, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, startNode, turn } from "../support/channels/node.js";
 
 const users = socket();
 const room = channel<AnyEvents>()

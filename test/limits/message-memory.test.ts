@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { decodeV2 } from "../../src/channels/protocol/json.js";
 import { socket } from "../../src/sockets/socket-definition.js";
+import { jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
+import { startNode } from "../support/channels/node.js";
 import { collectGarbage } from "../support/collect-garbage.js";
-import { jsonToken, jsonVerifier, withToken } from "../support/json-tokens.js";
-import { startNode } from "../support/node.js";
 
 /** In V8, a substring keeps the whole string in memory. */
 const large = "x".repeat(500_000);

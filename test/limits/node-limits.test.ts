@@ -4,9 +4,9 @@ import type { GuardOptions } from "../../src/limits/node-guards.js";
 import { openSession } from "../../src/sockets/connect.js";
 import type { Handshake } from "../../src/sockets/connect-request.js";
 import { type AnySocket, socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { FakeSink } from "../support/fake-sink.js";
-import { type FakeNode, handshake, heads, startNode, tryConnect, turn } from "../support/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { FakeSink } from "../support/channels/fake-sink.js";
+import { type FakeNode, handshake, heads, startNode, tryConnect, turn } from "../support/channels/node.js";
 
 let node: FakeNode;
 

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { NodeLimits } from "../../src/options/node-limits.js";
 import type { ConnectDecision } from "../../src/sockets/connect-decision.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { type FakeNode, handshake, startNode, tryConnect, turn } from "../support/node.js";
+import { type FakeNode, handshake, startNode, tryConnect, turn } from "../support/channels/node.js";
 
 let node: FakeNode;
 /** Calls of `connect`, in order. */

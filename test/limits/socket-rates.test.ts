@@ -3,9 +3,9 @@ import { channel } from "../../src/channels/channel-definition.js";
 import type { SocketLimits } from "../../src/options/socket-limits.js";
 import { presence } from "../../src/presence/presence.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { type FakeClient, type FakeNode, startNode } from "../support/node.js";
-import { type AnyChannel, PresenceCluster } from "../support/presence-nodes.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { type FakeClient, type FakeNode, startNode } from "../support/channels/node.js";
+import { type AnyChannel, PresenceCluster } from "../support/presence/presence-nodes.js";
 
 let node: FakeNode;
 

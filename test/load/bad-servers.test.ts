@@ -1,8 +1,8 @@
 import { createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { LoadScenario } from "../../load/src/index.js";
-import { FaultyServer } from "../support/faulty-server.js";
-import { LoadHarness } from "../support/load-run.js";
+import { FaultyServer } from "../support/load/faulty-server.js";
+import { LoadHarness } from "../support/load/load-run.js";
 import { until } from "../support/wait.js";
 
 const cleanUps: (() => unknown)[] = [];

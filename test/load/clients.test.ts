@@ -3,9 +3,9 @@ import { afterEach, describe, expect, it } from "vitest";
 import { PollConnection } from "../../load/src/client/poll-connection.js";
 import type { LoadScenario } from "../../load/src/index.js";
 import { channel, createEndpoint, error, socket } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { FaultyServer } from "../support/faulty-server.js";
-import { LoadHarness } from "../support/load-run.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { FaultyServer } from "../support/load/faulty-server.js";
+import { LoadHarness } from "../support/load/load-run.js";
 import { until } from "../support/wait.js";
 
 const cleanUps: (() => unknown)[] = [];

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { LoadReport } from "../../load/src/index.js";
-import { root, runIn } from "../support/installed-package.js";
+import { root, runIn } from "../support/package/installed-package.js";
 import { fixture, type Program, runLoad, simurgh } from "../support/program.js";
 
 let folder = "";

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { type Faults, FaultyServer } from "../support/faulty-server.js";
-import { LoadHarness } from "../support/load-run.js";
+import { type Faults, FaultyServer } from "../support/load/faulty-server.js";
+import { LoadHarness } from "../support/load/load-run.js";
 import { until } from "../support/wait.js";
 
 const cleanUps: (() => unknown)[] = [];

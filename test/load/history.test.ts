@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import { channel, createEndpoint, socket } from "../../src/index.js";
-import { LoadHarness } from "../support/load-run.js";
+import { LoadHarness } from "../support/load/load-run.js";
 import { until } from "../support/wait.js";
 
 it("repeats a push without a reply so that the server broadcasts it once", async () => {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { nowUs } from "../../load/src/wire/clock.js";
 import { Inbox, type InboxReader } from "../../load/src/wire/inbox.js";
-import { turn } from "../support/node.js";
+import { turn } from "../support/channels/node.js";
 
 /** Records the received data as text, with its times. */
 class Reader implements InboxReader {

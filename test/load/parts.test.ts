@@ -15,8 +15,8 @@ import { encodeMessage, isReply } from "../../load/src/wire/messages.js";
 import { Stamps } from "../../load/src/wire/stamp.js";
 import { dueTimes } from "../../load/src/worker/pacer.js";
 import { seededRandom } from "../../load/src/worker/seeded-random.js";
-import { planOf } from "../support/load-run.js";
-import { frame } from "../support/raw-websocket.js";
+import { planOf } from "../support/load/load-run.js";
+import { frame } from "../support/transports/raw-websocket.js";
 
 const url = "ws://localhost:4000/socket";
 

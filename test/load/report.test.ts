@@ -11,7 +11,7 @@ import { summaryOf } from "../../load/src/report/summary.js";
 import type { LoadPlan } from "../../load/src/scenario/plan.js";
 import type { LoadScenario } from "../../load/src/scenario/scenario.js";
 import { createHistogram, Recorder } from "../../load/src/worker/recorder.js";
-import { planOf } from "../support/load-run.js";
+import { planOf } from "../support/load/load-run.js";
 
 const status = { open: 2, joined: 2, joinedMin: 1, gone: 0, clients: 2 };
 const isPublishing = true;

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { closeCodes } from "../../src/channels/protocol/close-codes.js";
-import { connectChannels, replyFrame } from "../support/channel-client.js";
+import { connectChannels, replyFrame } from "../support/clients/channel-client.js";
+import { openWire } from "../support/clients/wire-client.js";
 import { ask } from "../support/http.js";
-import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/metrics.js";
+import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/monitoring/metrics.js";
 import { Prng } from "../support/prng.js";
 import { seed } from "../support/seed.js";
 import { until } from "../support/wait.js";
-import { openWire } from "../support/wire-client.js";
 
 describe("GET /metrics at the health port", () => {
   let node: MeasuredEndpoint;

@@ -14,8 +14,8 @@ import {
 import { ioUring } from "../../src/io-uring.js";
 import { jwt } from "../../src/jwt.js";
 import { postgres } from "../../src/postgres.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { freePort } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
 
 const app = socket().channel(
   "room:*",

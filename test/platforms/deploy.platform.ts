@@ -1,9 +1,9 @@
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findProgram } from "../../scripts/lib/servers.mjs";
-import { durableRedis, startRedis } from "../support/brokers.js";
+import { durableRedis, startRedis } from "../support/brokers/brokers.js";
 import { ask, freePort } from "../support/http.js";
-import { createProject } from "../support/installed-package.js";
+import { createProject } from "../support/package/installed-package.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 import { type OnTestFinished, startInstance, stopInstance } from "./instance.js";

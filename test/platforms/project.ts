@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { install, root, runIn } from "../support/installed-package.js";
+import { install, root, runIn } from "../support/package/installed-package.js";
 import type { Platform } from "./platforms.js";
 
 async function run(folder: string, command: string, ...args: string[]): Promise<void> {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { presence } from "../../src/presence/presence.js";
 import type { AnyPresence, Presence, PresenceNode, Presences } from "../../src/presence/presence-types.js";
-import type { FakeClient } from "../support/node.js";
-import { PresenceCluster } from "../support/presence-nodes.js";
+import type { FakeClient } from "../support/channels/node.js";
+import { PresenceCluster } from "../support/presence/presence-nodes.js";
 
 type Diff = { joins: Record<string, unknown>; leaves: Record<string, unknown> };
 

@@ -5,9 +5,9 @@ import type { Message } from "../../src/presence/state/message.js";
 import type { PresenceDiff } from "../../src/presence/state/topic-index.js";
 import { Tracker, type TrackerOptions, trackerDefaults } from "../../src/presence/tracker.js";
 import type { Clock } from "../../src/shared/clock.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger } from "../support/node.js";
 
 /** A node with a tracker, and an observer that receives only its diffs. */
 export class Node {

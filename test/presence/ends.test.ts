@@ -3,9 +3,13 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { presence } from "../../src/presence/presence.js";
 import { error, type Reply } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import type { FakeClient } from "../support/node.js";
-import { type AnyChannel, PresenceCluster, type PresenceNodeUnderTest } from "../support/presence-nodes.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import type { FakeClient } from "../support/channels/node.js";
+import {
+  type AnyChannel,
+  PresenceCluster,
+  type PresenceNodeUnderTest,
+} from "../support/presence/presence-nodes.js";
 
 /** Ways to end a channel that joined `p:1` with join_ref 1. */
 const ends: readonly (readonly [

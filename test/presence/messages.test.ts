@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { presence } from "../../src/presence/presence.js";
 import type { Json } from "../../src/shared/json.js";
-import { PresenceCluster, refNamer } from "../support/presence-nodes.js";
+import { PresenceCluster, refNamer } from "../support/presence/presence-nodes.js";
 
 const diff = (joins: object, leaves: object = {}) => [null, null, "p:1", "presence_diff", { joins, leaves }];
 const reply = (ref: string) => [ref, ref, "p:1", "phx_reply", { response: {}, status: "ok" }];

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { presence } from "../../src/presence/presence.js";
 import type { PresenceTopicOptions } from "../../src/presence/presence-types.js";
-import type { FakeClient } from "../support/node.js";
-import { type AnyChannel, PresenceCluster } from "../support/presence-nodes.js";
+import type { FakeClient } from "../support/channels/node.js";
+import { type AnyChannel, PresenceCluster } from "../support/presence/presence-nodes.js";
 
 type Payload = { joins: object; leaves: object } & { keys: number; metas: number };
 

@@ -1,6 +1,6 @@
 import { describe } from "vitest";
-import { presenceCases } from "../support/presence-cases.js";
-import { localEngine, meshEngine } from "../support/pubsub-engines.js";
+import { localEngine, meshEngine } from "../support/engines/pubsub-engines.js";
+import { presenceCases } from "../support/presence/presence-cases.js";
 
 describe("presence on one node", () => presenceCases(localEngine, 1));
 describe("presence across nodes with the mesh", () => presenceCases(meshEngine));

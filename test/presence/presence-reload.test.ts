@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { usePresenceWorlds } from "../support/presence-cases.js";
-import { meshEngine } from "../support/pubsub-engines.js";
+import { meshEngine } from "../support/engines/pubsub-engines.js";
+import { usePresenceWorlds } from "../support/presence/presence-cases.js";
 import { until } from "../support/wait.js";
 
 describe("leaveDelayMs, as phoenix.js sees it on three nodes", () => {

@@ -3,9 +3,9 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { definitionOf, presence } from "../../src/presence/presence.js";
 import type { Presence } from "../../src/presence/presence-types.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { FakeAdapter } from "../support/fake-adapter.js";
-import { startNodeOn } from "../support/node.js";
-import { type AnyChannel, PresenceCluster } from "../support/presence-nodes.js";
+import { startNodeOn } from "../support/channels/node.js";
+import { FakeAdapter } from "../support/engines/fake-adapter.js";
+import { type AnyChannel, PresenceCluster } from "../support/presence/presence-nodes.js";
 
 /** Starts a node with one channel in `p:1`, without presences. */
 async function oneChannel(people: Presence<object>) {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { presence } from "../../src/presence/presence.js";
-import type { FakeClient } from "../support/node.js";
-import { PresenceCluster } from "../support/presence-nodes.js";
+import type { FakeClient } from "../support/channels/node.js";
+import { PresenceCluster } from "../support/presence/presence-nodes.js";
 
 type Diff = [null, null, topic: string, event: string, { joins: object; leaves: object }];
 

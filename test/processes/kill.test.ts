@@ -3,9 +3,9 @@
 import { connect } from "simurgh/client";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
-import { pidOf } from "../support/chat-nodes.js";
-import { startExample } from "../support/example-fleet.js";
-import type { Fleet } from "../support/fleet.js";
+import { pidOf } from "../support/chat/chat-nodes.js";
+import { startExample } from "../support/fleet/example-fleet.js";
+import type { Fleet } from "../support/fleet/fleet.js";
 import { ask } from "../support/http.js";
 import { lasting } from "../support/lasting.js";
 import { until } from "../support/wait.js";

@@ -8,9 +8,9 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { local } from "../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../src/adapters/mesh/mesh.js";
 import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
-import { type Listening, useEndpoints } from "../support/endpoints.js";
+import { type Listening, useEndpoints } from "../support/channels/endpoints.js";
 import { freePort } from "../support/http.js";
-import { root } from "../support/installed-package.js";
+import { root } from "../support/package/installed-package.js";
 import { until } from "../support/wait.js";
 
 const key = "key-of-at-least-20-bytes";

@@ -2,8 +2,8 @@ import { channel, createEndpoint, error, socket } from "simurgh";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { auction, counter, countsUpTo } from "../support/room-apps.js";
-import { pass, passInLeaps, settled, useRoomCluster } from "../support/room-cluster.js";
+import { auction, counter, countsUpTo } from "../support/rooms/room-apps.js";
+import { pass, passInLeaps, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -2,8 +2,8 @@ import { channel, error, type Reply } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { Pacer } from "../../src/shared/pacer.js";
-import { stateAt } from "../support/room-calls.js";
-import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,7 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { delay, pass, passInLeaps, settled, useRoomCluster } from "../support/room-cluster.js";
+import { delay, pass, passInLeaps, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

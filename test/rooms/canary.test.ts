@@ -1,6 +1,6 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,9 +1,9 @@
 import { channel, memoryStore, type Store, socket } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { systemRandom } from "../../src/system/random.js";
+import { startNodeOn, turn } from "../support/channels/node.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeCluster } from "../support/fake-cluster.js";
-import { startNodeOn, turn } from "../support/node.js";
 
 const fleet = { processLoad: { eventLoop: () => 0, rssBytes: () => 0 } };
 

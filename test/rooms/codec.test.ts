@@ -4,7 +4,7 @@ import { decodeHead, decodeRecord, dueAtOf, encode } from "../../src/rooms/codec
 import { failedJob } from "../../src/rooms/jobs/failed-jobs.js";
 import { connectedMember, withoutConnection } from "../../src/rooms/members/members.js";
 import { NO_JOBS_OR_MEMBERS } from "../../src/rooms/record.js";
-import { readStored, releasesWithStores } from "../support/releases.js";
+import { readStored, releasesWithStores } from "../support/releases/releases.js";
 
 const NEVER_MS = 100_000_000_000_000;
 

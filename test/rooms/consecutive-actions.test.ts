@@ -1,8 +1,8 @@
 import { channel, error } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { turn } from "../support/node.js";
-import { stateAt } from "../support/room-calls.js";
+import { turn } from "../support/channels/node.js";
+import { stateAt } from "../support/rooms/room-calls.js";
 import {
   delay,
   type PushReply,
@@ -10,7 +10,7 @@ import {
   type RoomClient,
   settled,
   useRoomCluster,
-} from "../support/room-cluster.js";
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,7 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { stateAt } from "../support/room-calls.js";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

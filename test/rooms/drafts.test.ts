@@ -13,7 +13,7 @@ import { keysOf } from "../../src/rooms/state/large-objects.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit, finishEdits } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { rounds } from "../support/rounds.js";
 
 const cluster = useRoomCluster();

@@ -1,8 +1,15 @@
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
 import { channel, type RoomStats, socket } from "../../src/index.js";
-import { call } from "../support/room-calls.js";
-import { delay, pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { call } from "../support/rooms/room-calls.js";
+import {
+  delay,
+  pass,
+  passInLeaps,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

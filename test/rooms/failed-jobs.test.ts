@@ -1,7 +1,7 @@
 import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { call } from "../support/room-calls.js";
-import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { call } from "../support/rooms/room-calls.js";
+import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const DAY_MS = 86_400_000;

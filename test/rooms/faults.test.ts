@@ -1,9 +1,9 @@
 import { channel, memoryStore, type Store } from "simurgh";
 import { describe, expect, it } from "vitest";
 import type { RoomWrite } from "../../src/rooms/store.js";
-import { auction, counter, countsUpTo } from "../support/room-apps.js";
-import { stateAt } from "../support/room-calls.js";
-import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { auction, counter, countsUpTo } from "../support/rooms/room-apps.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

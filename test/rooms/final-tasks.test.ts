@@ -1,7 +1,7 @@
 import { channel, type RetryOptions, type Task } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { call, stateAt } from "../support/room-calls.js";
-import { delay, forEver, pass, useRoomCluster } from "../support/room-cluster.js";
+import { call, stateAt } from "../support/rooms/room-calls.js";
+import { delay, forEver, pass, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

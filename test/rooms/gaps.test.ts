@@ -1,9 +1,9 @@
 import { channel, memoryStore, type Store } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { counter } from "../support/room-apps.js";
-import { stateAt } from "../support/room-calls.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,7 +1,7 @@
 import { channel, type EndpointOptions } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { pass, type RoomClient, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, type RoomClient, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

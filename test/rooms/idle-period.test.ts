@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { auction } from "../support/room-apps.js";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { auction } from "../support/rooms/room-apps.js";
+import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const idlePeriodMs = 40_000;

@@ -1,8 +1,8 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { call, stateAt } from "../support/room-calls.js";
-import { delay, pass, type RoomClient, settled, useRoomCluster } from "../support/room-cluster.js";
+import { call, stateAt } from "../support/rooms/room-calls.js";
+import { delay, pass, type RoomClient, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

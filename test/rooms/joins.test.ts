@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { counter } from "../support/room-apps.js";
-import { delay, pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { delay, pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

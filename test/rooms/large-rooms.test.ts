@@ -12,7 +12,14 @@ import { Pacer } from "../../src/shared/pacer.js";
 import { systemClock } from "../../src/system/clock.js";
 import { systemRandom } from "../../src/system/random.js";
 import { Prng } from "../support/prng.js";
-import { delay, pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import {
+  delay,
+  pass,
+  passInLeaps,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../support/rooms/room-cluster.js";
 import { seeds } from "../support/seed.js";
 import { deferred } from "../support/wait.js";
 

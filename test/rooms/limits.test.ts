@@ -3,8 +3,8 @@ import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { applyChanges } from "../../src/rooms/state/changes.js";
 import { diff } from "../../src/rooms/state/diff.js";
-import { counter } from "../support/room-apps.js";
-import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

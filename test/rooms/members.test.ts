@@ -1,7 +1,13 @@
 import { channel, error, socket } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { pass, type RoomClient, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import {
+  pass,
+  type RoomClient,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../support/rooms/room-cluster.js";
 import { deferred } from "../support/wait.js";
 
 const cluster = useRoomCluster();

@@ -4,8 +4,8 @@ import { z } from "zod";
 import { decodeV2 } from "../../src/channels/protocol/json.js";
 import { WaitingPushes } from "../../src/rooms/channel/waiting-pushes.js";
 import { RoomMemory } from "../../src/rooms/limits/memory.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger } from "../support/node.js";
 import {
   delay,
   pass,
@@ -14,7 +14,7 @@ import {
   type RoomNode,
   settled,
   useRoomCluster,
-} from "../support/room-cluster.js";
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 afterEach(() => void vi.restoreAllMocks());

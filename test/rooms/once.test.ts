@@ -1,7 +1,14 @@
 import { channel } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
-import { stateAt } from "../support/room-calls.js";
-import { delay, pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import {
+  delay,
+  pass,
+  passInLeaps,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { channel, socket } from "../../src/index.js";
-import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const secretOf = (name: string) => `the secret of the cluster ${name}`;

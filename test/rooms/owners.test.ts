@@ -2,9 +2,9 @@ import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { rankNodes } from "../../src/rooms/cluster/ranking.js";
 import { RoomMemory } from "../../src/rooms/limits/memory.js";
-import { turn } from "../support/node.js";
-import { counter } from "../support/room-apps.js";
-import { delay, pass, RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { turn } from "../support/channels/node.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { delay, pass, RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -7,7 +7,7 @@ import { Peers } from "../../src/rooms/cluster/peers.js";
 import { Pacer, SLICE_MS } from "../../src/shared/pacer.js";
 import { systemClock } from "../../src/system/clock.js";
 
-import { type RoomClient, settled, useRoomCluster } from "../support/room-cluster.js";
+import { type RoomClient, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 afterEach(() => void vi.restoreAllMocks());

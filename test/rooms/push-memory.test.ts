@@ -1,7 +1,7 @@
 import { channel } from "simurgh";
 import { expect, it } from "vitest";
 import { collectGarbage } from "../support/collect-garbage.js";
-import { useRoomCluster } from "../support/room-cluster.js";
+import { useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

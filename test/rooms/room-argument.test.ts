@@ -1,7 +1,7 @@
 import { channel, type Room } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { pass, useRoomCluster } from "../support/room-cluster.js";
+import { pass, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
-import { pass, useRoomCluster } from "../support/room-cluster.js";
+import { pass, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

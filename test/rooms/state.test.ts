@@ -1,6 +1,6 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { memoryStore, type Store } from "../../src/index.js";
-import { counter } from "../support/room-apps.js";
-import { pass, RoomNode, settled, useRoomCluster } from "../support/room-cluster.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { pass, RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const readiness = (...nodes: RoomNode[]) => nodes.map(({ core }) => core.ready);

@@ -1,9 +1,9 @@
 import { channel, createEndpoint, memoryStore, type RoomStore, type Store, socket } from "simurgh";
 import { connect } from "simurgh/testing";
 import { describe, expect, it } from "vitest";
-import { counter, countsUpTo } from "../support/room-apps.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
-import { unreliableStore } from "../support/unreliable-store.js";
+import { counter, countsUpTo } from "../support/rooms/room-apps.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { unreliableStore } from "../support/stores/unreliable-store.js";
 
 const cluster = useRoomCluster();
 

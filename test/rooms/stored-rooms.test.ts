@@ -12,7 +12,7 @@ import { postAdminRequest } from "../../src/rooms/admin/admin-requests.js";
 import { parseLine } from "../../src/rooms/admin/export-format.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { systemRandom } from "../../src/system/random.js";
-import { stateAt } from "../support/room-calls.js";
+import { stateAt } from "../support/rooms/room-calls.js";
 import {
   forEver,
   pass,
@@ -20,8 +20,8 @@ import {
   type RoomNode,
   settled,
   useRoomCluster,
-} from "../support/room-cluster.js";
-import { writeAfter } from "../support/room-stores.js";
+} from "../support/rooms/room-cluster.js";
+import { writeAfter } from "../support/stores/room-stores.js";
 import { deferred } from "../support/wait.js";
 
 const cluster = useRoomCluster();

@@ -9,7 +9,7 @@ import {
   runningTasks,
   settled,
   useRoomCluster,
-} from "../support/room-cluster.js";
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,6 +1,6 @@
 import { channel, type Task } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { delay, forEver, pass, passInLeaps, settled, useRoomCluster } from "../support/room-cluster.js";
+import { delay, forEver, pass, passInLeaps, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

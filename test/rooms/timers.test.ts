@@ -1,8 +1,8 @@
 import { channel, error, type HandlerResult, type Room } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { counter } from "../support/room-apps.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

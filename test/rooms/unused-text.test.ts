@@ -9,7 +9,7 @@ import { z } from "zod";
 import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit } from "../../src/rooms/state/state.js";
-import { useRoomCluster } from "../support/room-cluster.js";
+import { useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

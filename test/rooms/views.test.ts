@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { toJson } from "../../src/channels/delivery/payload.js";
 import { viewToJson } from "../../src/rooms/clients/view-json.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
-import { pass, settled, useRoomCluster } from "../support/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -3,8 +3,8 @@
 import { channel } from "simurgh";
 import { expect, it, vi } from "vitest";
 import { WritePolicy } from "../../src/rooms/write-policy.js";
-import { stateAt } from "../support/room-calls.js";
-import { settled, useRoomCluster } from "../support/room-cluster.js";
+import { stateAt } from "../support/rooms/room-calls.js";
+import { settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ThrottledLogger } from "../../src/shared/throttled-logger.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { MemoryLogger } from "../support/node.js";
 
 function throttled() {
   const clock = new FakeClock();

@@ -4,7 +4,7 @@ import type { Excuse } from "../checker/journal.js";
 import { engines, faults, planOf, workloads } from "../checker/plan.js";
 import { verdictOf } from "../checker/report.js";
 import { judgeMessages, type Seen, type Sent, type View } from "../checker/workloads/message-judge.js";
-import { lastRelease } from "../support/releases.js";
+import { lastRelease } from "../support/releases/releases.js";
 
 const topic = "room:1";
 const [sentAtMs, seenAtMs] = [1_000, 2_000];

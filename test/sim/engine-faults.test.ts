@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
 import type { Scenario } from "../simulator/scenario.js";
 import { simulate } from "../simulator/simulate.js";
-import type { AdapterFault } from "../support/faulty-adapter.js";
-import { faultyAdapter, oneIn } from "../support/faulty-adapter.js";
+import type { AdapterFault } from "../support/engines/faulty-adapter.js";
+import { faultyAdapter, oneIn } from "../support/engines/faulty-adapter.js";
 
 type Message = Parameters<Parameters<NonNullable<AdapterFault["deliver"]>>[0]>;
 

@@ -6,7 +6,7 @@ import type { PresencePlan } from "../simulator/presence/plan.js";
 import type { CreatePresence } from "../simulator/presence/presence-simulation.js";
 import type { Scenario } from "../simulator/scenario.js";
 import { simulate } from "../simulator/simulate.js";
-import { oneIn } from "../support/faulty-adapter.js";
+import { oneIn } from "../support/engines/faulty-adapter.js";
 
 /** The same object, with some of its methods replaced. */
 function replacing<T extends object>(target: T, replaced: Partial<T>): T {

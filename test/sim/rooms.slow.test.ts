@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { useRoomCluster } from "../support/room-cluster.js";
-import { simulateRoom } from "../support/room-simulation.js";
+import { useRoomCluster } from "../support/rooms/room-cluster.js";
+import { simulateRoom } from "../support/rooms/room-simulation.js";
 import { seeds } from "../support/seed.js";
 
 const cluster = useRoomCluster();

@@ -4,7 +4,7 @@ import type { TokenRefusal, TokenVerifier, Verification } from "../../src/auth/t
 import type { AuthenticatedRequest, Handshake } from "../../src/sockets/connect-request.js";
 import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { refuse, socket } from "../../src/sockets/socket-definition.js";
-import { handshake, startNode, tryConnect } from "../support/node.js";
+import { handshake, startNode, tryConnect } from "../support/channels/node.js";
 
 /** Accepts tokens that begin with "good". Refuses any other token with its text as the reason. */
 const byName: TokenVerifier = {

@@ -3,7 +3,7 @@ import { error } from "../../src/shared/result.js";
 import type { ConnectRequest } from "../../src/sockets/connect-request.js";
 import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { refuse, type SocketOptions, socket } from "../../src/sockets/socket-definition.js";
-import { handshake, startNode, tryConnect, turn } from "../support/node.js";
+import { handshake, startNode, tryConnect, turn } from "../support/channels/node.js";
 
 type Connect = NonNullable<SocketOptions<object>["connect"]>;
 

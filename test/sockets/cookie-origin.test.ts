@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { TokenVerifier } from "../../src/auth/token.js";
 import type { CheckOrigin } from "../../src/sockets/check-origin.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { handshake, startNode, tryConnect } from "../support/node.js";
+import { handshake, startNode, tryConnect } from "../support/channels/node.js";
 
 const verifier: TokenVerifier = {
   verify: (subject) => ({ ok: true, token: { subject, issuedAtS: undefined, claims: {} } }),

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { CheckOrigin } from "../../src/sockets/check-origin.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { handshake, startNode, tryConnect } from "../support/node.js";
+import { handshake, startNode, tryConnect } from "../support/channels/node.js";
 
 const routes = socket();
 

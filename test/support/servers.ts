@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { findChromium, findProgram, serverPackages } from "../../scripts/lib/servers.mjs";
 import { whyNoContainers } from "./deployment/container.js";
 import { whyNoNetwork } from "./hosts/host-network.js";
-import { isRoot, postgresUser } from "./postgres-user.js";
+import { isRoot, postgresUser } from "./postgres/postgres-user.js";
 
 /** A program that some tests need in addition to Node. */
 export type ServerName = keyof typeof serverPackages;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { errorCodes } from "../../src/shared/errors.js";
-import { codeBlocks, pageFiles } from "../support/code-blocks.js";
+import { codeBlocks, pageFiles } from "../support/manual/code-blocks.js";
 import { readText } from "./repository.js";
 import { publicEntryFiles } from "./rules/all.js";
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import type { Metric } from "../../src/metrics/text.js";
 import { deployText } from "../support/deployment/files.js";
-import { allMetrics } from "../support/metric-list.js";
+import { allMetrics } from "../support/monitoring/metric-list.js";
 import { readText } from "./repository.js";
 
 let metrics: readonly Metric[] = [];

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { channel, refuse, socket } from "../../src/index.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { useEndpoints } from "../support/endpoints.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { Prng } from "../support/prng.js";
-import { answerTo, pieces, randomFrames, randomRequest } from "../support/random-requests.js";
-import { frame } from "../support/raw-websocket.js";
 import { seed } from "../support/seed.js";
+import { answerTo, pieces, randomFrames, randomRequest } from "../support/transports/random-requests.js";
+import { frame } from "../support/transports/raw-websocket.js";
 
 /** Set `SIMURGH_REQUESTS` for longer runs. */
 const CASES = Number(process.env.SIMURGH_REQUESTS ?? 100);

@@ -3,15 +3,15 @@ import { WebSocket } from "ws";
 import { channel } from "../../src/channels/channel-definition.js";
 import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
-import { connectChannels } from "../support/channel-client.js";
-import { useEndpoints } from "../support/endpoints.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { MemoryLogger } from "../support/channels/node.js";
+import { connectChannels } from "../support/clients/channel-client.js";
+import type { WireClient } from "../support/clients/wire-client.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
 import { ask } from "../support/http.js";
-import { memoryEngine } from "../support/memory-engine.js";
-import { MemoryLogger } from "../support/node.js";
-import { RawWebSocket } from "../support/raw-websocket.js";
+import { RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
-import type { WireClient } from "../support/wire-client.js";
 
 const start = useEndpoints();
 const users = socket({

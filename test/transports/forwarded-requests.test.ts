@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
-import type { AnyEvents } from "../support/any-events.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
 import { ask } from "../support/http.js";
-import { RawWebSocket } from "../support/raw-websocket.js";
+import { RawWebSocket } from "../support/transports/raw-websocket.js";
 
 const users = socket();
 const sockets = {

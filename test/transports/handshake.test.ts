@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import type { ConnectRequest } from "../../src/sockets/connect-request.js";
 import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { refuse, socket } from "../../src/sockets/socket-definition.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { type HandshakeOptions, shakeHands } from "../support/handshake.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { ask } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
+import { type HandshakeOptions, shakeHands } from "../support/transports/handshake.js";
 
 const start = useEndpoints();
 

@@ -2,9 +2,9 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { type RequestListener, Server } from "node:http";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { ask } from "../support/http.js";
-import { MemoryLogger } from "../support/node.js";
 
 describe("an application's request listener", () => {
   const listen = useEndpoints();

@@ -4,10 +4,10 @@ import { text } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { startPolling } from "../support/poll-client.js";
-import { handshakeText, RawWebSocket } from "../support/raw-websocket.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { startPolling } from "../support/transports/poll-client.js";
+import { handshakeText, RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { decodeBinary } from "../../src/channels/delivery/binary-message.js";
 import { channel, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { ask } from "../support/http.js";
-import { startPolling } from "../support/poll-client.js";
-import { counter } from "../support/room-apps.js";
+import { counter } from "../support/rooms/room-apps.js";
+import { startPolling } from "../support/transports/poll-client.js";
 
 const key = "key-of-at-least-20-bytes";
 const headers = { authorization: `Bearer ${key}` };

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { formatHostPort } from "../../src/cluster/node-address.js";
 import { channel, mesh, socket } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { useEndpoints } from "../support/endpoints.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { openWire } from "../support/clients/wire-client.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
 import { ask } from "../support/http.js";
-import { testSecret } from "../support/pubsub-engines.js";
-import { RawWebSocket } from "../support/raw-websocket.js";
+import { RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
-import { openWire } from "../support/wire-client.js";
 
 const CLIENTS = 20;
 

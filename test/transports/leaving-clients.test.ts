@@ -5,8 +5,8 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { admitHandshake as decide } from "../../src/sockets/connect.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import { WsTransport } from "../../src/transports/node/ws.js";
-import { handshake, startNode } from "../support/node.js";
-import { frame } from "../support/raw-websocket.js";
+import { handshake, startNode } from "../support/channels/node.js";
+import { frame } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
 
 const CLOSE = 8;

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { longPollCases } from "../support/longpoll-cases.js";
-import { memoryEngine } from "../support/memory-engine.js";
-import { startPolling } from "../support/poll-client.js";
-import { meshEngine } from "../support/pubsub-engines.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { memoryEngine } from "../support/engines/memory-engine.js";
+import { meshEngine } from "../support/engines/pubsub-engines.js";
+import { longPollCases } from "../support/transports/longpoll-cases.js";
+import { startPolling } from "../support/transports/poll-client.js";
 
 describe.each([memoryEngine(), meshEngine])("long poll across nodes with $engine", longPollCases);
 

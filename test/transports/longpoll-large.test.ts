@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
 import { connect } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 
 /** Asks for a path without a socket, so the client falls back to long polling. */
 class BlockedWebSocket extends WebSocket {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { LongPollOptions } from "../../src/options/option-groups.js";
 import type { MountOptions } from "../../src/sockets/mount-options.js";
-import { replyFrame as answer, closeFrame } from "../support/channel-client.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { replyFrame as answer, closeFrame } from "../support/clients/channel-client.js";
+import { askPoll } from "../support/clients/wire-client.js";
 import { type AskOptions, ask } from "../support/http.js";
-import { startPolling } from "../support/poll-client.js";
-import { pollRoutes, waiting } from "../support/poll-room.js";
+import { startPolling } from "../support/transports/poll-client.js";
+import { pollRoutes, waiting } from "../support/transports/poll-room.js";
 import { until } from "../support/wait.js";
-import { askPoll } from "../support/wire-client.js";
 
 const start = useEndpoints();
 const target = "/socket/longpoll?vsn=2.0.0";

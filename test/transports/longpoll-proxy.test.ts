@@ -4,10 +4,10 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/client-node.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { collect, disconnect, joinTopic, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { type Answer, ask } from "../support/http.js";
-import { collect, disconnect, joinTopic, phoenixVariants } from "../support/phoenix-clients.js";
-import { pollRoutes } from "../support/poll-room.js";
+import { pollRoutes } from "../support/transports/poll-room.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();

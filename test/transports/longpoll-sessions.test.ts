@@ -7,11 +7,11 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { systemRandom } from "../../src/system/random.js";
 import type { LongPoll } from "../../src/transports/long-poll/long-poll.js";
-import type { AnyEvents } from "../support/any-events.js";
-import { replyFrame as answer } from "../support/channel-client.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { handshake, signerFor, turn } from "../support/channels/node.js";
+import { replyFrame as answer } from "../support/clients/channel-client.js";
+import { FakeLan } from "../support/engines/fake-lan.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { FakeLan } from "../support/fake-lan.js";
-import { handshake, signerFor, turn } from "../support/node.js";
 
 const windowMs = 10_000;
 

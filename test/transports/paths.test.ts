@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { socket } from "../../src/sockets/socket-definition.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { shakeHands } from "../support/handshake.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { ask } from "../support/http.js";
+import { shakeHands } from "../support/transports/handshake.js";
 
 const start = useEndpoints();
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { type RefuseOptions, refuse, socket, type TokenVerifier } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 
 const verifier: TokenVerifier = {
   verify: (token) => ({ ok: false, reason: token === "later" ? "unavailable" : "expired" }),

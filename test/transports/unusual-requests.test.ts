@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
 import { ask, sendRaw } from "../support/http.js";
-import { handshakeText } from "../support/raw-websocket.js";
+import { handshakeText } from "../support/transports/raw-websocket.js";
 
 describe("an endpoint on Node or Bun", () => {
   const start = useEndpoints();

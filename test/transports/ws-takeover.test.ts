@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
 import { socket } from "../../src/index.js";
-import { useEndpoints } from "../support/endpoints.js";
-import { frame, handshakeText, RawWebSocket } from "../support/raw-websocket.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { frame, handshakeText, RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();

@@ -11,7 +11,7 @@ import {
   type TokenVerifier,
   type VerifiedToken,
 } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
 
 declare const verifier: TokenVerifier;
 declare const endpoint: Endpoint;

@@ -2,7 +2,7 @@
 
 import { expectTypeOf } from "vitest";
 import { channel, refuse, socket, type TokenVerifier, type VerifiedToken } from "../../src/index.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 
 declare const verifier: TokenVerifier;
 declare const required: boolean;

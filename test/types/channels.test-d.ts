@@ -13,7 +13,7 @@ import {
   socket,
   stop,
 } from "../../src/index.js";
-import type { AnyEvents, AssignsOf } from "../support/any-events.js";
+import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 
 interface User {
   user: string;

@@ -2,7 +2,7 @@
 
 import { expectTypeOf } from "vitest";
 import { channel, createEndpoint, type Presence, type Presences, presence, socket } from "../../src/index.js";
-import type { AnyEvents } from "../support/any-events.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
 
 type Meta = { device: "phone" | "desktop"; typing?: boolean };
 

@@ -8,7 +8,7 @@ import { toBase64 } from "../../src/yjs/protocol.js";
 import { type DocumentOptions, readDocument, withDocument } from "../../src/yjs.js";
 import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
 import { Prng } from "../support/prng.js";
-import { openRooms } from "../support/room-stores.js";
+import { openRooms } from "../support/stores/room-stores.js";
 import { deferred, until } from "../support/wait.js";
 
 const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });

@@ -5,7 +5,6 @@ import type { AddressInfo } from "node:net";
 import { describe, expect, it } from "vitest";
 import type { JwtOptions } from "../../../src/auth/jwt/options.js";
 import { jwt } from "../../../src/system/jwt.js";
-import { FakeClock } from "../../support/fake-clock.js";
 import {
   byKey,
   bySecret,
@@ -15,8 +14,9 @@ import {
   goodClaims,
   rsaPair,
   type Signer,
-} from "../../support/jwts.js";
-import { MemoryLogger } from "../../support/node.js";
+} from "../../support/auth/jwts.js";
+import { MemoryLogger } from "../../support/channels/node.js";
+import { FakeClock } from "../../support/fake-clock.js";
 
 const secret = "a secret of the verifier and the signer only";
 const [rsa, p256, ed] = [rsaPair(), ecPair(), edPair()];

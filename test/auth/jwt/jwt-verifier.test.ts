@@ -4,7 +4,6 @@ import type { JwtAlgorithm } from "../../../src/auth/jwt/algorithms.js";
 import type { JwtOptions } from "../../../src/auth/jwt/options.js";
 import type { TokenVerifier } from "../../../src/auth/token.js";
 import { jwt } from "../../../src/system/jwt.js";
-import { FakeClock } from "../../support/fake-clock.js";
 import {
   byKey,
   bySecret,
@@ -15,8 +14,9 @@ import {
   type Pair,
   rsaPair,
   startS,
-} from "../../support/jwts.js";
-import { MemoryLogger } from "../../support/node.js";
+} from "../../support/auth/jwts.js";
+import { MemoryLogger } from "../../support/channels/node.js";
+import { FakeClock } from "../../support/fake-clock.js";
 
 const secret = "a secret of enough bytes for every algorithm, which is sixty-four of them";
 const [rsa, p256, p384, p521, ed] = [rsaPair(), ecPair(), ecPair("P-384"), ecPair("P-521"), edPair()];

@@ -1,9 +1,9 @@
 import { customFetch, type RemoteJWKSetOptions } from "jose";
 import { describe, expect, it } from "vitest";
 import { jwt } from "../../../src/system/jwt.js";
+import { byKey, bySecret, ecPair, forge, goodClaims, type Pair, rsaPair } from "../../support/auth/jwts.js";
+import { MemoryLogger } from "../../support/channels/node.js";
 import { FakeClock } from "../../support/fake-clock.js";
-import { byKey, bySecret, ecPair, forge, goodClaims, type Pair, rsaPair } from "../../support/jwts.js";
-import { MemoryLogger } from "../../support/node.js";
 
 const [first, second, evil, rsa] = [ecPair(), ecPair(), ecPair(), rsaPair()];
 const kid = (pair: Pair, name: string) => ({ ...pair.jwk, kid: name });

@@ -1,4 +1,4 @@
-import { startNats } from "../../support/brokers.js";
+import { startNats } from "../../support/brokers/brokers.js";
 import { lasting } from "../../support/lasting.js";
 import type { Setup } from "../scene.js";
 import { installed } from "./programs.js";

@@ -2,9 +2,9 @@ import { chmodSync, mkdtempSync, rmSync, symlinkSync, unlinkSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lasting } from "../../support/lasting.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { copyServer, psql, startPostgres, urlOf } from "../../support/postgres.js";
-import { urlAt } from "../../support/postgres-broker.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { copyServer, psql, startPostgres, urlOf } from "../../support/postgres/postgres.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
 import { until } from "../../support/wait.js";
 import type { Ends, Network } from "../network.js";
 import type { Stage } from "../scene.js";

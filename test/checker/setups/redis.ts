@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { startRedis } from "../../support/brokers.js";
+import { startRedis } from "../../support/brokers/brokers.js";
 import { lasting } from "../../support/lasting.js";
 import type { Setup } from "../scene.js";
 import { installed } from "./programs.js";

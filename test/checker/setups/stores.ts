@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
 import { lasting } from "../../support/lasting.js";
 import type { Journal } from "../journal.js";
 import type { Setup } from "../scene.js";

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client-node.js";
+import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/fleet/secret-fleet.js";
 import { ask, freePort } from "../../support/http.js";
-import { startPolling } from "../../support/poll-client.js";
 import { fixture, type Program, simurgh } from "../../support/program.js";
-import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/secret-fleet.js";
-import { storesWithServers } from "../../support/store-servers.js";
+import { storesWithServers } from "../../support/stores/store-servers.js";
+import { startPolling } from "../../support/transports/poll-client.js";
 import { until } from "../../support/wait.js";
 
 async function join(port: number, topic: string) {

@@ -2,7 +2,7 @@ import { postgres } from "simurgh/postgres";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { type Node, startCluster } from "../../support/entrances/cluster.js";
 import { rows } from "../../support/entrances/rows.js";
-import { createDatabase, type TestDatabase } from "../../support/postgres.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 
 const checks = Object.entries(rows).flatMap(([entrance, row]) =>

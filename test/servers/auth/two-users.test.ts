@@ -5,10 +5,10 @@ import { nats } from "simurgh/nats";
 import { redis } from "simurgh/redis";
 import { afterAll, describe } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
-import type { Listening } from "../../support/endpoints.js";
+import { application, describeHistoryOfUsers, useTwoNodes } from "../../support/auth/two-users.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
+import type { Listening } from "../../support/channels/endpoints.js";
 import { requireServer } from "../../support/servers.js";
-import { application, describeHistoryOfUsers, useTwoNodes } from "../../support/two-users.js";
 
 const engines = [
   {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { elasticCases, rowsOf, useFleets } from "../../support/elastic-cases.js";
+import { elasticCases, rowsOf, useFleets } from "../../support/fleet/elastic-cases.js";
 import { ask } from "../../support/http.js";
 
 describe("a fleet behind the embedded balancer", () => elasticCases("embedded"));

@@ -1,5 +1,5 @@
 import { describe } from "vitest";
-import { elasticCases } from "../../support/elastic-cases.js";
+import { elasticCases } from "../../support/fleet/elastic-cases.js";
 import { requireServer } from "../../support/servers.js";
 
 const haproxy = requireServer("haproxy");

@@ -11,7 +11,7 @@ import {
 } from "../../../src/cli/balancer/haproxy/haproxy-balancer.js";
 import { ask as askHaproxy } from "../../../src/cli/balancer/haproxy/runtime-socket.js";
 import { lineLogger } from "../../../src/system/logger.js";
-import { startBackend } from "../../support/backend.js";
+import { startBackend } from "../../support/balancer/backend.js";
 import { withHaproxyStatus } from "../../support/balancer/haproxy-status.js";
 import { ask, freePort, openSocket } from "../../support/http.js";
 import { isRunning, suspend } from "../../support/program.js";

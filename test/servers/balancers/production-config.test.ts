@@ -8,15 +8,15 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { startGuarded } from "../../../src/cli/balancer/haproxy/guarded-child.js";
 import { ask as askHaproxy } from "../../../src/cli/balancer/haproxy/runtime-socket.js";
-import { startBackend } from "../../support/backend.js";
+import { Authority } from "../../support/auth/certificates.js";
+import { startBackend } from "../../support/balancer/backend.js";
 import { expectOnlyPollsClosed } from "../../support/balancer/silent-server.js";
 import { expectAbandonedHandshakeClosed } from "../../support/balancer/waiting-handshake.js";
-import { Authority } from "../../support/certificates.js";
 import { deployText } from "../../support/deployment/files.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, simurgh } from "../../support/program.js";
-import { frame } from "../../support/raw-websocket.js";
 import { requireServer } from "../../support/servers.js";
+import { frame } from "../../support/transports/raw-websocket.js";
 import { until } from "../../support/wait.js";
 
 const [haproxy, openssl] = [requireServer("haproxy"), requireServer("openssl")];

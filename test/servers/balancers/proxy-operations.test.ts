@@ -1,8 +1,8 @@
 /** Each operation of `deploy/haproxy/production.cfg` and the guide for proxies, followed by a reload and by the crash of a node. */
 import { describe, expect, it } from "vitest";
 import { ask as askHaproxy } from "../../../src/cli/balancer/haproxy/runtime-socket.js";
-import { type ProxyName, proxies } from "../../support/proxies.js";
-import { type NodeName, type Site, startSite } from "../../support/proxy-site.js";
+import { type ProxyName, proxies } from "../../support/balancer/proxies.js";
+import { type NodeName, type Site, startSite } from "../../support/balancer/proxy-site.js";
 import { requireProxy } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

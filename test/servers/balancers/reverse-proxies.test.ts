@@ -3,15 +3,21 @@ import { channel } from "../../../src/channels/channel-definition.js";
 import { createEndpoint } from "../../../src/endpoint/create-endpoint.js";
 import { createPublisher } from "../../../src/publisher.js";
 import { socket } from "../../../src/sockets/socket-definition.js";
-import type { AnyEvents } from "../../support/any-events.js";
-import { shakeHands } from "../../support/handshake.js";
+import { proxies, startProxy } from "../../support/balancer/proxies.js";
+import type { AnyEvents } from "../../support/channels/any-events.js";
+import { MemoryLogger } from "../../support/channels/node.js";
+import {
+  nextJson,
+  openLongPoll,
+  openWire,
+  sendJson,
+  type WireClient,
+} from "../../support/clients/wire-client.js";
+import { memoryEngine } from "../../support/engines/memory-engine.js";
 import { ask } from "../../support/http.js";
-import { memoryEngine } from "../../support/memory-engine.js";
-import { MemoryLogger } from "../../support/node.js";
-import { proxies, startProxy } from "../../support/proxies.js";
 import { requireProxy } from "../../support/servers.js";
+import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
-import { nextJson, openLongPoll, openWire, sendJson, type WireClient } from "../../support/wire-client.js";
 
 const toFree: (() => unknown)[] = [];
 afterEach(async () => {

@@ -8,9 +8,9 @@ import { requestFleet } from "../../../src/cli/control/client.js";
 import { controlPath, removeFleetFolder } from "../../../src/cli/control/folder.js";
 import { startControl } from "../../../src/cli/control/server.js";
 import { DASHBOARD_PATH } from "../../../src/dashboard/dashboard.js";
+import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/fleet/secret-fleet.js";
 import { freePort } from "../../support/http.js";
 import { fixture, main, runSimurgh } from "../../support/program.js";
-import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/secret-fleet.js";
 import { until } from "../../support/wait.js";
 
 const oneNode = ["--nodes", "1"];

@@ -3,8 +3,8 @@ import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lasting } from "../../support/lasting.js";
+import { UserProject } from "../../support/package/user-project.js";
 import { requireBun } from "../../support/servers.js";
-import { UserProject } from "../../support/user-project.js";
 import { until } from "../../support/wait.js";
 
 const formats = {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { ask, freePort } from "../../support/http.js";
-import { root } from "../../support/installed-package.js";
+import { root } from "../../support/package/installed-package.js";
 import { main, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 

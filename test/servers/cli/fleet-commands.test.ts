@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { requestFleet } from "../../../src/cli/control/client.js";
 import type { NodeRow } from "../../../src/cli/control/messages.js";
-import { rowsOf, useFleets } from "../../support/elastic-cases.js";
-import { startFleet, useFleet } from "../../support/fleet.js";
+import { rowsOf, useFleets } from "../../support/fleet/elastic-cases.js";
+import { startFleet, useFleet } from "../../support/fleet/fleet.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 

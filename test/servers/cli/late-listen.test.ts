@@ -1,8 +1,8 @@
 /** Programs that call `listen` after their import has ended, or never. */
 import { describe, expect, test } from "vitest";
 import { freePort } from "../../support/http.js";
+import { UserProject } from "../../support/package/user-project.js";
 import { requireBun } from "../../support/servers.js";
-import { UserProject } from "../../support/user-project.js";
 import { until } from "../../support/wait.js";
 
 const esm = 'import { createEndpoint } from "simurgh";';

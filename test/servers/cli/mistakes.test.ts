@@ -10,7 +10,7 @@ import { startControl } from "../../../src/cli/control/server.js";
 import { connect } from "../../../src/client.js";
 import { channel, createEndpoint, mesh, socket, type TokenVerifier } from "../../../src/index.js";
 import { lineLogger } from "../../../src/system/logger.js";
-import type { AnyEvents } from "../../support/any-events.js";
+import type { AnyEvents } from "../../support/channels/any-events.js";
 import { freePort } from "../../support/http.js";
 import { fixture, runSimurgh, startProgram } from "../../support/program.js";
 import { requireBun } from "../../support/servers.js";

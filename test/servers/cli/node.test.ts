@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { variables } from "../../../src/cli/fleet/messages.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, main, type Program, simurgh } from "../../support/program.js";
-import { joinRoom } from "../../support/room-client.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { until } from "../../support/wait.js";
 
 const secret = randomBytes(32).toString("base64");

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
-import { type LastingStore, lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
+import { psql } from "../../support/postgres/postgres.js";
 import { runSimurgh } from "../../support/program.js";
-import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases.js";
+import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
-import { thisRelease } from "../../support/stored-app.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 import { until } from "../../support/wait.js";
 
 async function startStore({ name, variable, start, open }: LastingStore) {

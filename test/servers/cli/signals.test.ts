@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 import { freePort } from "../../support/http.js";
 import { descendants, fixture, isRunning, main, startProgram } from "../../support/program.js";
-import { joinRoom } from "../../support/room-client.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

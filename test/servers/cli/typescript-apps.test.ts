@@ -1,6 +1,6 @@
 /** TypeScript applications in projects with tsx. `npm run test:versions` runs them on each version of Node. */
 import { expect, test } from "vitest";
-import { UserProject } from "../../support/user-project.js";
+import { UserProject } from "../../support/package/user-project.js";
 
 const runsTypeScript = Boolean(Reflect.get(process.features, "typescript"));
 

@@ -1,4 +1,4 @@
 import { describe } from "vitest";
-import { upCases } from "../../support/up-cases.js";
+import { upCases } from "../../support/fleet/up-cases.js";
 
 describe("simurgh up with the embedded balancer", () => upCases("embedded"));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { startFleet } from "../../support/fleet.js";
-import { joinRoom } from "../../support/room-client.js";
+import { startFleet } from "../../support/fleet/fleet.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

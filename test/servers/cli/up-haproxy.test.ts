@@ -1,6 +1,6 @@
 import { describe } from "vitest";
+import { upCases } from "../../support/fleet/up-cases.js";
 import { requireServer } from "../../support/servers.js";
-import { upCases } from "../../support/up-cases.js";
 
 const haproxy = requireServer("haproxy");
 

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { afterEach, describe, expect, test } from "vitest";
-import { type Fleet, startFleet } from "../../support/fleet.js";
+import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
 import { ask, sendRaw } from "../../support/http.js";
-import { sampleOf } from "../../support/metrics.js";
+import { sampleOf } from "../../support/monitoring/metrics.js";
 import { runSimurgh } from "../../support/program.js";
-import { joinRoom } from "../../support/room-client.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { until } from "../../support/wait.js";
 
 const key = "key-of-at-least-20-bytes";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { useFleets } from "../../support/elastic-cases.js";
-import type { Fleet } from "../../support/fleet.js";
+import { useFleets } from "../../support/fleet/elastic-cases.js";
+import type { Fleet } from "../../support/fleet/fleet.js";
 import { ask } from "../../support/http.js";
 import { runSimurgh } from "../../support/program.js";
 import { until } from "../../support/wait.js";

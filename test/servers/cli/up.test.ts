@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { requestFleet } from "../../../src/cli/control/client.js";
-import { type Fleet, startFleet, untilGone } from "../../support/fleet.js";
+import { type Fleet, startFleet, untilGone } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, main, runSimurgh, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";

@@ -4,9 +4,9 @@ import { channel, createEndpoint, type Endpoint, socket } from "simurgh";
 import { afterEach, describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { silentLogger } from "../../../src/system/logger.js";
-import type { AnyEvents, AssignsOf } from "../../support/any-events.js";
-import { type Claims, jsonToken, jsonVerifier } from "../../support/json-tokens.js";
-import { disconnect, joinTopic, outcome, phoenixVariants } from "../../support/phoenix-clients.js";
+import { type Claims, jsonToken, jsonVerifier } from "../../support/auth/json-tokens.js";
+import type { AnyEvents, AssignsOf } from "../../support/channels/any-events.js";
+import { disconnect, joinTopic, outcome, phoenixVariants } from "../../support/clients/phoenix-clients.js";
 import { until } from "../../support/wait.js";
 
 const nowS = () => Math.floor(Date.now() / 1_000);

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { useClients } from "../../support/clients-room.js";
+import { useClients } from "../../support/clients/clients-room.js";
 import {
   collect,
   connectWithFallback,
   joinTopic,
   outcome,
   phoenixVariants,
-} from "../../support/phoenix-clients.js";
+} from "../../support/clients/phoenix-clients.js";
 import { until } from "../../support/wait.js";
 
 const sendsBinary = phoenixVariants.filter(({ binary }) => binary !== "not at all");

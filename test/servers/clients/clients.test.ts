@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { ends, useClients } from "../../support/clients-room.js";
-import { collect, joinTopic, outcome, phoenixVariants } from "../../support/phoenix-clients.js";
+import { ends, useClients } from "../../support/clients/clients-room.js";
+import { collect, joinTopic, outcome, phoenixVariants } from "../../support/clients/phoenix-clients.js";
 import { until } from "../../support/wait.js";
 
 describe.each(phoenixVariants)("$name", ({ connect: open, transport }) => {

@@ -4,9 +4,9 @@ import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import { formatHostPort } from "../../../src/cluster/node-address.js";
 import type { PubSubAdapter } from "../../../src/cluster/pubsub-adapter.js";
-import { startNats, startRedis } from "../../support/brokers.js";
-import { engineAt, startPostgresBroker } from "../../support/postgres-broker.js";
-import { systemParts, testSecret } from "../../support/pubsub-engines.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { systemParts, testSecret } from "../../support/engines/pubsub-engines.js";
+import { engineAt, startPostgresBroker } from "../../support/postgres/postgres-broker.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

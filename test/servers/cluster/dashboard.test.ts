@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { type Fleet, startFleet } from "../../support/fleet.js";
+import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
 import { ask } from "../../support/http.js";
 
 let fleet: Fleet | undefined;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { freeUdpPort } from "../../support/discovery/udp.js";
 import { fixture, type Program, simurgh } from "../../support/program.js";
-import { freeUdpPort } from "../../support/udp.js";
 import { until } from "../../support/wait.js";
 
 const secret = randomBytes(32).toString("base64");

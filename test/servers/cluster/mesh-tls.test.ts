@@ -2,15 +2,15 @@ import net from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Certificates, type MeshTls } from "../../../src/adapters/mesh/certificates.js";
 import { mesh } from "../../../src/adapters/mesh/mesh.js";
-import { Authority } from "../../support/certificates.js";
+import { Authority } from "../../support/auth/certificates.js";
 import {
   keepingLogger,
   type LogLine,
   startCluster,
   startNode,
   untilMeshed,
-} from "../../support/mesh-node.js";
-import { testSecret } from "../../support/pubsub-engines.js";
+} from "../../support/engines/mesh-node.js";
+import { testSecret } from "../../support/engines/pubsub-engines.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
-import { engineAt, startPostgresBroker } from "../../support/postgres-broker.js";
-import { usePresenceWorlds } from "../../support/presence-cases.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
+import { engineAt, startPostgresBroker } from "../../support/postgres/postgres-broker.js";
+import { usePresenceWorlds } from "../../support/presence/presence-cases.js";
 import { show } from "../../support/report.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";

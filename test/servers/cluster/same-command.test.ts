@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startRedis } from "../../support/brokers.js";
-import { startFleet } from "../../support/fleet.js";
+import { startRedis } from "../../support/brokers/brokers.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
 import { requireServer } from "../../support/servers.js";

@@ -3,11 +3,11 @@ import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import type { BrokerOptions } from "../../../src/adapters/shared/broker-options.js";
 import type { PubSubAdapter } from "../../../src/cluster/pubsub-adapter.js";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
 import { pubSubContract } from "../../support/contract/pubsub-contract.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { engineAt, startPostgresBroker } from "../../support/postgres-broker.js";
-import { systemParts } from "../../support/pubsub-engines.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { engineAt, startPostgresBroker } from "../../support/postgres/postgres-broker.js";
 import { requireServer } from "../../support/servers.js";
 
 const servers = {

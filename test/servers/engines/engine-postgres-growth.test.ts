@@ -1,11 +1,11 @@
 import type pg from "pg";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { EngineNode } from "../../support/engine-node.js";
-import { pgDump } from "../../support/postgres.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { allSent, atRest, send, startCluster, TOPIC } from "../../support/postgres-cluster.js";
+import type { EngineNode } from "../../support/engines/engine-node.js";
+import { pgDump } from "../../support/postgres/postgres.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { allSent, atRest, send, startCluster, TOPIC } from "../../support/postgres/postgres-cluster.js";
 import { fixture, simurgh } from "../../support/program.js";
-import { joinRoom } from "../../support/room-client.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -3,13 +3,13 @@ import { writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { installSql, postgresEngine, postgresStore } from "../../../src/postgres.js";
 import { freePort } from "../../support/http.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { copyServer, pgDump, psql } from "../../support/postgres.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { allSent, atRest, send, startCluster, TOPIC } from "../../support/postgres-cluster.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { copyServer, pgDump, psql } from "../../support/postgres/postgres.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { allSent, atRest, send, startCluster, TOPIC } from "../../support/postgres/postgres-cluster.js";
 import { Relay } from "../../support/relay.js";
-import { openRooms } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
+import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const { missing } = requireServer("pg_ctlcluster");

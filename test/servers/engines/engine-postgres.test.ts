@@ -1,6 +1,11 @@
 import { describe } from "vitest";
-import { brokerCases } from "../../support/broker-cases.js";
-import { engineAt, startLockedPostgres, startPostgresBroker, urlAt } from "../../support/postgres-broker.js";
+import { brokerCases } from "../../support/brokers/broker-cases.js";
+import {
+  engineAt,
+  startLockedPostgres,
+  startPostgresBroker,
+  urlAt,
+} from "../../support/postgres/postgres-broker.js";
 import { requireServer } from "../../support/servers.js";
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("the postgres engine", () => {

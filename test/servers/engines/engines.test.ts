@@ -1,10 +1,10 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type BrokerChoice, brokerNeeds } from "../../../src/cli/engine.js";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
-import { type Fleet, startFleet } from "../../support/fleet.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
+import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
-import { joinRoom, type RoomClient } from "../../support/room-client.js";
+import { joinRoom, type RoomClient } from "../../support/rooms/room-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

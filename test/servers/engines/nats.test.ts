@@ -1,7 +1,7 @@
 import { describe } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
-import { brokerCases } from "../../support/broker-cases.js";
-import { startNats } from "../../support/brokers.js";
+import { brokerCases } from "../../support/brokers/broker-cases.js";
+import { startNats } from "../../support/brokers/brokers.js";
 import { requireServer } from "../../support/servers.js";
 
 const server = requireServer("nats-server");

@@ -3,8 +3,8 @@ import type { AddressInfo } from "node:net";
 import { createServer } from "node:tls";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { loadEngine } from "../../../src/cli/engine.js";
-import { Authority } from "../../support/certificates.js";
-import { startEngineNode } from "../../support/engine-node.js";
+import { Authority } from "../../support/auth/certificates.js";
+import { startEngineNode } from "../../support/engines/engine-node.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -7,12 +7,12 @@ import type { RedisOptions } from "../../../src/adapters/redis/connection/redis-
 import { RedisLink } from "../../../src/adapters/redis/connection/redis-link.js";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import type { SimurghError } from "../../../src/shared/errors.js";
-import { type Broker, startRedis, startRedisTls, startSentinel } from "../../support/brokers.js";
-import { Authority } from "../../support/certificates.js";
-import { type EngineNode, startEngineNode } from "../../support/engine-node.js";
+import { Authority } from "../../support/auth/certificates.js";
+import { type Broker, startRedis, startRedisTls, startSentinel } from "../../support/brokers/brokers.js";
+import { startRedisCluster } from "../../support/brokers/redis-cluster.js";
+import { type EngineNode, startEngineNode } from "../../support/engines/engine-node.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { freePort } from "../../support/http.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { startRedisCluster } from "../../support/redis-cluster.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

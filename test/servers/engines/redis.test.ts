@@ -1,7 +1,7 @@
 import { describe } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
-import { brokerCases } from "../../support/broker-cases.js";
-import { startRedis } from "../../support/brokers.js";
+import { brokerCases } from "../../support/brokers/broker-cases.js";
+import { startRedis } from "../../support/brokers/brokers.js";
 import { requireServer } from "../../support/servers.js";
 
 const server = requireServer("redis-server");

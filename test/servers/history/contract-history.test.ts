@@ -2,9 +2,9 @@ import { afterAll, beforeAll, describe, it } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import { type CreateHistoryStores, historyStoreCases } from "../../../src/testing/index.js";
-import { type Broker, startNats, startRedis } from "../../support/brokers.js";
-import { storesOf } from "../../support/history-stores.js";
-import { engineAt, startPostgresBroker } from "../../support/postgres-broker.js";
+import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
+import { storesOf } from "../../support/history/history-stores.js";
+import { engineAt, startPostgresBroker } from "../../support/postgres/postgres-broker.js";
 import { requireServer } from "../../support/servers.js";
 
 const server = requireServer("redis-server");

@@ -3,10 +3,10 @@ import * as main from "../../../src/index.js";
 import { nats } from "../../../src/nats.js";
 import { redis } from "../../../src/redis.js";
 import { silentLogger } from "../../../src/system/logger.js";
-import { startNats, startRedis } from "../../support/brokers.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { ResumingClient } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
-import { lastRelease, loadRelease, type Release } from "../../support/releases.js";
-import { ResumingClient } from "../../support/resuming-client.js";
+import { lastRelease, loadRelease, type Release } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

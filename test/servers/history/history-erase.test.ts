@@ -4,17 +4,17 @@ import { natsStore } from "simurgh/nats";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Broker, startRedis } from "../../support/brokers.js";
+import { type Broker, startRedis } from "../../support/brokers/brokers.js";
+import { askJetStream, startJetStream } from "../../support/brokers/jetstream.js";
+import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
+import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
-import { askJetStream, startJetStream } from "../../support/jetstream.js";
-import { pgDump, psql, startPostgres, urlOf } from "../../support/postgres.js";
+import { pgDump, psql, startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { fixture, startProgram } from "../../support/program.js";
-import { lastRelease, moduleOf } from "../../support/releases.js";
-import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/resuming-client.js";
-import { newPrefix } from "../../support/room-stores.js";
+import { lastRelease, moduleOf } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
+import { newPrefix } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
-import { nextJson, openWire, sendJson } from "../../support/wire-client.js";
 
 const secret = "0123456789abcdef".repeat(4);
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { type Fleet, startFleet } from "../../support/fleet.js";
+import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
+import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { runSimurgh } from "../../support/program.js";
-import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/resuming-client.js";
 import { until } from "../../support/wait.js";
 
 const transports = ["websocket", "websocket", "websocket", "longpoll"] as const;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { root } from "../../support/installed-package.js";
+import { root } from "../../support/package/installed-package.js";
 import { fixture, startProgram } from "../../support/program.js";
 
 interface Measured {

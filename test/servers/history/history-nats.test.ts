@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
-import { startNats } from "../../support/brokers.js";
-import { startFleet } from "../../support/fleet.js";
-import { useHistoryNodes } from "../../support/history-nodes.js";
-import { historyStartCases } from "../../support/history-start-cases.js";
+import { startNats } from "../../support/brokers/brokers.js";
+import { startFleet } from "../../support/fleet/fleet.js";
+import { useHistoryNodes } from "../../support/history/history-nodes.js";
+import { historyStartCases } from "../../support/history/history-start-cases.js";
+import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { Relay } from "../../support/relay.js";
-import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/resuming-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startNats } from "../../support/brokers.js";
-import { startHistoryProcess } from "../../support/history-processes.js";
+import { startNats } from "../../support/brokers/brokers.js";
+import { startHistoryProcess } from "../../support/history/history-processes.js";
+import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
-import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/resuming-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import { channel, socket } from "../../../src/index.js";
 import { silentLogger } from "../../../src/system/logger.js";
-import { type Broker, startRedis } from "../../support/brokers.js";
-import { type Listening, useEndpoints } from "../../support/endpoints.js";
-import { useHistoryNodes } from "../../support/history-nodes.js";
+import { type Broker, startRedis } from "../../support/brokers/brokers.js";
+import { type Listening, useEndpoints } from "../../support/channels/endpoints.js";
+import { useHistoryNodes } from "../../support/history/history-nodes.js";
+import { ResumingClient } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
-import { lastRelease, loadRelease, readStored } from "../../support/releases.js";
-import { ResumingClient } from "../../support/resuming-client.js";
+import { lastRelease, loadRelease, readStored } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -3,12 +3,12 @@ import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import { channel, socket } from "../../../src/index.js";
-import { type Broker, startRedis } from "../../support/brokers.js";
-import { useEndpoints } from "../../support/endpoints.js";
-import { startEngineNode } from "../../support/engine-node.js";
-import { useHistoryNodes } from "../../support/history-nodes.js";
-import { startRedisCluster } from "../../support/redis-cluster.js";
-import { ResumingClient } from "../../support/resuming-client.js";
+import { type Broker, startRedis } from "../../support/brokers/brokers.js";
+import { startRedisCluster } from "../../support/brokers/redis-cluster.js";
+import { useEndpoints } from "../../support/channels/endpoints.js";
+import { startEngineNode } from "../../support/engines/engine-node.js";
+import { useHistoryNodes } from "../../support/history/history-nodes.js";
+import { ResumingClient } from "../../support/history/resuming-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,7 +1,7 @@
 import { constants, deflateRawSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { Hostile } from "../../support/hostile.js";
-import { frame, RawWebSocket } from "../../support/raw-websocket.js";
+import { Hostile } from "../../support/transports/hostile.js";
+import { frame, RawWebSocket } from "../../support/transports/raw-websocket.js";
 import { until } from "../../support/wait.js";
 
 const { Z_SYNC_FLUSH } = constants;

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Hostile } from "../../support/hostile.js";
 import { Prng } from "../../support/prng.js";
-import { randomRequest } from "../../support/random-requests.js";
-import { frame as makeFrame, RawWebSocket } from "../../support/raw-websocket.js";
 import { seed as firstSeed } from "../../support/seed.js";
+import { Hostile } from "../../support/transports/hostile.js";
+import { randomRequest } from "../../support/transports/random-requests.js";
+import { frame as makeFrame, RawWebSocket } from "../../support/transports/raw-websocket.js";
 import { until } from "../../support/wait.js";
 
 /** `FUZZ_FRAMES=10000` sends more. */

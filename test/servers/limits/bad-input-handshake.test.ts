@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { Hostile } from "../../support/hostile.js";
-import { frame, handshakeText, RawWebSocket } from "../../support/raw-websocket.js";
+import { Hostile } from "../../support/transports/hostile.js";
+import { frame, handshakeText, RawWebSocket } from "../../support/transports/raw-websocket.js";
 import { until } from "../../support/wait.js";
 
 const TARGET = "/socket/websocket?vsn=2.0.0";

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterEach, describe, expect, test } from "vitest";
 import { ask, freePort } from "../../support/http.js";
-import { root } from "../../support/installed-package.js";
+import { root } from "../../support/package/installed-package.js";
 import { fixture, main, type Program, startProgram } from "../../support/program.js";
-import { joinRoom, type RoomClient } from "../../support/room-client.js";
+import { joinRoom, type RoomClient } from "../../support/rooms/room-client.js";
 import { requireNamespace } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -6,12 +6,12 @@ import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { setPriority } from "node:os";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { startFleet } from "../../support/fleet.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort, nextMessage } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
-import { sampleOf } from "../../support/metrics.js";
+import { sampleOf } from "../../support/monitoring/metrics.js";
 import { descendants, fixture, isRunning, simurgh, startProgram } from "../../support/program.js";
-import { joinRoom } from "../../support/room-client.js";
+import { joinRoom } from "../../support/rooms/room-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { Hostile } from "../../support/hostile.js";
 import { ask } from "../../support/http.js";
-import { RawWebSocket } from "../../support/raw-websocket.js";
+import { Hostile } from "../../support/transports/hostile.js";
+import { RawWebSocket } from "../../support/transports/raw-websocket.js";
 import { until } from "../../support/wait.js";
 
 const MIB = 1_048_576;

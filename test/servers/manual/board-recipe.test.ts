@@ -1,9 +1,9 @@
 /** Runs the program of `docs/recipes/board.md` as it is printed, on three nodes and with PostgreSQL. */
 import pg from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { codeBlocks } from "../../support/code-blocks.js";
-import { startPostgres, urlOf } from "../../support/postgres.js";
-import { RecipeCluster } from "../../support/recipe-cluster.js";
+import { codeBlocks } from "../../support/manual/code-blocks.js";
+import { RecipeCluster } from "../../support/manual/recipe-cluster.js";
+import { startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -2,6 +2,8 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { commandLine, commandsIn } from "../../support/fleet/command-line.js";
+import { freePort } from "../../support/http.js";
 import {
   codeBlocks,
   compilerFaults,
@@ -11,11 +13,9 @@ import {
   pageFiles,
   pagesOfTemplate,
   writePages,
-} from "../../support/code-blocks.js";
-import { commandLine, commandsIn } from "../../support/command-line.js";
-import { docExampleFiles } from "../../support/doc-examples.js";
-import { freePort } from "../../support/http.js";
-import { createProject, install, root, runIn } from "../../support/installed-package.js";
+} from "../../support/manual/code-blocks.js";
+import { docExampleFiles } from "../../support/manual/doc-examples.js";
+import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
 import { startProgram } from "../../support/program.js";
 import { listFiles, readText } from "../../tidy/repository.js";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, test } from "vitest";
-import { type MeasuredEndpoint, startMeasured } from "../../support/metrics.js";
+import { type MeasuredEndpoint, startMeasured } from "../../support/monitoring/metrics.js";
 import { startProgram } from "../../support/program.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client-node.js";
-import { codeBlocks } from "../../support/code-blocks.js";
 import { freePort } from "../../support/http.js";
-import { root } from "../../support/installed-package.js";
-import { createDatabase, startPostgres } from "../../support/postgres.js";
+import { codeBlocks } from "../../support/manual/code-blocks.js";
+import { root } from "../../support/package/installed-package.js";
+import { createDatabase, startPostgres } from "../../support/postgres/postgres.js";
 import { main, startProgram } from "../../support/program.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";

@@ -2,12 +2,12 @@
 import { chmodSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { codeBlocks, isAvailable, packagesOf, pageFiles } from "../../support/code-blocks.js";
-import { untilGone } from "../../support/fleet.js";
+import { untilGone } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
-import { root } from "../../support/installed-package.js";
+import { codeBlocks, isAvailable, packagesOf, pageFiles } from "../../support/manual/code-blocks.js";
+import { root } from "../../support/package/installed-package.js";
+import { UserProject } from "../../support/package/user-project.js";
 import { descendants, startProgram } from "../../support/program.js";
-import { UserProject } from "../../support/user-project.js";
 
 const pages = readdirSync(join(root, "docs/recipes")).map((name) => `docs/recipes/${name}`);
 

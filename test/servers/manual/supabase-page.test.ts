@@ -3,9 +3,9 @@ import { type RealtimeChannel, type RealtimeChannelOptions, RealtimeClient } fro
 import type { Endpoint } from "simurgh";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
+import { bySecret, forge } from "../../support/auth/jwts.js";
 import { ask } from "../../support/http.js";
-import { bySecret, forge } from "../../support/jwts.js";
-import { createDatabase, type TestDatabase } from "../../support/postgres.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { connectChannels, replyFrame } from "../../support/channel-client.js";
-import { codeBlocks, pageFiles } from "../../support/code-blocks.js";
-import { startFleet } from "../../support/fleet.js";
-import { root } from "../../support/installed-package.js";
+import { connectChannels, replyFrame } from "../../support/clients/channel-client.js";
+import { startFleet } from "../../support/fleet/fleet.js";
+import { codeBlocks, pageFiles } from "../../support/manual/code-blocks.js";
+import { root } from "../../support/package/installed-package.js";
 import { fixture } from "../../support/program.js";
 
 it("the recipe for a worker thread runs as TypeScript under simurgh up", async () => {

@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { WebSocket } from "ws";
+import { askPoll, openLongPoll } from "../../support/clients/wire-client.js";
 import { freePort } from "../../support/http.js";
 import { fixture, main, type Program, startProgram } from "../../support/program.js";
 import { requireBun } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
-import { askPoll, openLongPoll } from "../../support/wire-client.js";
 
 const secret = "a-secret-of-the-token";
 const queryOf = (user: string, seconds = 3_600) =>

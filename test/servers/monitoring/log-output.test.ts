@@ -2,10 +2,10 @@ import { type ChildProcess, type StdioOptions, spawn } from "node:child_process"
 import { once } from "node:events";
 import { openSync } from "node:fs";
 import { afterEach, describe, expect, test } from "vitest";
+import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, main, simurgh } from "../../support/program.js";
 import { until } from "../../support/wait.js";
-import { nextJson, openWire, sendJson } from "../../support/wire-client.js";
 
 const started: ChildProcess[] = [];
 afterEach(() => {

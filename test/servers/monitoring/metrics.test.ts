@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it } from "vitest";
-import { connectChannels } from "../../support/channel-client.js";
+import { connectChannels } from "../../support/clients/channel-client.js";
 import { deployText } from "../../support/deployment/files.js";
-import { type MeasuredEndpoint, startMeasured } from "../../support/metrics.js";
+import { type MeasuredEndpoint, startMeasured } from "../../support/monitoring/metrics.js";
 import { requireServer } from "../../support/servers.js";
 
 const promtool = requireServer("promtool");

@@ -1,10 +1,10 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { answerOf, payloadsOf } from "../../support/chat-client.js";
+import { answerOf, payloadsOf } from "../../support/chat/chat-client.js";
+import { phoenixVariants } from "../../support/clients/phoenix-clients.js";
 import { ask, freePort } from "../../support/http.js";
-import { createProject, install, root, runIn } from "../../support/installed-package.js";
-import { phoenixVariants } from "../../support/phoenix-clients.js";
+import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
 import { type Program, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 

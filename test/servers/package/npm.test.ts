@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { rowsOf } from "../../support/elastic-cases.js";
-import { untilGone } from "../../support/fleet.js";
+import { rowsOf } from "../../support/fleet/elastic-cases.js";
+import { untilGone } from "../../support/fleet/fleet.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { descendants, isRunning, type Program, startProgram } from "../../support/program.js";
-import { testFolder } from "../../support/secret-fleet.js";
 import { until } from "../../support/wait.js";
 
 describe("the chat, started by npm", () => {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "no
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createProject, install, root, runIn } from "../../support/installed-package.js";
+import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
 import { browserEntries } from "../../tidy/rules/browser.js";
 
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));

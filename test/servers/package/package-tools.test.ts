@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { npmPackage } from "../../../scripts/lib/npm-package.mjs";
-import { createProject, installArchive, pack, root, runIn } from "../../support/installed-package.js";
+import { createProject, installArchive, pack, root, runIn } from "../../support/package/installed-package.js";
 
 const browserEntries = ["client", "bindings", "react", "vue", "svelte", "ai-client", "yjs-client"];
 const program = (name: string) => join(root, "node_modules", ".bin", name);

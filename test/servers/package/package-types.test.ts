@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { createProject, install, root, runIn } from "../../support/installed-package.js";
+import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
 

@@ -4,8 +4,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { join, posix } from "node:path";
 import { build } from "esbuild";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { codeBlocks, pageFiles } from "../../support/code-blocks.js";
 import { freePort } from "../../support/http.js";
+import { codeBlocks, pageFiles } from "../../support/manual/code-blocks.js";
 import {
   createProject,
   install,
@@ -13,7 +13,7 @@ import {
   pack,
   root,
   runIn,
-} from "../../support/installed-package.js";
+} from "../../support/package/installed-package.js";
 import { type Program, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 

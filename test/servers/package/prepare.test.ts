@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { runIn } from "../../support/installed-package.js";
+import { runIn } from "../../support/package/installed-package.js";
 import { startProgram } from "../../support/program.js";
 
 const scripts = fileURLToPath(new URL("../../../scripts", import.meta.url));

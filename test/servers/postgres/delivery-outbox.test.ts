@@ -3,7 +3,7 @@
 import { channel, socket } from "simurgh";
 import { broadcast } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
-import { useOutboxNodes } from "../../support/outbox-nodes.js";
+import { useOutboxNodes } from "../../support/postgres/outbox-nodes.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

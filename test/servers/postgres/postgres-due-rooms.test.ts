@@ -1,9 +1,9 @@
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
-import { startNotesNode } from "../../support/notes-app.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { startCluster } from "../../support/postgres-cluster.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { requireServer } from "../../support/servers.js";
+import { startNotesNode } from "../../support/stores/notes-app.js";
 import { until } from "../../support/wait.js";
 
 /** As many as 100 rooms leave in ten minutes, if each ticks five times a second. */

@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { channel, socket } from "simurgh";
 import { broadcast, postgres } from "simurgh/postgres";
 import { afterEach, describe, expect, it } from "vitest";
-import { useOfficialClients } from "../../support/chat-client.js";
-import { useEndpoints } from "../../support/endpoints.js";
-import { startFleet } from "../../support/fleet.js";
-import { Follower } from "../../support/follower.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
+import { useEndpoints } from "../../support/channels/endpoints.js";
+import { useOfficialClients } from "../../support/chat/chat-client.js";
+import { startFleet } from "../../support/fleet/fleet.js";
+import { Follower } from "../../support/history/follower.js";
+import { ResumingClient } from "../../support/history/resuming-client.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import {
   copyServer,
   createDatabase,
@@ -16,9 +17,8 @@ import {
   startPostgres,
   type TestDatabase,
   urlOf,
-} from "../../support/postgres.js";
+} from "../../support/postgres/postgres.js";
 import { isRunning } from "../../support/program.js";
-import { ResumingClient } from "../../support/resuming-client.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,9 +1,9 @@
 import { broadcast, installSql } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
-import { useOutboxNodes } from "../../support/outbox-nodes.js";
-import { pgDump, psql, startPostgres } from "../../support/postgres.js";
-import { moduleOf, readStored, releasesWithStores } from "../../support/releases.js";
+import { useOutboxNodes } from "../../support/postgres/outbox-nodes.js";
+import { pgDump, psql, startPostgres } from "../../support/postgres/postgres.js";
+import { moduleOf, readStored, releasesWithStores } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

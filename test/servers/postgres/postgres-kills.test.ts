@@ -1,11 +1,11 @@
 import pg from "pg";
 import { broadcast } from "simurgh/postgres";
 import { afterEach, describe, expect, test } from "vitest";
-import { startNats, startRedis } from "../../support/brokers.js";
-import { type Fleet, startFleet } from "../../support/fleet.js";
-import { createDatabase, type TestDatabase } from "../../support/postgres.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
+import { ResumingClient } from "../../support/history/resuming-client.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { Prng } from "../../support/prng.js";
-import { ResumingClient } from "../../support/resuming-client.js";
 import { seed } from "../../support/seed.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { broadcast, type Transaction } from "simurgh/postgres";
 import { beforeAll, describe, expect, it } from "vitest";
-import { createDatabase, type TestDatabase } from "../../support/postgres.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { requireServer, skipWithout } from "../../support/servers.js";
 
 /**

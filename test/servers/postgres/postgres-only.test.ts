@@ -1,11 +1,11 @@
 import { installSql } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { startPolling } from "../../support/poll-client.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { startCluster } from "../../support/postgres-cluster.js";
-import { play, startPostgresNode } from "../../support/postgres-node.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { startCluster } from "../../support/postgres/postgres-cluster.js";
+import { play, startPostgresNode } from "../../support/postgres/postgres-node.js";
 import { requireServer } from "../../support/servers.js";
+import { startPolling } from "../../support/transports/poll-client.js";
 import { until } from "../../support/wait.js";
 
 const pgbouncer = requireServer("pgbouncer");

@@ -2,9 +2,9 @@ import type pg from "pg";
 import { broadcast } from "simurgh/postgres";
 import { redis } from "simurgh/redis";
 import { beforeAll, describe, expect, it } from "vitest";
-import { startRedis } from "../../support/brokers.js";
-import { useOutboxNodes } from "../../support/outbox-nodes.js";
-import { type PostgresServer, startPostgres } from "../../support/postgres.js";
+import { startRedis } from "../../support/brokers/brokers.js";
+import { useOutboxNodes } from "../../support/postgres/outbox-nodes.js";
+import { type PostgresServer, startPostgres } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

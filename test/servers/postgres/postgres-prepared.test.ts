@@ -2,11 +2,11 @@ import { postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Dialer } from "../../../src/adapters/postgres/connection/dialer.js";
 import { Pool } from "../../../src/adapters/postgres/connection/pool.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { createDatabase, startPostgres, urlOf } from "../../support/postgres.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { openRooms, writeAfter } from "../../support/room-stores.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { createDatabase, startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
+import { openRooms, writeAfter } from "../../support/stores/room-stores.js";
 
 const pgbouncer = requireServer("pgbouncer");
 

@@ -1,7 +1,7 @@
 import { broadcast } from "simurgh/postgres";
 import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { useOutboxNodes } from "../../support/outbox-nodes.js";
+import { useOutboxNodes } from "../../support/postgres/outbox-nodes.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

@@ -1,14 +1,14 @@
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { lasting } from "../../support/lasting.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { startCluster } from "../../support/postgres-cluster.js";
-import { play, startPostgresNode } from "../../support/postgres-node.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { startCluster } from "../../support/postgres/postgres-cluster.js";
+import { play, startPostgresNode } from "../../support/postgres/postgres-node.js";
 import { Relay } from "../../support/relay.js";
-import { readStored } from "../../support/releases.js";
-import { openRooms } from "../../support/room-stores.js";
+import { readStored } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
+import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const pgbouncer = requireServer("pgbouncer");

@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { createNotesNode, startNotesNode, startUser } from "../../support/notes-app.js";
-import { binFolder, createDatabase, psql, startPostgres } from "../../support/postgres.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { startCluster } from "../../support/postgres-cluster.js";
+import { binFolder, createDatabase, psql, startPostgres } from "../../support/postgres/postgres.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { requireServer } from "../../support/servers.js";
+import { createNotesNode, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import { until } from "../../support/wait.js";
 
 const published = "the new tables of Simurgh are published";

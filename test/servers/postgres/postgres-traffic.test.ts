@@ -1,17 +1,17 @@
 import { createEndpoint, socket } from "simurgh";
 import { installSql, postgres, postgresEngine, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { MemoryLogger } from "../../support/channels/node.js";
 import { lasting } from "../../support/lasting.js";
-import { MemoryLogger } from "../../support/node.js";
-import { pushBoth, startNotesNode, startUser } from "../../support/notes-app.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
-import { psql } from "../../support/postgres.js";
-import { urlAt } from "../../support/postgres-broker.js";
-import { startCluster } from "../../support/postgres-cluster.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
+import { psql } from "../../support/postgres/postgres.js";
+import { urlAt } from "../../support/postgres/postgres-broker.js";
+import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { Relay } from "../../support/relay.js";
-import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases.js";
+import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
-import { thisRelease } from "../../support/stored-app.js";
+import { pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import { until } from "../../support/wait.js";
 
 const pgbouncer = requireServer("pgbouncer");

@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { channel, socket } from "simurgh";
 import { broadcast, broadcastOf, installSql, postgres } from "simurgh/postgres";
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
-import { useOfficialClients } from "../../support/chat-client.js";
-import { useEndpoints } from "../../support/endpoints.js";
-import { Follower } from "../../support/follower.js";
-import { createDatabase, type TestDatabase } from "../../support/postgres.js";
+import { useEndpoints } from "../../support/channels/endpoints.js";
+import { useOfficialClients } from "../../support/chat/chat-client.js";
+import { Follower } from "../../support/history/follower.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

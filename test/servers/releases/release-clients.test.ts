@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { silentLogger } from "../../../src/system/logger.js";
 import { fixture } from "../../support/program.js";
-import { loadRelease, type Release, releases, startRelease } from "../../support/releases.js";
+import { loadRelease, type Release, releases, startRelease } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 const thisOne = "this one";

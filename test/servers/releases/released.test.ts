@@ -13,16 +13,21 @@ import { phoenixToken } from "simurgh";
 import { connect, history } from "simurgh/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
-import { compilerFaults, importsOf, isAvailable } from "../../support/code-blocks.js";
-import { commandLine, commandsIn } from "../../support/command-line.js";
+import { openReactPage } from "../../support/browser/react-page.js";
+import { commandLine, commandsIn } from "../../support/fleet/command-line.js";
 import { ask, freePort } from "../../support/http.js";
-import { root, runIn } from "../../support/installed-package.js";
-import { allMetrics } from "../../support/metric-list.js";
-import { startMeasured } from "../../support/metrics.js";
+import { compilerFaults, importsOf, isAvailable } from "../../support/manual/code-blocks.js";
+import { allMetrics } from "../../support/monitoring/metric-list.js";
+import { startMeasured } from "../../support/monitoring/metrics.js";
+import { root, runIn } from "../../support/package/installed-package.js";
 import { runLoad, simurgh, startProgram } from "../../support/program.js";
-import { openReactPage } from "../../support/react-page.js";
-import { releasedFiles, releasedFolder, storedPaths, writeFiles } from "../../support/released-files.js";
-import { releases, releasesWithMembers, releasesWithStores } from "../../support/releases.js";
+import {
+  releasedFiles,
+  releasedFolder,
+  storedPaths,
+  writeFiles,
+} from "../../support/releases/released-files.js";
+import { releases, releasesWithMembers, releasesWithStores } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 /** Has all files of each release, in a place from which they find the packages of this repository. */

@@ -1,16 +1,16 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import type * as main from "../../../src/index.js";
-import { startNats, startRedis } from "../../support/brokers.js";
-import { createDatabase, psql } from "../../support/postgres.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { createDatabase, psql } from "../../support/postgres/postgres.js";
 import {
   lastRelease,
   loadRelease,
   type Release,
   type ReleaseWithStores,
   readStored,
-} from "../../support/releases.js";
+} from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
-import { thisRelease } from "../../support/stored-app.js";
 import { until } from "../../support/wait.js";
 
 const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };

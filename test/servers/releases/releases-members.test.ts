@@ -1,7 +1,7 @@
 import { channel, createEndpoint, memoryStore, type RoomStore, type Store, socket } from "simurgh";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { loadRelease, type ReleaseWithStores } from "../../support/releases.js";
+import { loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 /** The store of a cluster that has run 0.3.0. It never answers the writes that `isLost` names. */

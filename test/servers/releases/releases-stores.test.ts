@@ -4,12 +4,17 @@ import { WebSocket } from "ws";
 import * as thisClient from "../../../src/client.js";
 import { silentLogger } from "../../../src/system/logger.js";
 import { freePort } from "../../support/http.js";
-import { type LastingStore, lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
+import { psql } from "../../support/postgres/postgres.js";
 import { fixture } from "../../support/program.js";
-import { lastRelease, loadRelease, type ReleaseWithStores, readStored } from "../../support/releases.js";
+import {
+  lastRelease,
+  loadRelease,
+  type ReleaseWithStores,
+  readStored,
+} from "../../support/releases/releases.js";
+import { joinAsAnn, storedApp, thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
-import { joinAsAnn, storedApp, thisRelease } from "../../support/stored-app.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 import { until } from "../../support/wait.js";
 
 const topic = "notes:1";

@@ -1,9 +1,9 @@
 import { Presence, type Socket } from "phoenix";
 import { afterEach, describe, expect, it } from "vitest";
+import { collect, outcome, phoenixVariants } from "../../support/clients/phoenix-clients.js";
 import { freePort } from "../../support/http.js";
-import { collect, outcome, phoenixVariants } from "../../support/phoenix-clients.js";
 import { fixture, type Program, startProgram } from "../../support/program.js";
-import { lastRelease, moduleOf } from "../../support/releases.js";
+import { lastRelease, moduleOf } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 const [older, newer] = [lastRelease, "this one"];

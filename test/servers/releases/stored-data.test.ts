@@ -1,11 +1,8 @@
 /** What a release has stored opens in every later release. `test/fixtures/releases/write-store.ts` has written the data. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type LastingStore, lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
-import { readStored, releasesWithStores } from "../../support/releases.js";
-import { openRooms } from "../../support/room-stores.js";
-import { requireServer } from "../../support/servers.js";
+import { psql } from "../../support/postgres/postgres.js";
+import { readStored, releasesWithStores } from "../../support/releases/releases.js";
 import {
   busyTopic,
   centuryMs,
@@ -13,7 +10,10 @@ import {
   storedApp,
   thisRelease,
   writtenAtMs,
-} from "../../support/stored-app.js";
+} from "../../support/releases/stored-app.js";
+import { requireServer } from "../../support/servers.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
+import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const quoted = { text: 'it\'s \\ "quoted"\n😀' };

@@ -5,12 +5,12 @@ import * as Y from "yjs";
 import { connect } from "../../../src/client-node.js";
 import * as yjs from "../../../src/yjs.js";
 import { documentProvider } from "../../../src/yjs-client.js";
-import { type LastingStore, lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
-import { readStored, releasesWithDocuments } from "../../support/releases.js";
+import { psql } from "../../support/postgres/postgres.js";
+import { readStored, releasesWithDocuments } from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
+import { documentApp, documentTopic, loadedText, typedText } from "../../support/releases/stored-document.js";
 import { requireServer } from "../../support/servers.js";
-import { thisRelease } from "../../support/stored-app.js";
-import { documentApp, documentTopic, loadedText, typedText } from "../../support/stored-document.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 import { until } from "../../support/wait.js";
 
 const contentOf = (doc: Y.Doc | undefined) => ({

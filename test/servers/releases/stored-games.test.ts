@@ -5,12 +5,9 @@
 
 import type { RoomDetails, RoomPage } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type LastingStore, lastingStores, runOn } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
-import { readStored, releasesWithMembers } from "../../support/releases.js";
-import { firstPage, openRooms } from "../../support/room-stores.js";
-import { requireServer } from "../../support/servers.js";
-import { thisRelease, withTime } from "../../support/stored-app.js";
+import { psql } from "../../support/postgres/postgres.js";
+import { readStored, releasesWithMembers } from "../../support/releases/releases.js";
+import { thisRelease, withTime } from "../../support/releases/stored-app.js";
 import {
   type Game,
   gamesApp,
@@ -20,7 +17,10 @@ import {
   newGame,
   playedAtMs,
   waitMs,
-} from "../../support/stored-games.js";
+} from "../../support/releases/stored-games.js";
+import { requireServer } from "../../support/servers.js";
+import { type LastingStore, lastingStores, runOn } from "../../support/stores/lasting-stores.js";
+import { firstPage, openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const gameWith = (...log: string[]): Game => ({ ...newGame(), log });

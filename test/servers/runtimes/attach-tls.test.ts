@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
 import { channel, createEndpoint, socket } from "../../../src/index.js";
 import { silentLogger } from "../../../src/system/logger.js";
-import { Authority } from "../../support/certificates.js";
+import { Authority } from "../../support/auth/certificates.js";
 import { freePort, nextMessage } from "../../support/http.js";
 import { requireServer } from "../../support/servers.js";
 

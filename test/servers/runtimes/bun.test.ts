@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import { readlinkSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startNats, startRedis } from "../../support/brokers.js";
-import { startFleet, untilGone } from "../../support/fleet.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { startFleet, untilGone } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
-import { startPostgresBroker, urlAt } from "../../support/postgres-broker.js";
+import { startPostgresBroker, urlAt } from "../../support/postgres/postgres-broker.js";
 import { fixture, runSimurgh, simurgh, startProgram } from "../../support/program.js";
-import { joinRoom, type RoomClient } from "../../support/room-client.js";
+import { joinRoom, type RoomClient } from "../../support/rooms/room-client.js";
 import { requireBun, requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 

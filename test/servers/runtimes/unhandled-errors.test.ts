@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { startFleet } from "../../support/fleet.js";
+import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, type Program, simurgh } from "../../support/program.js";
-import { nextJson, openWire, sendJson } from "../../support/wire-client.js";
 
 /** Causes unhandled errors in `faulty-app.mjs`, and expects a reply after each. */
 async function provoke(port: number, events: readonly string[]): Promise<void> {

@@ -1,7 +1,7 @@
 import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startFleet } from "../../support/fleet.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, main, simurgh } from "../../support/program.js";
 

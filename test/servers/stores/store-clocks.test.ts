@@ -4,12 +4,12 @@ import type { Store } from "simurgh";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits } from "../../../src/options/history-limits.js";
 import type { Clock } from "../../../src/shared/clock.js";
-import { askJetStream, startJetStream } from "../../support/jetstream.js";
+import { askJetStream, startJetStream } from "../../support/brokers/jetstream.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { lasting } from "../../support/lasting.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { clockAheadBy, newPrefix, openRooms, writeAfter } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
-import { inNats, type RunningServer, storesWithServers } from "../../support/store-servers.js";
+import { clockAheadBy, newPrefix, openRooms, writeAfter } from "../../support/stores/room-stores.js";
+import { inNats, type RunningServer, storesWithServers } from "../../support/stores/store-servers.js";
 
 const HOUR_MS = 3_600_000;
 

@@ -5,12 +5,12 @@ import { natsStore } from "simurgh/nats";
 import { postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { startNats, startRedis } from "../../support/brokers.js";
+import { startNats, startRedis } from "../../support/brokers/brokers.js";
 import { freePort } from "../../support/http.js";
-import { startPostgres } from "../../support/postgres.js";
+import { startPostgres } from "../../support/postgres/postgres.js";
 import { Relay } from "../../support/relay.js";
-import { newPrefix, openRooms, writeAfter } from "../../support/room-stores.js";
 import { requireServer, type ServerName } from "../../support/servers.js";
+import { newPrefix, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const password = "correct-horse-battery";

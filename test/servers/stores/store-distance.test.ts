@@ -2,13 +2,13 @@
 
 import type { RoomStore, RoomWrite } from "simurgh";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { startNats } from "../../support/brokers.js";
-import { askJetStream, startJetStreamCluster } from "../../support/jetstream.js";
-import { startNotesNode, startUser } from "../../support/notes-app.js";
+import { startNats } from "../../support/brokers/brokers.js";
+import { askJetStream, startJetStreamCluster } from "../../support/brokers/jetstream.js";
 import { Relay } from "../../support/relay.js";
-import { newPrefix, openRooms, writeAfter } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
-import { inNats, type RunningServer, storesWithServers } from "../../support/store-servers.js";
+import { startNotesNode, startUser } from "../../support/stores/notes-app.js";
+import { newPrefix, openRooms, writeAfter } from "../../support/stores/room-stores.js";
+import { inNats, type RunningServer, storesWithServers } from "../../support/stores/store-servers.js";
 import { until } from "../../support/wait.js";
 
 const ROUND_TRIP_MS = 90;

@@ -6,14 +6,14 @@ import {
   faultyPostgres,
   faultyServers,
   faultyStores,
-} from "../../support/faulty-servers.js";
-import { startFleet } from "../../support/fleet.js";
+} from "../../support/brokers/faulty-servers.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
-import { createNotesNode, pushBoth, startNotesNode, startUser } from "../../support/notes-app.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
-import { openRooms } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
+import { createNotesNode, pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
+import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const loopback = { host: "127.0.0.1", port: 0 };

@@ -2,10 +2,10 @@ import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { isRoot } from "../../support/postgres-user.js";
+import { isRoot } from "../../support/postgres/postgres-user.js";
 import { fixture, main, startProgram } from "../../support/program.js";
-import { newStoreFolder, openRooms, writeAfter } from "../../support/room-stores.js";
 import { requireMounts } from "../../support/servers.js";
+import { newStoreFolder, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 
 describe.skipIf(requireMounts().missing)("the file store on a full disk", () => {
   it.each(["size=512k", "nr_inodes=100", "nr_inodes=103", "nr_inodes=106"])(

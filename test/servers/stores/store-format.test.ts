@@ -5,15 +5,20 @@ import { describe, it, type TestContext } from "vitest";
 import { z } from "zod";
 import { LOG_MS } from "../../../src/rooms/record.js";
 import { silentLogger } from "../../../src/system/logger.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { freePort } from "../../support/http.js";
-import { root } from "../../support/installed-package.js";
 import { lasting } from "../../support/lasting.js";
-import { type LastingStore, lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { lastRelease, loadRelease, type ReleaseWithStores, readStored } from "../../support/releases.js";
+import { root } from "../../support/package/installed-package.js";
+import { psql } from "../../support/postgres/postgres.js";
+import {
+  lastRelease,
+  loadRelease,
+  type ReleaseWithStores,
+  readStored,
+} from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
-import { thisRelease } from "../../support/stored-app.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 import { until } from "../../support/wait.js";
 
 const topic = "board:1";

@@ -2,12 +2,16 @@ import { natsStore } from "simurgh/nats";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Broker, durableRedis, startRedis } from "../../support/brokers.js";
-import { startJetStream } from "../../support/jetstream.js";
-import { psql, startPostgres, urlOf } from "../../support/postgres.js";
-import { newPrefix } from "../../support/room-stores.js";
+import { type Broker, durableRedis, startRedis } from "../../support/brokers/brokers.js";
+import { startJetStream } from "../../support/brokers/jetstream.js";
+import {
+  addInRollingDeploy,
+  testLostNotices,
+  testStoreHistory,
+} from "../../support/history/store-history.js";
+import { psql, startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
-import { addInRollingDeploy, testLostNotices, testStoreHistory } from "../../support/store-history.js";
+import { newPrefix } from "../../support/stores/room-stores.js";
 
 const redisServer = requireServer("redis-server");
 const natsServer = requireServer("nats-server");

@@ -3,11 +3,11 @@ import * as nats from "simurgh/nats";
 import * as postgres from "simurgh/postgres";
 import * as redis from "simurgh/redis";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { lastingStores } from "../../support/lasting-stores.js";
-import { psql } from "../../support/postgres.js";
-import { loadRelease, type ReleaseWithStores } from "../../support/releases.js";
-import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../../support/room-stores.js";
+import { psql } from "../../support/postgres/postgres.js";
+import { loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
+import { lastingStores } from "../../support/stores/lasting-stores.js";
+import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 
 const installed = lastingStores.filter(
   ({ program }) => program === undefined || !requireServer(program).missing,

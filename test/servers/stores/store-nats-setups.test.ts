@@ -1,15 +1,15 @@
 import { connect, jwtAuthenticator } from "@nats-io/transport-node";
 import { natsStore } from "simurgh/nats";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type Broker, startNats } from "../../support/brokers.js";
+import { type Broker, startNats } from "../../support/brokers/brokers.js";
+import { askJetStream, startJetStreamCluster } from "../../support/brokers/jetstream.js";
+import { hostedAccount } from "../../support/brokers/nats-accounts.js";
 import { freePort } from "../../support/http.js";
-import { askJetStream, startJetStreamCluster } from "../../support/jetstream.js";
 import { lasting } from "../../support/lasting.js";
-import { hostedAccount } from "../../support/nats-accounts.js";
-import { pushBoth, startNotesNode, startUser } from "../../support/notes-app.js";
 import { Relay } from "../../support/relay.js";
-import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
+import { pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
+import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const natsServer = requireServer("nats-server");

@@ -4,12 +4,12 @@ import type { HistoryStore } from "simurgh";
 import { natsStore } from "simurgh/nats";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits, type HistoryLimits } from "../../../src/options/history-limits.js";
-import type { Broker } from "../../support/brokers.js";
+import type { Broker } from "../../support/brokers/brokers.js";
+import { askJetStream, startJetStream } from "../../support/brokers/jetstream.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { FakeClock } from "../../support/fake-clock.js";
-import { askJetStream, startJetStream } from "../../support/jetstream.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { newPrefix } from "../../support/room-stores.js";
 import { requireServer } from "../../support/servers.js";
+import { newPrefix } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const natsServer = requireServer("nats-server");

@@ -2,11 +2,11 @@ import { connect } from "@nats-io/transport-node";
 import { natsStore } from "simurgh/nats";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Broker, startNats } from "../../support/brokers.js";
-import { askJetStream, startJetStream, startJetStreamCluster } from "../../support/jetstream.js";
-import { newPrefix, openerOf, openRooms, writeAfter } from "../../support/room-stores.js";
+import { type Broker, startNats } from "../../support/brokers/brokers.js";
+import { askJetStream, startJetStream, startJetStreamCluster } from "../../support/brokers/jetstream.js";
+import { pushThrough } from "../../support/history/store-history.js";
 import { requireServer } from "../../support/servers.js";
-import { pushThrough } from "../../support/store-history.js";
+import { newPrefix, openerOf, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const natsServer = requireServer("nats-server");

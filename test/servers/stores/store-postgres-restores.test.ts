@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { lasting } from "../../support/lasting.js";
-import { newDatabase } from "../../support/new-database.js";
-import { createNotesNode, pushBoth, startNotesNode, startUser } from "../../support/notes-app.js";
-import { copyAsOwner, pgDump, psql, startPostgres, urlOf } from "../../support/postgres.js";
+import { newDatabase } from "../../support/postgres/new-database.js";
+import { copyAsOwner, pgDump, psql, startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
+import { createNotesNode, pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("a restore of PostgreSQL", () => {
   /** A node that has "kept" in a copy of its cleanly stopped server, and "lost 1" and "lost 2" only in the server itself. */

@@ -2,18 +2,18 @@ import { installSql, postgresStore } from "simurgh/postgres";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { defaultLimits } from "../../../src/options/history-limits.js";
-import { startPgBouncer } from "../../support/pgbouncer.js";
+import { systemParts } from "../../support/engines/pubsub-engines.js";
+import { pushThrough } from "../../support/history/store-history.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import {
   copyServer,
   createDatabase,
   startPostgres,
   type TestDatabase,
   urlOf,
-} from "../../support/postgres.js";
-import { systemParts } from "../../support/pubsub-engines.js";
-import { newPrefix, openerOf, openRooms, writeAfter } from "../../support/room-stores.js";
+} from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
-import { pushThrough } from "../../support/store-history.js";
+import { newPrefix, openerOf, openRooms, writeAfter } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const pgbouncer = requireServer("pgbouncer");

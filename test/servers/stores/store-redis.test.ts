@@ -3,10 +3,11 @@ import { createClient } from "redis";
 import { redis, redisStore } from "simurgh/redis";
 import { roomStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Broker, durableRedis, startRedis } from "../../support/brokers.js";
-import { pushBoth, startNotesNode, startUser } from "../../support/notes-app.js";
-import { startRedisCluster } from "../../support/redis-cluster.js";
+import { type Broker, durableRedis, startRedis } from "../../support/brokers/brokers.js";
+import { startRedisCluster } from "../../support/brokers/redis-cluster.js";
 import { Relay } from "../../support/relay.js";
+import { requireServer } from "../../support/servers.js";
+import { pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import {
   createRooms,
   listAll,
@@ -14,8 +15,7 @@ import {
   openerOf,
   openRooms,
   writeAfter,
-} from "../../support/room-stores.js";
-import { requireServer } from "../../support/servers.js";
+} from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 const redisServer = requireServer("redis-server");

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import * as current from "../../../src/index.js";
-import { startFleet } from "../../support/fleet.js";
+import { startFleet } from "../../support/fleet/fleet.js";
 import { freePort } from "../../support/http.js";
-import { createDatabase, pgDump } from "../../support/postgres.js";
+import { createDatabase, pgDump } from "../../support/postgres/postgres.js";
 import { fixture, main, runSimurgh, startProgram } from "../../support/program.js";
-import { lastRelease, loadRelease, type ReleaseWithStores } from "../../support/releases.js";
+import { lastRelease, loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 let folder = "";

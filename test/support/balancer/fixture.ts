@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { afterEach } from "vitest";
 import type { ServerState } from "../../../src/cli/balancer/balancer.js";
 import type { Address } from "../../../src/cluster/network.js";
-import { type Backend, startBackend } from "../backend.js";
 import { freePort, openSocket } from "../http.js";
 import { until } from "../wait.js";
+import { type Backend, startBackend } from "./backend.js";
 import type { TestBalancer } from "./status.js";
 
 /** Creates a load balancer that listens on `listen`. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { startBackend } from "../backend.js";
 import { ask, nextMessage } from "../http.js";
 import { until } from "../wait.js";
+import { startBackend } from "./backend.js";
 import type { BalancerFixture } from "./fixture.js";
 
 /** Tests with servers that are added, changed and removed. */

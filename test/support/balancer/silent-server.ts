@@ -1,8 +1,8 @@
 import type { ServerResponse } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect } from "vitest";
-import type { Backend } from "../backend.js";
 import { until } from "../wait.js";
+import type { Backend } from "./backend.js";
 
 /**
  * Checks what a config of HAProxy does with the requests of its only server when that is marked as down. `get` resolves with the status

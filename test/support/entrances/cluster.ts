@@ -12,10 +12,10 @@ import {
 } from "simurgh";
 import { jwt } from "simurgh/jwt";
 import { DASHBOARD_PATH } from "../../../src/dashboard/dashboard.js";
+import { bySecret, forge } from "../auth/jwts.js";
+import { openLongPoll, openWire } from "../clients/wire-client.js";
 import { ask } from "../http.js";
-import { bySecret, forge } from "../jwts.js";
 import { until } from "../wait.js";
-import { openLongPoll, openWire } from "../wire-client.js";
 import { Visitor } from "./visitor.js";
 
 export const secret = "a secret of at least 32 bytes for the tests";

@@ -1,5 +1,5 @@
+import { nextJson, sendJson, type WireClient } from "../clients/wire-client.js";
 import { until } from "../wait.js";
-import { nextJson, sendJson, type WireClient } from "../wire-client.js";
 
 export interface Received {
   readonly ref: string | null;

@@ -1,6 +1,6 @@
 import { type Channel, Socket, type SocketConnectOption } from "phoenix";
 import { WebSocket } from "ws";
-import { collect, joinTopic } from "../phoenix-clients.js";
+import { collect, joinTopic } from "../clients/phoenix-clients.js";
 import { until } from "../wait.js";
 import type { HostNode } from "./host-node.js";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { runCommand } from "../hosts/command.js";
 import { HostNetwork } from "../hosts/host-network.js";
-import { root } from "../installed-package.js";
+import { root } from "../package/installed-package.js";
 import { ControlPlane } from "./control-plane.js";
 import { auctionImage, postgresImage } from "./images.js";
 import { Kubelet } from "./kubelet.js";

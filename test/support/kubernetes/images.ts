@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildImage, type Image, path } from "../deployment/image.js";
-import { binFolder } from "../postgres.js";
+import { binFolder } from "../postgres/postgres.js";
 
 export interface PodImage extends Image {
   readonly stopSignal: NodeJS.Signals;

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import type { IEndpointSlice } from "kubernetes-models/discovery.k8s.io/v1/EndpointSlice";
-import { DnsServer } from "../dns-server.js";
+import { DnsServer } from "../discovery/dns-server.js";
 import type { ControlPlane } from "./control-plane.js";
 
 export const serviceDomain = "chat.svc.cluster.local";

@@ -1,0 +1,84 @@
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { brotliDecompressSync } from "node:zlib";
+import { freePort } from "../http.js";
+import { root } from "../package/installed-package.js";
+import { fixture, type Program, startProgram } from "../program.js";
+import { readReleased } from "./released-files.js";
+
+/** What the bundle of a release exports. */
+export type Release = Pick<
+  typeof import("../../../src/index.js"),
+  "channel" | "createEndpoint" | "error" | "socket"
+> &
+  Pick<typeof import("../../../src/nats.js"), "nats"> &
+  Pick<typeof import("../../../src/redis.js"), "redis">;
+
+/** What the bundle of 0.3.0 or a later release exports. */
+export type ReleaseWithStores = typeof import("../../../src/index.js") &
+  typeof import("../../../src/nats.js") &
+  typeof import("../../../src/postgres.js") &
+  typeof import("../../../src/redis.js");
+
+/** What the bundle of 0.5.0 or a later release exports. */
+export type ReleaseWithDocuments = ReleaseWithStores & typeof import("../../../src/yjs.js");
+
+/** What the client of 0.5.0 or a later release exports. */
+type ClientWithProvider = typeof import("../../../src/client-node.js") &
+  typeof import("../../../src/yjs-client.js");
+
+/** The frozen releases, the oldest first. */
+export const releases = readdirSync(fixture("releases"))
+  .flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? [])
+  .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+
+/** The release whose nodes work in one cluster with this one. */
+export const lastRelease = releases.at(-1) ?? "";
+
+/** The releases that have rooms and stores. */
+export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
+
+/** The releases that have members, last tasks, format 2 and the engine on PostgreSQL. */
+export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
+
+/** The releases that have `simurgh/yjs`. */
+export const releasesWithDocuments = releases.slice(releases.indexOf("0.5.0"));
+
+/** A file of what a release has stored. */
+export function readStored(version: string, file: string): string {
+  return readReleased(version, `stored/${file}`);
+}
+
+/** The address of a release. An earlier one is written where it finds the packages of this repository. */
+export function moduleOf(version: string): string {
+  if (version === "this one") return "simurgh";
+  const folder = join(root, ".simurgh/releases");
+  const path = join(folder, `${version}.mjs`);
+  mkdirSync(folder, { recursive: true });
+  const bundle = readFileSync(join(fixture("releases"), `${version}.mjs.br`));
+  // Another process can read the file now.
+  writeFileSync(`${path}.${process.pid}`, brotliDecompressSync(bundle));
+  renameSync(`${path}.${process.pid}`, path);
+  return pathToFileURL(path).href;
+}
+
+/** Loads an earlier release into this process. */
+export function loadRelease<Exports extends Release = Release>(version: string): Promise<Exports> {
+  return import(moduleOf(version));
+}
+
+/** Loads the client of an earlier release, with its provider for Yjs. */
+export function loadReleasedProvider(version: string): Promise<ClientWithProvider> {
+  return import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
+}
+
+/** Starts a server of a release, alone. `keeps`: the patterns of the topics that it keeps. */
+export async function startRelease(
+  version: string,
+  keeps: string,
+): Promise<{ readonly port: number; readonly program: Program }> {
+  const env = { RELEASE: moduleOf(version), NAME: "n1", MESH_PORT: String(await freePort()), KEEPS: keeps };
+  const program = startProgram(process.execPath, [fixture("release-node.mjs")], env);
+  return { port: Number((await program.line("listens")).split(" ")[1]), program };
+}
