@@ -27,7 +27,7 @@ const featureFolders = readdirSync(new URL("../../src", import.meta.url), { with
 export const basicLayers = [
   { name: "tidy", testTimeoutMs: 20_000 },
   { name: "features", folders: [...featureFolders, "contracts", "examples"], testTimeoutMs: 20_000 },
-  { name: "sim", testTimeoutMs: 60_000 },
+  { name: "sim", folders: ["simulator", "judges"], testTimeoutMs: 60_000 },
   { name: "processes", testTimeoutMs: 60_000, workers: 1 },
 ];
 

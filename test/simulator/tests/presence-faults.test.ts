@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { NodePresence } from "../../src/presence/node-presence.js";
-import type { PresenceSettings } from "../../src/presence/settings.js";
-import type { TrackerContext } from "../../src/presence/tracker.js";
-import type { PresencePlan } from "../simulator/presence/plan.js";
-import type { CreatePresence } from "../simulator/presence/presence-simulation.js";
-import type { Scenario } from "../simulator/scenario.js";
-import { simulate } from "../simulator/simulate.js";
-import { oneIn } from "../support/engines/faulty-adapter.js";
+import { NodePresence } from "../../../src/presence/node-presence.js";
+import type { PresenceSettings } from "../../../src/presence/settings.js";
+import type { TrackerContext } from "../../../src/presence/tracker.js";
+import { oneIn } from "../../support/engines/faulty-adapter.js";
+import type { PresencePlan } from "../presence/plan.js";
+import type { CreatePresence } from "../presence/presence-simulation.js";
+import type { Scenario } from "../scenario.js";
+import { simulate } from "../simulate.js";
 
 /** The same object, with some of its methods replaced. */
 function replacing<T extends object>(target: T, replaced: Partial<T>): T {

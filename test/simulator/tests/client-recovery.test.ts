@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { connect } from "../../src/client/connect.js";
-import type { ConnectOptions } from "../../src/client/options.js";
-import { createTransport, type ServerEnd } from "../simulator/client/network.js";
-import { SimulatedServer } from "../simulator/client/server.js";
-import { SimulatedWorld } from "../simulator/client/world.js";
-import { Prng } from "../support/prng.js";
+import { connect } from "../../../src/client/connect.js";
+import type { ConnectOptions } from "../../../src/client/options.js";
+import { Prng } from "../../support/prng.js";
+import { createTransport, type ServerEnd } from "../client/network.js";
+import { SimulatedServer } from "../client/server.js";
+import { SimulatedWorld } from "../client/world.js";
 
 let stop = () => {};
 beforeEach(() => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { simulate } from "../simulator/simulate.js";
-import { violationsOf } from "../simulator/violations.js";
+import { simulate } from "../simulate.js";
+import { violationsOf } from "../violations.js";
 
 /** Seeds that found a bug in the past. */
 const found: readonly (readonly [seed: number, fault: string])[] = [

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { simulateClient } from "../simulator/client/simulate.js";
-import { seeds } from "../support/seed.js";
+import { seeds } from "../../support/seed.js";
+import { simulateClient } from "../client/simulate.js";
 
 /** `CLIENT_SEEDS=20000` searches longer. */
 const seedCount = Number(process.env.CLIENT_SEEDS ?? 200);

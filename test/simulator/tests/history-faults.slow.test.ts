@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { NodeFrame, View } from "../../src/history/replicated/frames.js";
-import { HistoryWorld } from "../simulator/history/history-world.js";
-import { nothing, type Spoil } from "../simulator/history/spoil.js";
+import type { NodeFrame, View } from "../../../src/history/replicated/frames.js";
+import { HistoryWorld } from "../history/history-world.js";
+import { nothing, type Spoil } from "../history/spoil.js";
 
 /** Runs seeds until one has a violation. */
 function firstViolation(spoil: Spoil, count: number): string | undefined {

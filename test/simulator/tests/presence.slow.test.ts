@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { faultKinds } from "../simulator/faults.js";
-import { type SimulationResult, simulate } from "../simulator/simulate.js";
-import { unevenKinds } from "../simulator/uneven-faults.js";
-import { violationsOf } from "../simulator/violations.js";
+import { faultKinds } from "../faults.js";
+import { type SimulationResult, simulate } from "../simulate.js";
+import { unevenKinds } from "../uneven-faults.js";
+import { violationsOf } from "../violations.js";
 
 const firstSeed = 1_006;
 const seeds = 16;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type BrokerFaults, BrokerWorld } from "../simulator/broker/broker-world.js";
-import { seeds } from "../support/seed.js";
+import { seeds } from "../../support/seed.js";
+import { type BrokerFaults, BrokerWorld } from "../broker/broker-world.js";
 
 /** More seeds find rarer faults. */
 const seedCount = Number(process.env.BROKER_SEEDS ?? 4);

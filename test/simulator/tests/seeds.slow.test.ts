@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { faultKinds } from "../simulator/faults.js";
-import type { SimulationResult } from "../simulator/simulate.js";
-import { simulate } from "../simulator/simulate.js";
-import { unevenKinds } from "../simulator/uneven-faults.js";
-import { violationsOf } from "../simulator/violations.js";
+import { faultKinds } from "../faults.js";
+import type { SimulationResult } from "../simulate.js";
+import { simulate } from "../simulate.js";
+import { unevenKinds } from "../uneven-faults.js";
+import { violationsOf } from "../violations.js";
 
 const firstSeed = 1;
 const seeds = 100;

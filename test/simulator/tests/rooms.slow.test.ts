@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { useRoomCluster } from "../support/rooms/room-cluster.js";
-import { simulateRoom } from "../support/rooms/room-simulation.js";
-import { seeds } from "../support/seed.js";
+import { useRoomCluster } from "../../support/rooms/room-cluster.js";
+import { simulateRoom } from "../../support/rooms/room-simulation.js";
+import { seeds } from "../../support/seed.js";
 
 const cluster = useRoomCluster();
 

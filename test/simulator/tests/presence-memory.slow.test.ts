@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { Delivery } from "../../src/presence/delivery.js";
-import type { TrackerOptions } from "../../src/presence/tracker.js";
-import { Cluster, type Node } from "../presence/cluster.js";
-import { collectGarbage } from "../support/collect-garbage.js";
+import { Delivery } from "../../../src/presence/delivery.js";
+import type { TrackerOptions } from "../../../src/presence/tracker.js";
+import { Cluster, type Node } from "../../presence/cluster.js";
+import { collectGarbage } from "../../support/collect-garbage.js";
 
 /** The number of presences in a round. All join before the first one leaves. */
 const batch = 500;

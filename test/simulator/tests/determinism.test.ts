@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { simulate } from "../simulator/simulate.js";
+import { simulate } from "../simulate.js";
 
 describe("a simulation", () => {
   it("has the same result for the same seed", async () => {

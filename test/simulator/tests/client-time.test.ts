@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { connect } from "../../src/client/connect.js";
-import { ClientRateLimiter } from "../../src/limits/client-rate-limiter.js";
-import { socketLimitDefaults } from "../../src/options/socket-limits.js";
-import { createTransport, type ServerEnd, type ServerSide } from "../simulator/client/network.js";
-import { SimulatedServer } from "../simulator/client/server.js";
-import { SimulatedWorld } from "../simulator/client/world.js";
-import { Prng } from "../support/prng.js";
+import { connect } from "../../../src/client/connect.js";
+import { ClientRateLimiter } from "../../../src/limits/client-rate-limiter.js";
+import { socketLimitDefaults } from "../../../src/options/socket-limits.js";
+import { Prng } from "../../support/prng.js";
+import { createTransport, type ServerEnd, type ServerSide } from "../client/network.js";
+import { SimulatedServer } from "../client/server.js";
+import { SimulatedWorld } from "../client/world.js";
 
 const url = "ws://simulated/socket";
 

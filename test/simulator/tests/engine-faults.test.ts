@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
-import type { Scenario } from "../simulator/scenario.js";
-import { simulate } from "../simulator/simulate.js";
-import type { AdapterFault } from "../support/engines/faulty-adapter.js";
-import { faultyAdapter, oneIn } from "../support/engines/faulty-adapter.js";
+import type { PubSubAdapter } from "../../../src/cluster/pubsub-adapter.js";
+import type { AdapterFault } from "../../support/engines/faulty-adapter.js";
+import { faultyAdapter, oneIn } from "../../support/engines/faulty-adapter.js";
+import type { Scenario } from "../scenario.js";
+import { simulate } from "../simulate.js";
 
 type Message = Parameters<Parameters<NonNullable<AdapterFault["deliver"]>>[0]>;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { HistoryWorld } from "../simulator/history/history-world.js";
+import { HistoryWorld } from "../history/history-world.js";
 
 /** More on demand. */
 const seeds = Number(process.env.SIMURGH_HISTORY_SEEDS ?? 150);
