@@ -27,6 +27,10 @@ export async function mountSvelte(source: string, props: object): Promise<{ read
   const window = new Window();
   onTestFinished(() => window.happyDOM.close());
 
+  // In development, Svelte replaces these methods by ones that read each item twice. Later tests in this process must not get them.
+  const { includes, indexOf, lastIndexOf } = Array.prototype;
+  onTestFinished(() => void Object.assign(Array.prototype, { includes, indexOf, lastIndexOf }));
+
   const run = new Function("props", "onEnd", ...globals, outputFiles[0]?.text ?? "");
   run(props, onTestFinished, ...globals.map((name) => window[name]));
 
