@@ -9,7 +9,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { createElement } from "react";
-import { phoenixToken } from "simurgh";
+import { memoryStore, phoenixToken } from "simurgh";
 import { connect, history } from "simurgh/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
@@ -27,7 +27,7 @@ import {
   storedPaths,
   writeFiles,
 } from "../../support/releases/released-files.js";
-import { releases, releasesWithMembers, releasesWithStores } from "../../support/releases/releases.js";
+import { releases, releasesWithDocuments, releasesWithStores } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 /** Has all files of each release, in a place from which they find the packages of this repository. */
@@ -37,10 +37,19 @@ rmSync(folder, { recursive: true, force: true });
 for (const release of releases) writeFiles(join(folder, release), releasedFiles(release));
 copyFileSync(join(releasedFolder, "tsconfig.json"), join(folder, "tsconfig.json"));
 
-/** Pages of the manual with a server and a client for Node. The answers are there up to 0.3.0, and the README has a room since then. */
+/**
+ * Pages of the manual with a server and a client for Node. The start has them up to 0.4.0, the answers are there up to 0.3.0, and the README
+ * has a room since then.
+ */
 const startPage = "manual/start";
 const answersPage = "manual/guides/ai-answers";
 const readmePage = "manual/readme";
+
+/** What the client of the README prints, in the releases before it became a poll. */
+const readmeOutputs: Record<string, { last: string; output: RegExp }> = {
+  "0.3.0": { last: "sold for", output: /^highest bid: 50$.*^sold for 50$/ms },
+  "0.4.0": { last: "final score", output: /^1 : 0$.*^final score: \{ red: 1, blue: 0 \}$/ms },
+};
 
 /** Pages are compiled together with servers here, so they see the timers of Node instead of those of a browser. */
 const isTimerOfPage = (fault: string) =>
@@ -105,7 +114,7 @@ describe.each(releases)("the programs of release %s", (release) => {
       const names = importsOf({ page: "", path, text });
       const areAvailable = names.every((name) => name.startsWith("simurgh") || isAvailable(name));
       // Clients need a browser or their server, and certificates in /etc do not exist here.
-      return areAvailable && names.includes("simurgh") && !/\/(client|react|testing)"|`\/etc\//.test(text);
+      return areAvailable && names.includes("simurgh") && !/[/-](client|react|testing)"|`\/etc\//.test(text);
     });
     expect(servers.length).toBeGreaterThan(30);
     await run(servers, "process.exit();");
@@ -125,9 +134,11 @@ describe.each(releases)("the programs of release %s", (release) => {
     return program.stdout;
   }
 
-  it("connect a client to a server", async () => {
-    expect(await runPage(startPage, ">", "hello\n")).toContain("> hello");
-  });
+  if (existsSync(join(folder, release, startPage))) {
+    it("connect a client to a server", async () => {
+      expect(await runPage(startPage, ">", "hello\n")).toContain("> hello");
+    });
+  }
 
   if (existsSync(join(folder, release, answersPage))) {
     it("stream an answer", async () => {
@@ -150,21 +161,20 @@ describe.each(releases)("the programs of release %s", (release) => {
 
   if (!releasesWithStores.includes(release)) return;
 
-  it("play the room of the README to its end", async () => {
-    // The timer fires after a tenth of a second instead of ten seconds.
+  it("play the room of the README", async () => {
+    // A timer of ten seconds fires after a tenth of a second.
     const server = join(built, readmePage, "server.mjs");
     writeFileSync(server, readFileSync(server, "utf8").replace("10_000", "100"));
 
-    const { last, output } =
-      release === "0.3.0"
-        ? { last: "sold for", output: /^highest bid: 50$.*^sold for 50$/ms }
-        : { last: "final score", output: /^1 : 0$.*^final score: \{ red: 1, blue: 0 \}$/ms };
+    const { last, output } = readmeOutputs[release] ?? { last: "0 1", output: /^0 0$.*^0 1$/ms };
     expect(await runPage(readmePage, last)).toMatch(output);
   });
 
   it("call a room from the server", async () => {
-    const output = await run(["manual/rooms/program-3.mjs"], "process.exit();");
-    expect(output).toContain("ok { isOpen: false }");
+    const [program, output] = releasesWithDocuments.includes(release)
+      ? ["manual/room-database/server.js", "{ isOpen: false }"]
+      : ["manual/rooms/program-3.mjs", "ok { isOpen: false }"];
+    expect(await run([program], "process.exit();")).toContain(output);
   });
 
   it("take bids in the example of an auction", async () => {
@@ -188,15 +198,9 @@ describe.each(releases)("the programs of release %s", (release) => {
 describe.each(releases)("the tests of release %s", async (release) => {
   afterAll(() => void vi.useRealTimers());
 
-  const tests = [
-    "manual/testing/program-1.mts",
-    "manual/testing/program-2.mts",
-    "template/test/server.test.ts",
-    ...(releasesWithStores.includes(release) ? ["manual/testing/countdown.test.ts"] : []),
-    ...(releasesWithMembers.includes(release)
-      ? ["manual/testing/retry.test.ts", "manual/testing/table.test.ts"]
-      : []),
-  ];
+  const isTest = (path: string) => /^(manual\/(reference\/)?testing|template\/test)\/.*\.m?ts$/.test(path);
+  const tests = Object.keys(releasedFiles(release)).filter(isTest).sort();
+
   for (const path of tests) {
     await import(join(folder, release, path));
     // One of them turns on fake timers when it is imported. No hook of this suite runs if a filter skips its tests.
@@ -204,7 +208,32 @@ describe.each(releases)("the tests of release %s", async (release) => {
   }
 });
 
-describe.each(releases)("the page of release %s", (release) => {
+const releasesWithChatPage = releases.filter((release) => !releasesWithDocuments.includes(release));
+
+describe.each(releasesWithDocuments)("the page of release %s", (release) => {
+  it("shows a vote", async () => {
+    const template = join(folder, release, "template/src");
+    const { default: app } = await import(join(template, "server.ts"));
+    const endpoint = app({ secretKeyBase: "a secret only for tests", store: memoryStore() }, () => {});
+    const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    onTestFinished(() => endpoint.stop());
+
+    vi.stubGlobal("location", new URL(`http://127.0.0.1:${port}`)).stubGlobal("WebSocket", WebSocket);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const { Poll } = await import(join(template, "web/poll.tsx"));
+    const { client } = await import(join(template, "web/client.ts"));
+    onTestFinished(() => client.disconnect());
+
+    const page = await openReactPage();
+    await page.render(createElement(Poll));
+    (await until(() => page.container.querySelector("button"), "the page shows the poll")).click();
+
+    await until(() => page.text.includes("pizza 1sushi 0"), "the page shows the vote");
+    await page.close();
+  });
+});
+
+describe.each(releasesWithChatPage)("the page of release %s", (release) => {
   it("shows people, and messages from before and after its connection was lost", async () => {
     const programs = join(folder, release);
     const { default: app } = await import(join(programs, "template/src/server.ts"));
