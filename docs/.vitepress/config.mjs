@@ -60,7 +60,8 @@ export default defineConfig({
   rewrites: { "home.md": "index.md", "README.md": "pages.md" },
   srcExclude: ["architecture.md", "decisions/**"],
   buildEnd: writeRedirects,
-  vite: { plugins: [redirects] },
+  // Vite's own port, 5173, is that of the quickstart's project.
+  vite: { plugins: [redirects], server: { port: 5170 } },
   cleanUrls: true,
   ignoreDeadLinks: "localhostLinks",
   markdown: {
