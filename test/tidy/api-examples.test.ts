@@ -49,15 +49,23 @@ it.each(cases)("each method of $name has an example", ({ path, name }) => {
 
 const { entryPoints }: { entryPoints: string[] } = JSON.parse(readText("docs/typedoc.json"));
 
-it.each(entryPoints)("each function of %s has an example", async (path) => {
-  const entry: Record<string, unknown> = await import(join(root, "docs", path));
+const entries = await Promise.all(
+  entryPoints.map(
+    async (path): Promise<[string, Record<string, unknown>]> => [
+      path,
+      await import(join(root, "docs", path)),
+    ],
+  ),
+);
+
+const sources = listFiles("src/").map(readText).join("\n");
+const afterExample = /@example\n(?: \*(?: .*)?\n)+ \*\/\nexport (?:async function|function|const) (\w+)/g;
+const withExample = [...sources.matchAll(afterExample)].map(([, name]) => name);
+
+it.each(entries)("each function of %s has an example", (_path, entry) => {
   const functions = Object.keys(entry).filter(
     (name) => typeof entry[name] === "function" && /^[a-z]/.test(name),
   );
-
-  const sources = listFiles("src/").map(readText).join("\n");
-  const afterExample = /@example\n(?: \*(?: .*)?\n)+ \*\/\nexport (?:async function|function|const) (\w+)/g;
-  const withExample = [...sources.matchAll(afterExample)].map(([, name]) => name);
 
   expect(functions).not.toEqual([]);
   expect(functions.filter((name) => !withExample.includes(name))).toEqual([]);

@@ -48,7 +48,10 @@ export function sourceFile(path: string, text: string): SourceFile {
     path,
     text,
     lines: text.split("\n"),
-    program: parsed.program,
+    // The parser builds the tree when it is first read, and most rules need it only for a few files.
+    get program() {
+      return parsed.program;
+    },
     comments: parsed.comments,
     module: parsed.module,
     syntaxErrors: parsed.errors.map(({ labels, message }) => ({ offset: labels[0]?.start ?? 0, message })),
@@ -56,16 +59,20 @@ export function sourceFile(path: string, text: string): SourceFile {
   };
 }
 
-/** Calls `enter` for each node, outer nodes first. `ancestors` starts with the parent. */
+/** Calls `enter` for each node, outer nodes first. `ancestors` starts with the parent, and is valid only during the call. */
 export function walk(program: Program, enter: (node: Node, ancestors: readonly Node[]) => void): void {
-  const visit = (node: Node, ancestors: readonly Node[]) => {
-    enter(node, ancestors);
-    const below = [node, ...ancestors];
-    for (const key of visitorKeys[node.type] ?? []) {
-      for (const child of [node[key]].flat()) if (isNode(child)) visit(child, below);
-    }
-  };
-  visit(program as unknown as Node, []);
+  const ancestors: Node[] = [];
+
+  function visit(value: unknown): void {
+    if (Array.isArray(value)) for (const item of value) visit(item);
+    if (!isNode(value)) return;
+
+    enter(value, ancestors);
+    ancestors.unshift(value);
+    for (const key of visitorKeys[value.type] ?? []) visit(value[key]);
+    ancestors.shift();
+  }
+  visit(program);
 }
 
 /** Whether a value is a node. */

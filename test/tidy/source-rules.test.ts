@@ -6,6 +6,9 @@ import { findCycles, typeCycles, valueCycles } from "./rules/cycles.js";
 
 const files = readRepository();
 
+// Several rules need the syntax trees of `src`. They are built here, so that the first rule does not pay for all.
+for (const file of files) if (file.path.startsWith("src/")) void file.program;
+
 describe("the source files", () => {
   it("include programs and scripts, but no installed packages", () => {
     const paths = files.map(({ path }) => path);

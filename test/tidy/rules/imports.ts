@@ -9,6 +9,8 @@ interface Import {
 
 /** Modules in types such as `import("./x.js").X`. */
 function typeImports(file: SourceFile): Import[] {
+  if (!file.text.includes("import(")) return [];
+
   const found: Import[] = [];
   walk(file.program, ({ type, source, start }) => {
     if (type !== "TSImportType" || !isNode(source)) return;

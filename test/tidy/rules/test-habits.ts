@@ -52,6 +52,8 @@ export const noSleep: Rule = {
     const findings: Finding[] = importsOf(file)
       .filter(({ specifier }) => /timers\/promises$/.test(specifier))
       .map(({ start }) => ({ line: file.lineOf(start), what: "Node's promised timers" }));
+    if (!/setTimeout|Atomics/.test(file.text)) return findings;
+
     walk(file.program, (node, ancestors) => {
       if (node.type !== "CallExpression") return;
       const what = faultOfCall(file, node, ancestors);
@@ -65,12 +67,16 @@ const runners = /^(describe|suite|it|test|bench)$/;
 const banned = /^(skip|only|todo|fails)$/;
 const conditional = /^(skipIf|runIf)$/;
 const shorthands = /^(xit|xtest|xdescribe|fit|fdescribe)$/;
+/** A file without these words needs no syntax tree. */
+const mayDisableTests = /\.(skip|only|todo|fails|runIf)|\b[xf](it|test|describe)\s*\(/;
 
 /** No test is skipped or exclusive. A suite can be skipped if a program is not installed. */
 export const noSkips: Rule = {
   name: "no skips",
   applies: isTest,
   check: (file) => {
+    if (!mayDisableTests.test(file.text)) return [];
+
     const usesServers = importsOf(file).some(({ specifier }) => /support\/servers\.js$/.test(specifier));
     const findings: Finding[] = [];
     const report = (node: Node, what: string) => findings.push({ line: file.lineOf(node.start), what });

@@ -3,7 +3,7 @@ import { type Finding, isReference, memberName, type Node, nameOf, type Rule, wa
 /** The folders that talk to the outside world, and may use the time and random numbers of the system. */
 const outside =
   /^src\/(adapters|ai|cli|client|dashboard|http-api|publisher|system|transports(?!\/long-poll)|yjs\/client)\//;
-const inside = /^(src|test\/simulator)\//;
+const inside = /^(src\/|test\/simulator\/(?!tests\/))/;
 
 const members = new Set([
   "Date.now",
