@@ -25,12 +25,22 @@ const replaced: Record<string, string> = JSON.parse(process.env.SIMURGH_TEST_PAC
 for (const [name, replacement] of Object.entries(replaced))
   alias.push({ find: new RegExp(`^${name}$`), replacement });
 
-/** A worker waits for half of its time, so two cores can serve three. More would starve the tests that use real timers. */
-const sharedWorkers = Math.max(3, availableParallelism() - 1);
+/** A worker waits for half of its time, so a small machine can serve two on each core. More would starve the tests that use real timers. */
+const cores = availableParallelism();
+const sharedWorkers = cores <= 4 ? Math.min(2 * cores, 4) : cores - 1;
+
+/** Tests are short and make much garbage, and the workers already use all cores. These flags save about a fifth of the CPU time. */
+const v8Flags = [
+  "--min-semi-space-size=32",
+  "--max-semi-space-size=64",
+  "--single-threaded-gc",
+  "--no-turbo-inlining",
+];
 
 /** Vitest runs the projects of one group together, with one pool of workers, and the groups one after the other. */
 function schedulingOf({ workers }: Layer, index: number) {
-  if (workers === undefined) return { maxWorkers: sharedWorkers, sequence: { groupOrder: 0 } };
+  if (workers === undefined)
+    return { maxWorkers: sharedWorkers, execArgv: v8Flags, sequence: { groupOrder: 0 } };
   return {
     maxWorkers: workers,
     sequence: { groupOrder: index + 1 },
@@ -48,7 +58,7 @@ function filesOf(layer: Layer) {
 export default defineConfig({
   resolve: { alias },
   test: {
-    // The folders run in separate processes, which would compile the same sources again.
+    // Later runs reuse the compiled sources.
     experimental: { fsModuleCache: true },
     coverage: {
       include: ["src/**/*.ts"],
@@ -64,6 +74,8 @@ export default defineConfig({
         ...filesOf(layer),
         testTimeout: layer.testTimeoutMs,
         hookTimeout: layer.testTimeoutMs,
+        // Node loads the bundles of earlier releases as they are. Vitest would take seconds to transform them.
+        server: { deps: { external: [/\/\.simurgh\/releases\//, /\/release-clients\//] } },
         setupFiles: "test/support/seed-properties.ts",
         // Tests leave nothing behind, so files may share a process: loading everything anew for each is half the work.
         isolate: false,

@@ -1,6 +1,6 @@
 /**
  * Builds the package, the bench and the examples. Prints nothing on success.
- * - `--package`: only the package.
+ * - `--package`: only the package, and `create-simurgh`.
  * - `--demo`: only the chat, and the ES modules of the package.
  */
 import { chmodSync, existsSync, readdirSync, rmSync } from "node:fs";
@@ -45,11 +45,11 @@ async function runScript(path) {
 }
 
 const scope = scopeOf(process.argv);
-const project = { all: ".", package: "src", demo: demoFolder }[scope];
+const projects = { all: ["."], package: ["src", ...consumers("package")], demo: [demoFolder] }[scope];
 
 await buildAndStamp(scope, async () => {
   prune();
-  await step(join("node_modules", ".bin", "tsc"), ["-b", project]);
+  await step(join("node_modules", ".bin", "tsc"), ["-b", ...projects]);
   await runScript(join("src", "dashboard", "web", "build.mjs"));
   await writeBundle();
   if (scope !== "demo") {

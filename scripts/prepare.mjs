@@ -3,13 +3,22 @@
  * - `--packages-only`: does not build.
  * - `--build-only`: does not install.
  * - `--demo`: only what `npm start` needs.
- * - `--package`: only what this package needs. npm, pnpm and Yarn call this when they pack it, also to install it from a git
- *   address.
+ * - `--tools`: installs only the packages of `npm test`, and does not build.
+ * - `--package`: only what this package and `npm run create` need. npm, pnpm and Yarn call this when they pack the package,
+ *   also to install it from a git address.
  */
-import { readFileSync, symlinkSync } from "node:fs";
+import { existsSync, readFileSync, symlinkSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
-import { hasWorkspaces, isBuilt, isInstalled, ownLink, scopeOf } from "./lib/freshness.mjs";
+import {
+  hasTools,
+  hasWorkspaces,
+  isBuilt,
+  isInstalled,
+  ownLink,
+  scopeOf,
+  toolsFolder,
+} from "./lib/freshness.mjs";
 import { exclusively } from "./lib/lock.mjs";
 import { run } from "./lib/run.mjs";
 
@@ -18,6 +27,7 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const hasFlag = (/** @type {string} */ name) => process.argv.includes(name);
 const { engines } = JSON.parse(readFileSync("package.json", "utf8"));
 const scope = scopeOf(process.argv);
+const purpose = hasFlag("--tools") ? "tools" : scope;
 const isPrepareHook = process.env.npm_lifecycle_event === "prepare";
 
 /**
@@ -60,19 +70,27 @@ async function step(activity, [command = "", ...args]) {
 /** @param {string[]} args of npm */
 const installWith = (...args) => step("installing packages", [...npm(), ...args, "--include=dev"]);
 
-/** Installs what the scope needs. An installation with the workspaces keeps them. */
+/** Selects the workspace of the tools by its name. Its path would also select the workspaces below it. */
+function withTools() {
+  const { name } = JSON.parse(readFileSync(`${toolsFolder}/package.json`, "utf8"));
+  return [`--workspace=${name}`, "--include-workspace-root"];
+}
+
+/** Installs what the purpose needs, and keeps the workspaces that are installed. */
 async function install() {
   if (hasWorkspaces()) return installWith("ci");
 
-  if (scope === "all") {
-    // `npm ci` would first delete the packages of the demo, which may be running.
-    return isInstalled("demo") ? installWith("install", "--no-save") : installWith("ci");
-  }
+  // `npm ci` would first delete the packages of the demo, which may be running.
+  const command = isInstalled("demo") ? ["install", "--no-save"] : ["ci"];
+  if (purpose === "all") return installWith(...command);
 
   // With `--workspace examples/chat`, npm would follow the chat's link to this package, and from there install every workspace. So
   // the root of the repository has the chat's dependencies too, and the link is made here.
-  await installWith("ci", "--workspaces=false");
-  symlinkSync("..", ownLink);
+  await installWith(
+    ...command,
+    ...(purpose === "tools" || hasTools() ? withTools() : ["--workspaces=false"]),
+  );
+  if (!existsSync(ownLink)) symlinkSync("..", ownLink);
 }
 
 if (isAfterInstallation()) process.exit();
@@ -80,8 +98,9 @@ checkNodeVersion();
 
 // Before the hook `prepare`, the package manager has installed the packages.
 const mayInstall = !isPrepareHook && !hasFlag("--build-only");
-const needsPackages = () => mayInstall && !isInstalled(scope);
-const needsBuild = () => !hasFlag("--packages-only") && !isBuilt(scope);
+const mayBuild = !hasFlag("--packages-only") && purpose !== "tools";
+const needsPackages = () => mayInstall && !isInstalled(purpose);
+const needsBuild = () => mayBuild && !isBuilt(scope);
 
 if (needsPackages() || needsBuild()) {
   await exclusively(".simurgh/prepare.lock", async () => {

@@ -11,11 +11,14 @@ import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { chromium } from "playwright-core";
-import { toolchains } from "../test/frameworks/toolchains.mjs";
 import { cacheFolder } from "./lib/debian-program.mjs";
+import { prepareFirst } from "./lib/prepare-first.mjs";
 import { runOrThrow } from "./lib/run.mjs";
 import { findChromium } from "./lib/servers.mjs";
+
+prepareFirst();
+const { chromium } = await import("playwright-core");
+const { toolchains } = await import("../test/frameworks/toolchains.mjs");
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const projectsFolder = join(cacheFolder, "frameworks");
@@ -27,10 +30,8 @@ const stepTimeoutMs = 30_000;
 process.env.NEXT_TELEMETRY_DISABLED = "1";
 process.env.NG_CLI_ANALYTICS = "false";
 
-/** Builds and packs the package. Returns the path of the archive. */
+/** Packs the package. Returns the path of the archive. */
 async function pack() {
-  await runOrThrow(process.execPath, [join(root, "scripts/build.mjs"), "--package"]);
-
   const output = await runOrThrow("npm", [
     "pack",
     root,

@@ -8,6 +8,7 @@ import { spawnSync } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cacheFolder } from "./lib/debian-program.mjs";
+import { prepareFirst } from "./lib/prepare-first.mjs";
 import { findProgram } from "./lib/servers.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
@@ -31,8 +32,7 @@ for (const { programs, fix } of needs) {
   process.exit(1);
 }
 
-const prepared = spawnSync(process.execPath, ["scripts/prepare.mjs"], { stdio: "inherit" });
-if (prepared.status !== 0) process.exit(1);
+prepareFirst();
 
 const namespaces = ["--net", "--mount", "--pid", "--kill-child", "--mount-proc"];
 // HostNetwork removes the namespaces of processes that it cannot see, so it must not see those of other tests.

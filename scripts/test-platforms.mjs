@@ -6,11 +6,11 @@
  */
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { prepareFirst } from "./lib/prepare-first.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
-const prepared = spawnSync(process.execPath, ["scripts/prepare.mjs"], { stdio: "inherit" });
-if (prepared.status !== 0) process.exit(1);
+prepareFirst();
 
 // The addresses are those of test/platforms/platforms.ts.
 const network = "ip link set lo up && ip address add 10.9.0.1/32 dev lo && ip address add fd09::1/128 dev lo";

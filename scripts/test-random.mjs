@@ -12,7 +12,7 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const seed = process.env.SIMURGH_SEED ?? String(randomInt(1_000_000_000));
 console.log(`SIMURGH_SEED=${seed}`);
 
-const folders = foldersOf(basicLayers.filter(({ name }) => name === "features" || name === "sim"));
+const folders = foldersOf(basicLayers.filter(({ name }) => name === "features"));
 const files = [
   "test/load/parts.test.ts",
   "test/load/inbox.test.ts",
@@ -27,7 +27,7 @@ const commands = [
 for (const args of commands) {
   const { status } = spawnSync("npm", args, {
     stdio: "inherit",
-    env: { ...process.env, SIMURGH_SEED: seed },
+    env: { ...process.env, SIMURGH_SEED: seed, SIMURGH_THOROUGH: "1" },
   });
   if (status !== 0) process.exitCode = 1;
 }

@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parts } from "./lib/outside-parts.mjs";
+import { prepareFirst } from "./lib/prepare-first.mjs";
 import { run } from "./lib/run.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
@@ -24,7 +25,7 @@ async function passes({ name, tests }, { version, env, node = process.execPath, 
   const vitest = join("node_modules", "vitest", "vitest.mjs");
   const files = [...tests.map((test) => `test/${test}.test.ts`), ...folders];
   const { code, output } = await run(node, [vitest, "run", ...files], {
-    env: { ...process.env, NO_COLOR: "1", ...env },
+    env: { ...process.env, NO_COLOR: "1", SIMURGH_THOROUGH: "1", ...env },
     limitMs: vitestLimitMs,
   });
   const [, counts = "no tests"] = /^ +Tests +(.*)$/m.exec(output) ?? [];
@@ -56,6 +57,8 @@ if (unknown.length > 0) {
   console.error(`unknown: ${unknown.join(", ")}; known: ${Object.keys(parts).join(", ")}`);
   process.exit(2);
 }
+
+prepareFirst();
 
 for (const part of chosen.map((name) => parts[name])) {
   if (part === undefined) continue;

@@ -1,7 +1,8 @@
 /**
- * `npm test`: installs the packages, builds, lints, checks types, and runs the tests that need only Node.
- * - `--all`: also installs servers and a browser, audits, and runs the other tests. This is `npm run test:all`.
- * - `--added`: with `--all`, leaves out what `npm test` does.
+ * `npm test`: installs the tools, builds the demo, lints, and runs the main cases of the tests that need only Node.
+ * - `--all`: installs and builds everything, checks all types, audits, and runs all tests with all their rounds. This is
+ *   `npm run test:all`.
+ * - `--added`: with `--all`, leaves out the lint, which `npm test` has done.
  * - Other arguments: installs what is missing, and runs only `vitest run ARGUMENTS`. `rooms` stands for `test/rooms/`.
  *
  * The last line of the output has the totals.
@@ -14,7 +15,7 @@ import { auditPackages } from "./lib/audit.mjs";
 import { condaPackage } from "./lib/conda-package.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
 import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
-import { addedLayers, basicLayers, foldersOf, layers } from "./lib/layers.mjs";
+import { basicLayers, foldersOf, layers } from "./lib/layers.mjs";
 import { run } from "./lib/run.mjs";
 import { findProgram } from "./lib/servers.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
@@ -26,6 +27,9 @@ const isAll = given.includes("--all");
 const isOnlyAdded = isAll && given.includes("--added");
 const selection = given.filter((word) => word !== "--all" && word !== "--added");
 
+/** A selection may name any test. */
+const needsOnlyTools = !isAll && selection.length === 0;
+
 const scratch = mkdtempSync(join(tmpdir(), "simurgh-test-"));
 process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
 const skipNotes = join(scratch, "skips");
@@ -34,29 +38,36 @@ const skipNotes = join(scratch, "skips");
 const color = process.stdout.isTTY ? { FORCE_COLOR: "1" } : { NO_COLOR: "1" };
 /** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env, ...color, SIMURGH_SKIP_NOTES: skipNotes };
+if (isAll) env.SIMURGH_THOROUGH = "1";
 const totals = { passed: 0, failed: 0, skipped: 0 };
 /** @type {string[]} a command for each failure */
 const repeats = [];
 /** Ends a run of Vitest that hangs. */
 const vitestLimitMs = 30 * 60_000;
+/** How often a running stage prints its progress. */
+const progressMs = 10_000;
 
 const bin = (/** @type {string} */ name) => join("node_modules", ".bin", name);
 const readIfExists = (/** @type {string} */ path) => (existsSync(path) ? readFileSync(path, "utf8") : "");
+const progressFileOf = (/** @type {string} */ name) => join(scratch, `${name}.progress`);
 const secondsOf = (/** @type {number} */ ms) => `${(ms / 1000).toFixed(1)} s`.padStart(8);
 
 /**
- * Runs one stage, and prints its result, duration and output. Returns whether it succeeded.
+ * Runs one stage, and prints its progress, result, duration and output. Returns whether it succeeded.
  *
  * @param {string} name
  * @param {() => Promise<{ failed: number, note?: string, output: string }>} work
  */
 async function stage(name, work) {
   const startMs = performance.now();
-  const { failed, note = "", output } = await work();
+  const print = (/** @type {string} */ status, /** @type {string} */ note) =>
+    console.log(`${name.padEnd(10)} ${status.padEnd(6)} ${secondsOf(performance.now() - startMs)}  ${note}`);
+
+  const timer = setInterval(() => print("…", readIfExists(progressFileOf(name))), progressMs);
+  const { failed, note = "", output } = await work().finally(() => clearInterval(timer));
   totals.failed += failed;
 
-  const result = failed === 0 ? "ok    " : "FAILED";
-  console.log(`${name.padEnd(10)} ${result} ${secondsOf(performance.now() - startMs)}  ${note}`);
+  print(failed === 0 ? "ok" : "FAILED", note);
   if (output !== "") console.log(`${output.trimEnd()}\n`);
   return failed === 0;
 }
@@ -78,11 +89,12 @@ function commandStage(name, command, args, variables = {}) {
 }
 
 function packagesStage() {
-  if (!isInstalled()) console.log("installing into node_modules: the packages of package-lock.json");
+  const [purpose, flag] = needsOnlyTools ? ["tools", "--tools"] : ["all", "--packages-only"];
+  if (!isInstalled(purpose)) console.log("installing packages into node_modules");
 
   // Only `test:all` may change something outside the clone and the temporary folder.
   const cache = isAll ? {} : { npm_config_cache: join(scratch, "npm") };
-  return commandStage("packages", process.execPath, ["scripts/prepare.mjs", "--packages-only"], cache);
+  return commandStage("packages", process.execPath, ["scripts/prepare.mjs", flag], cache);
 }
 
 /** Without `CI=true`, a missing program is no failure: its tests are skipped. */
@@ -149,16 +161,17 @@ function vitestStage(name, args, { echo = false } = {}) {
     const measurements = join(scratch, `${name}.report`);
     const reporters = [
       `--reporter=${echo ? "default" : "minimal"}`,
+      "--reporter=./scripts/lib/progress-reporter.mjs",
       "--reporter=json",
       `--outputFile.json=${results}`,
     ];
     const { code, output } = await run(bin("vitest"), ["run", ...reporters, ...args], {
-      env: echo ? env : { ...env, SIMURGH_REPORT: measurements },
+      env: { ...env, SIMURGH_PROGRESS: progressFileOf(name), ...(!echo && { SIMURGH_REPORT: measurements }) },
       limitMs: vitestLimitMs,
       echo,
     });
 
-    const report = readReport(results, env.SIMURGH_SEED);
+    const report = readReport(results, env);
     totals.passed += report.passed;
     totals.skipped += report.skipped;
 
@@ -194,17 +207,19 @@ async function runLayers(chosen) {
   }
 }
 
-async function runBasic() {
-  // Biome would create a folder in the cache of the user.
-  await commandStage("lint", bin("biome"), ["check", "."], { XDG_CACHE_HOME: scratch });
-  // The build has checked the types of all other folders.
-  await commandStage("types", bin("tsc"), ["-p", "test/tsconfig.json"]);
-  await runLayers(basicLayers);
+function buildStage() {
+  const scope = needsOnlyTools ? "--demo" : "--all";
+  return commandStage("build", process.execPath, ["scripts/prepare.mjs", "--build-only", scope]);
 }
 
-async function runAdded() {
-  await Promise.all([programsStage(), auditStage()]);
-  await runLayers(addedLayers);
+function lintStage() {
+  // Biome would create a folder in the cache of the user.
+  return commandStage("lint", bin("biome"), ["check", "."], { XDG_CACHE_HOME: scratch });
+}
+
+/** The build has checked what it has built. Many tests import packages that only `test:all` installs. */
+function typesStage() {
+  return commandStage("types", bin("tsc"), ["-p", isAll ? "test" : "test/types"]);
 }
 
 /** @param {readonly string[]} given arguments for Vitest */
@@ -222,9 +237,12 @@ async function runStages() {
   if (!(await packagesStage())) return;
   if (selection.length > 0) return runSelection(selection);
 
-  if (!(await commandStage("build", process.execPath, ["scripts/prepare.mjs", "--build-only"]))) return;
-  if (!isOnlyAdded) await runBasic();
-  if (isAll) await runAdded();
+  if (!(await buildStage())) return;
+  if (!isOnlyAdded) await lintStage();
+  await typesStage();
+
+  if (isAll) await Promise.all([programsStage(), auditStage()]);
+  await runLayers(isAll ? layers : basicLayers);
 }
 
 /** The time of all cores of the machine, since it was started. */

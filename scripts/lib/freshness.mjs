@@ -3,14 +3,21 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 
 /**
- * What a build makes: everything in this repository, only this package as other projects install it, or only what `npm start` runs.
+ * What a build makes: everything in this repository, only this package and `create-simurgh`, or only what `npm start` runs.
  *
  * @typedef {"all" | "package" | "demo"} Scope
+ */
+
+/**
+ * What an installation is for. `tools` has the packages of the root and of `npm test`. The scopes other than `all` need only the root's.
+ *
+ * @typedef {Scope | "tools"} Purpose
  */
 
 /** @type {readonly Scope[]} */
 const scopes = ["all", "package", "demo"];
 export const demoFolder = "examples/chat";
+export const toolsFolder = "test";
 
 /** Has a line with the fingerprint of each scope that is built. */
 const stampFile = ".simurgh/built";
@@ -39,7 +46,7 @@ export const scopeOf = (args) => scopes.find((scope) => args.includes(`--${scope
  * @param {Scope} [scope]
  */
 export function consumers(scope = "all") {
-  if (scope === "package") return [];
+  if (scope === "package") return ["create-simurgh"].filter((folder) => existsSync(folder));
   if (scope === "demo") return [demoFolder];
 
   const examples = existsSync("examples")
@@ -109,17 +116,19 @@ export async function buildAndStamp(scope, build) {
  */
 const packagesIn = (path) => new Map(Object.entries(JSON.parse(readFileSync(path, "utf8")).packages));
 
-/** Whether npm has installed the workspaces, even if they are outdated now. Only then does it list the link to this package. */
+/** Whether npm has installed all workspaces, even if they are outdated now. Only then does it list the link to this package. */
 export const hasWorkspaces = () => existsSync(npmListing) && packagesIn(npmListing).has(ownLink);
 
+/** Whether npm has installed the tools, even if they are outdated now. */
+export const hasTools = () => existsSync(npmListing) && packagesIn(npmListing).has(toolsFolder);
+
 /**
- * Whether `node_modules` has the dependencies that a scope needs, and all its packages have the versions of the lockfile. Only the
- * scope `all` needs those of the workspaces.
+ * Whether `node_modules` has the dependencies for a purpose, and all its packages have the versions of the lockfile.
  *
- * @param {Scope} [scope]
+ * @param {Purpose} purpose
  */
-export function isInstalled(scope = "all") {
-  if (scope === "demo" && !existsSync(ownLink)) return false;
+export function isInstalled(purpose) {
+  if ((purpose === "demo" || purpose === "tools") && !existsSync(ownLink)) return false;
   if (!existsSync(npmListing)) return false;
   const installed = packagesIn(npmListing);
 
@@ -131,8 +140,8 @@ export function isInstalled(scope = "all") {
       );
     }
 
-    const isWorkspace = folder !== "";
-    if (isWorkspace && scope !== "all") return true;
+    const isNeeded = folder === "" || purpose === "all" || (purpose === "tools" && folder === toolsFolder);
+    if (!isNeeded) return true;
 
     // The files for an image do not include every workspace.
     if (!existsSync(join(folder, "package.json"))) return true;

@@ -20,14 +20,17 @@ const featureFolders = readdirSync(new URL("../../src", import.meta.url), { with
   .map(({ name }) => name);
 
 /**
- * What `npm test` runs. These folders need only Node, on Linux or macOS, and no root.
+ * What `npm test` runs. These folders need only Node, on Linux or macOS, and no root. With all their rounds, they get the time limit of
+ * the slow tests.
  *
  * @type {readonly Layer[]}
  */
 export const basicLayers = [
-  { name: "tidy", testTimeoutMs: 20_000 },
-  { name: "features", folders: [...featureFolders, "contracts", "examples"], testTimeoutMs: 20_000 },
-  { name: "sim", folders: ["simulator", "judges"], testTimeoutMs: 60_000 },
+  {
+    name: "features",
+    folders: [...featureFolders, "contracts", "examples", "judges", "simulator", "tidy"],
+    testTimeoutMs: isThorough ? 60_000 : 20_000,
+  },
   { name: "processes", testTimeoutMs: 60_000, workers: 1 },
 ];
 

@@ -20,16 +20,18 @@ import { addedLayers } from "./layers.mjs";
 
 /**
  * @param {string} path the file is missing if Vitest was ended
- * @param {string | undefined} seed the value of `SIMURGH_SEED` in that run
+ * @param {NodeJS.ProcessEnv} env the variables of that run
  * @returns {Report}
  */
-export function readReport(path, seed) {
+export function readReport(path, env) {
   /** @type {readonly TestFile[]} */
   const files = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")).testResults : [];
   const statuses = files.flatMap(({ assertionResults }) => assertionResults.map(({ status }) => status));
   const count = (/** @type {string} */ wanted) => statuses.filter((status) => status === wanted).length;
 
-  const prefix = seed === undefined ? "" : `SIMURGH_SEED=${seed} `;
+  const prefix = ["SIMURGH_SEED", "SIMURGH_THOROUGH"]
+    .flatMap((name) => (env[name] === undefined ? [] : `${name}=${env[name]} `))
+    .join("");
   const repeats = files.filter(({ status }) => status === "failed").flatMap(commandsOf);
   return {
     passed: count("passed"),

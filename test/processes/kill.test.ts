@@ -8,9 +8,13 @@ import { startExample } from "../support/fleet/example-fleet.js";
 import type { Fleet } from "../support/fleet/fleet.js";
 import { ask } from "../support/http.js";
 import { lasting } from "../support/lasting.js";
+import { isThorough } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const nodes = ["n1@127.0.0.1", "n2@127.0.0.1", "n3@127.0.0.1"];
+
+/** The chat has a user on each node, so each kill hits one. */
+const victims = isThorough ? nodes : nodes.slice(0, 1);
 
 /** The time between two pushes of a user. */
 const pauseMs = 100;
@@ -23,15 +27,15 @@ async function start(example: string): Promise<Fleet> {
   return fleet;
 }
 
-function open({ port }: Fleet, topic: string) {
+function open({ port }: Fleet) {
   const client = connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
   onTestFinished(() => client.disconnect());
-  return client.channel(topic);
+  return client;
 }
 
-/** Kills each node, the next one as soon as the last one is ready again. `work` runs again and again meanwhile. */
+/** Kills each victim, the next one as soon as the last one is ready again. `work` runs again and again meanwhile. */
 async function killInTurn(fleet: Fleet, work: () => Promise<unknown>): Promise<void> {
-  for (const node of nodes) {
+  for (const node of victims) {
     const killed = await pidOf(fleet, node);
     const isBack = async () => (await fleet.nodes()).every(({ pid, ready }) => ready && pid !== killed);
 
@@ -49,27 +53,29 @@ async function killInTurn(fleet: Fleet, work: () => Promise<unknown>): Promise<v
   }
 }
 
-test("the chat delivers each message once and in order while its nodes are killed", async () => {
+test("the demo delivers each message once and in order, and counts each vote once, while nodes are killed", async () => {
   const fleet = await start("chat");
   expect((await ask(fleet.port)).body).toContain("<title>");
 
   const users = await Promise.all(
     ["Ada", "Bob", "Cy"].map(async (name) => {
-      const room = open(fleet, "room:lobby");
+      const client = open(fleet);
+      const [room, poll] = [client.channel("room:lobby"), client.channel("poll")];
       const seen: string[] = [];
       room.on("new_msg", (message) => void seen.push(Object(message).body));
       room.on("history", (notice) => void (Object(notice).recovered || seen.push("a gap")));
-      await room.join({ name, since: "" });
-      return { name, room, seen, sent: [] as string[] };
+      const [{ node }] = await Promise.all([room.join({ name, since: "" }).then(Object), poll.join()]);
+      return { name, node, room, poll, seen, sent: [] as string[] };
     }),
   );
+  expect(users.map(({ node }) => node).sort()).toEqual(nodes);
 
   await killInTurn(fleet, () =>
     Promise.all(
-      users.map(({ name, room, sent }) => {
+      users.map(({ name, room, poll, sent }) => {
         const body = `${name} ${sent.length}`;
         sent.push(body);
-        return room.push("new_msg", { body });
+        return Promise.all([room.push("new_msg", { body }), poll.push("vote", { choice: "Tea" })]);
       }),
     ),
   );
@@ -81,24 +87,30 @@ test("the chat delivers each message once and in order while its nodes are kille
     expect(seen).toHaveLength(count);
     expect(seen.filter((body) => body.startsWith(name))).toEqual(sent);
   }
+
+  await until(() => users.every(({ poll }) => Object(poll.state).Tea >= count), "all users have all votes");
+  for (const { poll } of users) expect(poll.state).toEqual({ Tea: count, Coffee: 0, Juice: 0 });
 });
 
-test("an auction counts each bid once while its nodes are killed, and its timer fires once", async () => {
-  const fleet = await start("auction");
-  const [ada, bob] = [open(fleet, "auction:vase"), open(fleet, "auction:vase")];
-  const sold: unknown[] = [];
-  bob.on("sold", (bid) => void sold.push(bid));
-  await Promise.all([ada.join({ name: "Ada" }), bob.join({ name: "Bob" })]);
+// Its timer alone takes 10 s.
+if (isThorough) {
+  test("an auction counts each bid once while its nodes are killed, and its timer fires once", async () => {
+    const fleet = await start("auction");
+    const [ada, bob] = [open(fleet).channel("auction:vase"), open(fleet).channel("auction:vase")];
+    const sold: unknown[] = [];
+    bob.on("sold", (bid) => void sold.push(bid));
+    await Promise.all([ada.join({ name: "Ada" }), bob.join({ name: "Bob" })]);
 
-  // A bid that counted twice would be refused as too low.
-  let amount = 0;
-  await killInTurn(fleet, async () => {
-    amount++;
-    expect(await ada.push("bid", { amount })).toEqual({ amount });
+    // A bid that counted twice would be refused as too low.
+    let amount = 0;
+    await killInTurn(fleet, async () => {
+      amount++;
+      expect(await ada.push("bid", { amount })).toEqual({ amount });
+    });
+
+    await until(() => Object(bob.state).isSold && sold.length > 0, "the auction has closed", 20_000);
+    expect(sold).toEqual([{ amount, by: "Ada" }]);
+    const bids = [0, 1, 2, 3, 4, 5].map((back) => ({ amount: amount - back, by: "Ada" }));
+    expect(bob.state).toMatchObject({ bids });
   });
-
-  await until(() => Object(bob.state).isSold && sold.length > 0, "the auction has closed", 20_000);
-  expect(sold).toEqual([{ amount, by: "Ada" }]);
-  const bids = [0, 1, 2, 3, 4, 5].map((back) => ({ amount: amount - back, by: "Ada" }));
-  expect(bob.state).toMatchObject({ bids });
-});
+}

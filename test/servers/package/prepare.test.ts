@@ -62,24 +62,27 @@ describe("scripts/prepare.mjs", () => {
       "export function writeCommonJs() {}\nexport function writeRootEntries() {}",
     );
     write("scripts/lib/bundle.mjs", "export function writeBundle() {}");
-    for (const path of ["src", "compiler", "examples/chat", "test"])
+    for (const path of ["src", "compiler", "examples/chat", "test/all", "runner"])
       mkdirSync(join(folder, path), { recursive: true });
     // The packages are local folders, so that npm needs no registry.
     const root = {
       name: "simurgh",
       version: "1.0.0",
       engines: { node: ">=20.19" },
-      workspaces: ["examples/chat", "test"],
+      workspaces: ["examples/chat", "test", "test/all"],
       devDependencies: { compiler: "file:compiler" },
     };
     const local = { name: "compiler", version: "1.0.0", bin: { tsc: "tsc.cjs" } };
     const chat = { name: "chat", dependencies: { simurgh: "file:../.." } };
-    const tests = { name: "tests", devDependencies: { chat: "*" } };
+    const tests = { name: "tests", devDependencies: { runner: "file:../runner" } };
+    const all = { name: "all", devDependencies: { chat: "*" } };
     write("package.json", root);
     write("compiler/package.json", local);
     write("compiler/tsc.cjs", compiler);
     write("examples/chat/package.json", chat);
     write("test/package.json", tests);
+    write("test/all/package.json", all);
+    write("runner/package.json", { name: "runner", version: "1.0.0" });
     write("package-lock.json", {
       name: root.name,
       lockfileVersion: 3,
@@ -87,7 +90,11 @@ describe("scripts/prepare.mjs", () => {
         "": root,
         compiler: { version: local.version, bin: local.bin, dev: true },
         "examples/chat": chat,
+        runner: { version: "1.0.0", dev: true },
         test: tests,
+        "test/all": all,
+        "node_modules/all": { resolved: "test/all", link: true },
+        "node_modules/runner": { resolved: "runner", link: true },
         "node_modules/chat": { resolved: "examples/chat", link: true },
         "node_modules/compiler": { resolved: "compiler", link: true },
         "node_modules/simurgh": { resolved: "", link: true },
@@ -247,6 +254,39 @@ describe("scripts/prepare.mjs", () => {
       await prepare("--demo");
       write("src/index.ts", "");
       expect(await prepare()).toEqual(built);
+    });
+  });
+
+  describe("with --tools", () => {
+    const installed = { code: 0, output: "installing packages …\n" };
+
+    test("installs no other workspace and builds nothing, and other commands keep the tools", async () => {
+      remove("node_modules", "dist", ".simurgh", "compiled");
+
+      expect(await prepare("--tools")).toEqual(installed);
+      expect(["tests", "simurgh", "all"].map((name) => has(`node_modules/${name}`))).toEqual([
+        true,
+        true,
+        false,
+      ]);
+      expect(has("compiled")).toBe(false);
+      expect(await prepare("--tools")).toEqual({ code: 0, output: "" });
+
+      remove("node_modules/simurgh");
+      expect(await prepare("--demo", "--packages-only")).toEqual(installed);
+      expect(has("node_modules/tests")).toBe(true);
+
+      expect(await prepare("--packages-only")).toEqual(installed);
+      expect(has("node_modules/all")).toBe(true);
+    });
+
+    test("keeps the packages of a running demo", async () => {
+      remove("node_modules");
+      await prepare("--demo");
+      write("node_modules/.in-use", "");
+
+      expect(await prepare("--tools")).toEqual(installed);
+      expect([".in-use", "tests", "simurgh"].filter((name) => !has(`node_modules/${name}`))).toEqual([]);
     });
   });
 

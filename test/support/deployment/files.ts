@@ -43,7 +43,7 @@ interface Compose {
 }
 
 const [composeFile] = readYaml(deployText("docker-compose.yml"));
-// test/tidy/deployment-schemas.test.ts checks the file with its schema.
+// test/tidy/deployment-schemas.slow.test.ts checks the file with its schema.
 export const compose = composeFile as Compose;
 
 /** A Kubernetes object. */
@@ -76,7 +76,7 @@ export function manifest<T extends TypeMeta>(kind: string, name: string, file: s
     (one) => one.kind === kind && one.metadata.name === name,
   );
   if (found === undefined) throw new Error(`no ${kind} ${name} in ${file}`);
-  // test/tidy/deployment-schemas.test.ts checks each object with the schema of its kind.
+  // test/tidy/deployment-schemas.slow.test.ts checks each object with the schema of its kind.
   return found as unknown as T;
 }
 
