@@ -16,6 +16,7 @@ import {
 } from "../../src/adapters/shared/broker-options.js";
 import { topicNames } from "../../src/adapters/shared/topic-names.js";
 import { systemParts } from "../support/engines/pubsub-engines.js";
+import { rounds } from "../support/rounds.js";
 
 const nameOf = topicNames("simurgh", ".");
 const anyTopic = fc.oneof(
@@ -29,14 +30,14 @@ describe("the name of a topic at a broker", () => {
     const property = fc.property(anyTopic, anyTopic, (one, other) => {
       expect(nameOf(one) === nameOf(other)).toBe(one === other);
     });
-    fc.assert(property, { numRuns: 2_000 });
+    fc.assert(property, { numRuns: rounds(2_000) });
   });
 
   it("is short and has no special characters", () => {
     const property = fc.property(anyTopic, (topic) => {
       expect(nameOf(topic)).toMatch(/^simurgh\.[th]\.[A-Za-z0-9_:/@+=-]{1,200}$/);
     });
-    fc.assert(property, { numRuns: 2_000 });
+    fc.assert(property, { numRuns: rounds(2_000) });
   });
 
   it.each([

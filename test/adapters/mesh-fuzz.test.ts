@@ -3,6 +3,7 @@ import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { type MeshNode, startCluster } from "../support/engines/mesh-node.js";
 import { dialLinked, dialRaw, encodeHello, rawHello } from "../support/engines/raw-peer.js";
 import { Prng } from "../support/prng.js";
+import { rounds } from "../support/rounds.js";
 import { seeds } from "../support/seed.js";
 import { until } from "../support/wait.js";
 
@@ -46,7 +47,7 @@ async function untilOnlyLinked(nodes: readonly MeshNode[]): Promise<void> {
 }
 
 describe("random data from an unknown client", () => {
-  it.each(seeds(12))("with seed %d does not affect the nodes", async (seed) => {
+  it.each(seeds(rounds(12)))("with seed %d does not affect the nodes", async (seed) => {
     const random = seeded(seed);
     const nodes = await startCluster(["a", "b"], { timing: { handshakeTimeoutMs: 300 } });
     const [a, b] = nodes as [MeshNode, MeshNode];
@@ -66,7 +67,7 @@ describe("random data from an unknown client", () => {
 });
 
 describe("random frames from an authenticated peer", () => {
-  it.each(seeds(12))("with seed %d do not affect the other nodes", async (seed) => {
+  it.each(seeds(rounds(12)))("with seed %d do not affect the other nodes", async (seed) => {
     const random = seeded(seed);
     const nodes = await startCluster(["a", "b"]);
     const [a, b] = nodes as [MeshNode, MeshNode];

@@ -7,6 +7,7 @@ import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/
 import { dialLinked } from "../support/engines/raw-peer.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { freePort } from "../support/http.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 /** No heartbeats during a test that counts bytes. */
@@ -165,7 +166,7 @@ describe("subscribe() of the mesh", () => {
 });
 
 describe("interest", () => {
-  it("in 100,000 topics is sent in several frames before the link is up", async () => {
+  slowTest("in 100,000 topics is sent in several frames before the link is up", async () => {
     const a = await startNode("a");
     const topics = Array.from({ length: 100_000 }, (_, i) => `room:with:a:longer:name:${i}`);
     for (const topic of topics) void a.mesh.subscribe(topic);

@@ -3,8 +3,10 @@ import { refusals } from "../../src/adapters/mesh/handshake.js";
 import type { Address } from "../../src/cluster/network.js";
 import { type MeshNode, startCluster, startNode, untilMeshed } from "../support/engines/mesh-node.js";
 import { systemParts } from "../support/engines/pubsub-engines.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { freePort } from "../support/http.js";
 import { Relay } from "../support/relay.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const quick = { backoffBaseMs: 5, backoffMaxMs: 50 };
@@ -210,7 +212,7 @@ describe("a silent peer", () => {
     await untilMeshed([a, b]);
   });
 
-  it("is disconnected within 3 s by default when its health port is silent, too", async () => {
+  slowTest("is disconnected within 3 s by default when its health port is silent, too", async () => {
     let loopSilentMs: number | undefined = 0;
     const health = { port: 1, ask: async () => loopSilentMs };
     const b = await startNode("b", {}, undefined, health);
@@ -239,6 +241,7 @@ describe("a silent peer", () => {
   });
 
   it("stays linked while its health port reports a busy event loop", async () => {
+    speedUpTime(3);
     const asked: Address[] = [];
     /** The health ports report that the event loops were blocked for this time. */
     let loopSilentMs: number | undefined = 1_000;

@@ -5,6 +5,7 @@ import { SendQueue, Turn } from "../../src/adapters/mesh/send-queue.js";
 import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
 import { startNode } from "../support/engines/mesh-node.js";
 import { dialLinked, type RawFrame, type RawPeer } from "../support/engines/raw-peer.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const mebibyte = 1_048_576;
@@ -139,7 +140,7 @@ describe("a mesh peer that does not read", () => {
     expect(a.events.at(-1)).toEqual({ type: "node_down", node: "b", reason: "silent" });
   });
 
-  it.each([
+  slowTest.each([
     ["is disconnected when control frames fill the queue twice", 0, []],
     ["stays linked while it reads control frames slowly", 4, ["b"]],
   ])("%s", async (_what, everyMs, left) => {

@@ -3,6 +3,7 @@ import type { MeshOptions } from "../../src/adapters/mesh/options.js";
 import type { Link, Network } from "../../src/cluster/network.js";
 import { MemoryNetwork } from "../support/engines/memory-network.js";
 import { type MeshNode, startNode, untilMeshed } from "../support/engines/mesh-node.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const timing = { backoffBaseMs: 2, backoffMaxMs: 20 };
@@ -113,7 +114,7 @@ describe("two mesh nodes that cannot reach each other", () => {
     expect(b.events.at(-1)).toEqual({ type: "node_down", node: "n1", reason: "left" });
   });
 
-  it("stay linked if the node between them has many messages for one of them itself", async () => {
+  slowTest("stay linked if the node between them has many messages for one of them itself", async () => {
     const gate = new Gate();
     const nodes = await startNodes(3, new Set(["1 2"]), gate);
     await untilMeshed(nodes);

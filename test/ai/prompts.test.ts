@@ -3,12 +3,16 @@ import type { UIMessage, UIMessageChunk } from "ai7";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { withAnswers } from "../../src/ai.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { isThorough } from "../support/rounds.js";
 import { chatChannel } from "./chats.js";
 import { anthropicFaults, openaiFaults } from "./provider-rules.js";
 import { sdks } from "./sdks.js";
 import { providerStreams } from "./streams.js";
 
 const question = (id: string) => ({ id, parts: [{ type: "text", text: id }] });
+
+/** `npm test` ends an answer only after every seventh chunk. */
+const isTried = (length: number) => isThorough || length % 7 === 0;
 
 describe.each(sdks)("version $version", (sdk) => {
   const cluster = useRoomCluster();
@@ -45,6 +49,8 @@ describe.each(sdks)("version $version", (sdk) => {
       const faults: string[] = [];
 
       for (let length = 0; length <= stream.length; length++) {
+        if (!isTried(length)) continue;
+
         sent = stream.slice(0, length);
         const room = endpoint.room(`room:${length}`);
         await settled(room.call("chat_ask", question("first")));

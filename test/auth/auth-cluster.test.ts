@@ -9,6 +9,7 @@ import { askPoll } from "../support/clients/wire-client.js";
 import type { PubSubEngineUnderTest } from "../support/contract/pubsub-env.js";
 import { memoryEngine } from "../support/engines/memory-engine.js";
 import { meshEngine } from "../support/engines/pubsub-engines.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { startPolling } from "../support/transports/poll-client.js";
 import { until } from "../support/wait.js";
 
@@ -127,6 +128,7 @@ describe("an expired token", () => {
   const start = useEndpoints();
 
   it("closes its WebSocket connection and its long-poll session, after a warning", async () => {
+    speedUpTime(3);
     const { port, endpoint } = await start({ sockets });
     const claims = { exp: nowS() + 3 };
     const client = await connectChannels(port, query("ada", claims));

@@ -10,6 +10,7 @@ import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 import { type FakeNode, startNode, startNodeOn, turn } from "../support/channels/node.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
+import { slowTest } from "../support/rounds.js";
 
 const users = socket({
   auth: { verifier: jsonVerifier },
@@ -77,20 +78,23 @@ describe("a revocation", () => {
     },
   );
 
-  it("closes only the revoked ones of 4,500 connections, also if more tokens are revoked meanwhile", async () => {
-    const { nodes, clock } = await startCluster(["a"]);
-    const [node] = nodes;
-    const clients = [];
-    for (let i = 0; i < 4_500; i++)
-      clients.push(await node?.connect(ada(clock, { sub: `user ${i}`, jti: `t${i}` })));
-    node?.core.revoke({ tokenId: "t4400" });
-    await clock.advance(0);
-    for (const n of [0, 4_499]) node?.core.revoke({ tokenId: `t${n}` });
-    await clock.advance(100);
-    for (let i = 0; i < 8; i++) await turn();
-    const closed = clients.flatMap((client, i) => (client?.sink.closing?.code === 4003 ? [i] : []));
-    expect(closed).toEqual([0, 4_400, 4_499]);
-  });
+  slowTest(
+    "closes only the revoked ones of 4,500 connections, also if more tokens are revoked meanwhile",
+    async () => {
+      const { nodes, clock } = await startCluster(["a"]);
+      const [node] = nodes;
+      const clients = [];
+      for (let i = 0; i < 4_500; i++)
+        clients.push(await node?.connect(ada(clock, { sub: `user ${i}`, jti: `t${i}` })));
+      node?.core.revoke({ tokenId: "t4400" });
+      await clock.advance(0);
+      for (const n of [0, 4_499]) node?.core.revoke({ tokenId: `t${n}` });
+      await clock.advance(100);
+      for (let i = 0; i < 8; i++) await turn();
+      const closed = clients.flatMap((client, i) => (client?.sink.closing?.code === 4003 ? [i] : []));
+      expect(closed).toEqual([0, 4_400, 4_499]);
+    },
+  );
 
   it("does not affect a newer token of the same user", async () => {
     const { nodes, clock } = await startCluster(["a", "b"]);

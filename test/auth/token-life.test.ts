@@ -6,6 +6,7 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
 import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 import { type FakeClient, handshake, heads, startNode, tryConnect, turn } from "../support/channels/node.js";
+import { slowTest } from "../support/rounds.js";
 
 const DAY_S = 86_400;
 
@@ -120,7 +121,7 @@ describe("a connection with auth", () => {
     expect(client.sink.closing?.code).toBe(4001);
   });
 
-  it("is closed once if thousands of tokens expire at the same time", async () => {
+  slowTest("is closed once if thousands of tokens expire at the same time", async () => {
     const node = await start({ warningLeadMs: 0 });
     const clients = await Promise.all(Array.from({ length: 2_500 }, () => node.connectWith()));
     await node.clock.advance(121_000);

@@ -5,6 +5,7 @@ import { reply } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { heads, startNode, turn } from "../support/channels/node.js";
+import { slowTest } from "../support/rounds.js";
 
 /** A promise that the test settles. */
 function gate() {
@@ -134,7 +135,7 @@ describe("a channel", () => {
     ]);
   });
 
-  it("handles 100,000 waiting messages without deep recursion", async () => {
+  slowTest("handles 100,000 waiting messages without deep recursion", async () => {
     const wait = gate();
     let handled = 0;
     const users = socket();

@@ -8,6 +8,7 @@ import { channel, type EndpointOptions, mesh, socket } from "../../src/index.js"
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { collect, disconnect, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { testSecret } from "../support/engines/pubsub-engines.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { Relay } from "../support/relay.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -103,6 +104,7 @@ describe("without history", () => {
   });
 
   it("a broadcast is lost while the link between two nodes is broken, although its push gets ok", async () => {
+    speedUpTime(4);
     const { a, b, link, untilPeers } = await startPair();
     const [ann, ben] = [await join(a.port, "plain:1"), await join(b.port, "plain:1")];
 
@@ -171,6 +173,7 @@ describe("with history", () => {
   });
 
   it("the sides of a split continue alone, and all clients are warned when it ends", async () => {
+    speedUpTime(4);
     const { a, b, link } = await startPair();
     const [ann, ben] = [await join(a.port, "kept:1"), await join(b.port, "kept:1")];
     await ann.say("before");
@@ -201,6 +204,7 @@ describe("with history", () => {
   });
 
   it("an endpoint.broadcast is lost without a warning if its node fails before another one has it", async () => {
+    speedUpTime(4);
     const { a, b, link } = await startPair();
     const ben = await join(b.port, "kept:1");
     a.endpoint.broadcast("kept:1", "said", { text: "before" });

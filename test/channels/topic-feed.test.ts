@@ -3,6 +3,7 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { type FakeClient, startNode, turn } from "../support/channels/node.js";
+import { slowTest } from "../support/rounds.js";
 
 const users = socket();
 const room = channel<AnyEvents>()
@@ -111,7 +112,7 @@ describe("broadcasts of one turn", () => {
     expect(other?.sink.closing).toEqual({ code: 1000, reason: "bye" });
   });
 
-  it("reach each of 1,000 clients once, also if more are sent before all are written", async () => {
+  slowTest("reach each of 1,000 clients once, also if more are sent before all are written", async () => {
     const { clients } = await startRoom(1_000);
     clients[0]?.send(["1", "2", "room:1", "shout", ["a"]]);
     await turn();

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type Binding, bindChannel, bindConnection } from "../../src/bindings.js";
 import { useLockedRooms } from "../support/clients/locked-rooms.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 /** Subscribes, and collects the values. */
@@ -163,7 +164,7 @@ describe("a page that goes from 60 topics to 60 others, with a limit of 100", ()
     expect(server.joins).toHaveLength(120);
   });
 
-  it("gets all of them if the first page stays during a transition", async () => {
+  slowTest("gets all of them if the first page stays during a transition", async () => {
     const server = await open();
     const [first, second] = [show(server, "a"), show(server, "b")];
     await until(
@@ -176,7 +177,7 @@ describe("a page that goes from 60 topics to 60 others, with a limit of 100", ()
     await until(() => second.count("joined") === 60, "the second page has its topics");
   });
 
-  it("does not join a refused topic after it has left that, too", async () => {
+  slowTest("does not join a refused topic after it has left that, too", async () => {
     const server = await open();
     const [first, second] = [show(server, "a"), show(server, "b")];
     await until(() => second.count("closed") === 20, "20 topics are refused");

@@ -13,7 +13,9 @@ import {
 } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { tappedClient } from "../support/clients/tapped-client.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { lasting } from "../support/lasting.js";
+import { slowTest } from "../support/rounds.js";
 import { unreliableStore } from "../support/stores/unreliable-store.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -115,7 +117,7 @@ describe("the pushes of a client in a room", () => {
     expect(handle.state?.texts).toEqual(["first", "second", "third"]);
   });
 
-  it("wait for a first state that takes 12 s to load", async () => {
+  slowTest("wait for a first state that takes 12 s to load", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"], shouldAdvanceTime: true });
     onTestFinished(() => void vi.useRealTimers());
 
@@ -268,6 +270,7 @@ describe("the pushes of a client in a topic with history", () => {
   });
 
   it("fail with broadcast not kept when their own time is over", async () => {
+    speedUpTime(5);
     const { history, first } = await open();
 
     history.fail("history_timeout");

@@ -4,6 +4,7 @@ import { Pushes } from "../../src/client/pushes.js";
 import { type Client, connect } from "../../src/client.js";
 import { channel, socket, type TokenVerifier } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 interface Numbered {
@@ -146,7 +147,7 @@ describe("a push", () => {
     expect(endpoint.stats()).toMatchObject({ connects_total: 1, limits: {} });
   });
 
-  it("takes the same time if many others wait for their replies", () => {
+  slowTest("takes the same time if many others wait for their replies", () => {
     let refs = 0;
     const pushes = new Pushes({
       features: { knowsLatePushes: true, keepsOrder: true },

@@ -1,8 +1,9 @@
-import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { type ConnectOptions, connect } from "../../src/client.js";
 import { channel, refuse, socket, type TokenVerifier } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();
@@ -14,9 +15,16 @@ const verifier: TokenVerifier = {
     return { ok: true, token: { subject: token, issuedAtS, expiresAtS, claims: {} } };
   },
 };
+
+/** An endpoint that stops would wait for a handler that hangs. */
+const hanging: (() => void)[] = [];
+afterEach(() => {
+  for (const finish of hanging.splice(0)) finish();
+});
+
 const inbox = channel<object, { user: string }>()
   .join((ch) => ({ user: ch.assigns.user }))
-  .on("never", () => new Promise<void>(() => {}));
+  .on("never", () => new Promise<void>((finish) => hanging.push(finish)));
 
 const bySession = socket({
   connect: ({ params: { session = "guest" } }) =>
@@ -84,6 +92,7 @@ describe("a client that the server refuses", () => {
   });
 
   it("does not take a later outage for a refusal", async () => {
+    speedUpTime(5);
     const { endpoint, client } = await open("/session", { params: { session: "bad" } });
     await until(() => client.error?.isRefused, "the refusal");
 
@@ -139,6 +148,7 @@ describe("a sign-out", () => {
   });
 
   it("is not assumed if the function fails before the token expires", async () => {
+    speedUpTime(5);
     const token = vi.fn<() => string>(noSession).mockReturnValueOnce("brief");
     const { endpoint, client, joined } = await open("/token", { token });
     await joined;

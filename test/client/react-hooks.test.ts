@@ -7,6 +7,7 @@ import { channel, type Endpoint, error, presence, socket } from "../../src/index
 import { useChannel, useConnectionStatus, useEvent, useEventList, usePresence } from "../../src/react.js";
 import { openReactPage, type ReactPage } from "../support/browser/react-page.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const people = presence<{ color: string }>();
@@ -142,7 +143,7 @@ describe("the React hooks", () => {
     await until(() => page.text === "closed: unauthorized", "the component shows the reason");
   });
 
-  it("leave all 200 topics after their components are removed", async () => {
+  slowTest("leave all 200 topics after their components are removed", async () => {
     const { client, page, endpoint } = await openPage();
     const Any = ({ topic }: { topic: `room:${string}` }) => {
       const any = useChannel(client, topic);

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { ChannelError, type Client, connect, presenceList } from "../../src/client.js";
 import { channel, type Endpoint, error, presence, refuse, reply, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { until } from "../support/wait.js";
 
 const people = presence<{ color: string }, { initial: string }>({
@@ -127,6 +128,7 @@ describe("the typed client", () => {
   });
 
   it("connects again after the token function has thrown an error, and names only this error", async () => {
+    speedUpTime(10);
     let count = 0;
     const token = () => {
       count += 1;

@@ -4,6 +4,7 @@ import { nodeReporter } from "../../src/dashboard/node-details.js";
 import { fleetRoomsOf } from "../../src/dashboard/web/fleet-rooms.js";
 import { channel } from "../../src/index.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -77,7 +78,7 @@ describe("the rooms of the dashboard", () => {
     expect(rooms()?.busiest).toEqual([]);
   });
 
-  it("fit a small report if they are many and have long topics", async () => {
+  slowTest("fit a small report if they are many and have long topics", async () => {
     const a = await cluster().start(notes);
     await cluster().start(notes);
     const { reports, rooms } = openDashboard();

@@ -11,6 +11,7 @@ import { memoryEngine } from "../support/engines/memory-engine.js";
 import { ask } from "../support/http.js";
 import { buildDashboardPage } from "../support/monitoring/dashboard-build.js";
 import { type MeasuredEndpoint, sampleOf, startMeasured } from "../support/monitoring/metrics.js";
+import { slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 beforeAll(buildDashboardPage);
@@ -206,7 +207,7 @@ describe("the dashboard", () => {
     expect(two.endpoint.ready).toBe(true);
   });
 
-  it("does not resume a draining node after the node has begun to stop", async () => {
+  slowTest("does not resume a draining node after the node has begun to stop", async () => {
     const { one, two } = await startTwo();
     const client = await open(one.port);
     await join(client, VIEW_TOPIC);

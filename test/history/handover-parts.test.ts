@@ -5,6 +5,7 @@ import { MemoryLogger, turn } from "../support/channels/node.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { unusedHistory } from "../support/history/unused-history.js";
+import { slowTest } from "../support/rounds.js";
 
 const DAY_MS = 86_400_000;
 
@@ -103,7 +104,7 @@ describe("a starting node whose history is in a store", () => {
     expect(waitedMs).toBeLessThanOrEqual(5_000 + AT_ONCE_MS);
   });
 
-  it("does not wait beside a node that has run for days", async () => {
+  slowTest("does not wait beside a node that has run for days", async () => {
     const { start, pass } = newCluster({ statusPeriodMs: 120_000 });
     await start("first", "in the store");
     await pass(2 * DAY_MS);

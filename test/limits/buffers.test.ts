@@ -6,6 +6,7 @@ import type { MountOptions } from "../../src/sockets/mount-options.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { slowTest } from "../support/rounds.js";
 import { startPolling } from "../support/transports/poll-client.js";
 import { frame, RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
@@ -75,7 +76,7 @@ describe("a client that sends no messages", () => {
 });
 
 describe("a client with many buffered bytes", () => {
-  it("is not closed while it reads slowly", async () => {
+  slowTest("is not closed while it reads slowly", async () => {
     const { port, endpoint } = await serve({ timeoutMs: 3_000 });
     const raw = await joined(port);
     raw.socket.pause();

@@ -6,6 +6,7 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { type FakeClient, type FakeNode, startNode } from "../support/channels/node.js";
 import { type AnyChannel, PresenceCluster } from "../support/presence/presence-nodes.js";
+import { slowTest } from "../support/rounds.js";
 
 let node: FakeNode;
 
@@ -136,7 +137,7 @@ describe("a client above the limits", () => {
     }
   }
 
-  it("that waits for retry_after_ms is never closed: 20 MB arrive in pieces of 64 KiB", async () => {
+  slowTest("that waits for retry_after_ms is never closed: 20 MB arrive in pieces of 64 KiB", async () => {
     const client = await connected({});
     let refusals = 0;
     for (let n = 0; n < 320; n++) refusals += await sendPatiently(client, "x".repeat(65_500));
@@ -268,7 +269,7 @@ describe("a join that sends messages to other clients", () => {
     expect(await rejoin(9, (ch) => ch.push("history", { fill: fill.repeat(20) }))).toBe(50);
   });
 
-  it("counts as several joins with presence and 500 clients, with the default limits", async () => {
+  slowTest("counts as several joins with presence and 500 clients, with the default limits", async () => {
     const people = presence({ topics: { "*": { keysMax: Number.POSITIVE_INFINITY } } });
     const cluster = new PresenceCluster(people);
     const { connect, core } = await cluster.start("n1@test");

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { slowTest } from "../support/rounds.js";
 import { type Cluster, met } from "./cluster.js";
 
 function views(cluster: Cluster): string[][] {
@@ -286,7 +287,7 @@ describe("a node that stops", () => {
   });
 });
 
-test("the memory of a tracker does not grow when another node restarts often", async () => {
+slowTest("the memory of a tracker does not grow when another node restarts often", async () => {
   const cluster = await met(["a"]);
   const a = cluster.node("a");
   for (let i = 0; i < 200; i++) {

@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
 import { auction, counter, countsUpTo } from "../support/rooms/room-apps.js";
 import { pass, passInLeaps, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -157,21 +158,24 @@ describe("a retried push", () => {
     });
   });
 
-  it("gets its first reply on another node after 119 s, behind thousands of others, when the owner has died", async () => {
-    const nodes = await cluster().startThree(counter);
-    const first = await nodes[0].join("room:1");
-    const [owner, second] = await cluster().ownerAndOthers(() => first.ask("add", {}, "once:a"));
+  slowTest(
+    "gets its first reply on another node after 119 s, behind thousands of others, when the owner has died",
+    async () => {
+      const nodes = await cluster().startThree(counter);
+      const first = await nodes[0].join("room:1");
+      const [owner, second] = await cluster().ownerAndOthers(() => first.ask("add", {}, "once:a"));
 
-    for (let round = 0; round < 2; round++) {
-      await settled(Promise.all(countsUpTo(1_000).map(() => owner.endpoint.room("room:1").call("add"))));
-    }
-    await passInLeaps(118_000);
-    owner.kill();
+      for (let round = 0; round < 2; round++) {
+        await settled(Promise.all(countsUpTo(1_000).map(() => owner.endpoint.room("room:1").call("add"))));
+      }
+      await passInLeaps(118_000);
+      owner.kill();
 
-    const again = await second.join("room:1");
-    expect(await again.ask("add", {}, "once:a")).toEqual({ status: "ok", response: { count: 1 } });
-    expect(again.state).toMatchObject({ count: 2_001 });
-  });
+      const again = await second.join("room:1");
+      expect(await again.ask("add", {}, "once:a")).toEqual({ status: "ok", response: { count: 1 } });
+      expect(again.state).toMatchObject({ count: 2_001 });
+    },
+  );
 
   it("gets its first refusal, although it would be accepted now", async () => {
     const gate = channel()

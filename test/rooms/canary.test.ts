@@ -1,6 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -45,19 +46,22 @@ describe("a canary with a new version of the state", () => {
     await expectRollbackToWork(canary, old[0]);
   });
 
-  it("writes no room while an old node is linked, but silent for longer than its status is kept", async () => {
-    const old = await cluster().start(release(1));
-    const canary = await cluster().start(release(2));
+  slowTest(
+    "writes no room while an old node is linked, but silent for longer than its status is kept",
+    async () => {
+      const old = await cluster().start(release(1));
+      const canary = await cluster().start(release(2));
 
-    const thaw = old.freeze();
-    await pass(40_000);
-    const replies = await settled(runAll(canary));
-    thaw();
-    await pass(3_000);
+      const thaw = old.freeze();
+      await pass(40_000);
+      const replies = await settled(runAll(canary));
+      thaw();
+      await pass(3_000);
 
-    expect(replies).toEqual(allOf({ reason: "store unavailable" }));
-    await expectRollbackToWork(canary, old);
-  });
+      expect(replies).toEqual(allOf({ reason: "store unavailable" }));
+      await expectRollbackToWork(canary, old);
+    },
+  );
 
   it("fires no timer while an old node is too busy to announce itself", async () => {
     const old = await cluster().start(release(1));
@@ -94,21 +98,24 @@ describe("a canary with a new version of the state", () => {
     await expectRollbackToWork(canary, old[0]);
   });
 
-  it("writes no room without its links, if it is the first to wake after all nodes have stalled", async () => {
-    const { old, canary } = await start();
-    cluster().split([canary]);
-    await pass(40_000);
+  slowTest(
+    "writes no room without its links, if it is the first to wake after all nodes have stalled",
+    async () => {
+      const { old, canary } = await start();
+      cluster().split([canary]);
+      await pass(40_000);
 
-    const thaws = old.map((node) => node.freeze());
-    await pass(1_000);
-    const thawCanary = canary.freeze();
-    await pass(3_500);
-    thawCanary();
-    await pass(1_500);
-    for (const thaw of thaws) thaw();
+      const thaws = old.map((node) => node.freeze());
+      await pass(1_000);
+      const thawCanary = canary.freeze();
+      await pass(3_500);
+      thawCanary();
+      await pass(1_500);
+      for (const thaw of thaws) thaw();
 
-    expect(await settled(runAll(canary))).toEqual(allOf({ reason: "store unavailable" }));
-  });
+      expect(await settled(runAll(canary))).toEqual(allOf({ reason: "store unavailable" }));
+    },
+  );
 
   it("takes over within the time of a call when the old nodes have died", async () => {
     const { old, canary } = await start();

@@ -11,6 +11,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -104,7 +105,7 @@ describe("consecutive actions of one client", () => {
     expect(node.writes - writes).toBe(3);
   });
 
-  it("wait for each other beyond inboxMax", async () => {
+  slowTest("wait for each other beyond inboxMax", async () => {
     const ada = await (await cluster().start(list)).join("room:1");
 
     expect(countsOf(await settled(add(ada, range(1, 2_500))))).toEqual(range(1, 2_500));

@@ -6,6 +6,7 @@ import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import type { Json } from "../../src/shared/json.js";
+import { rounds } from "../support/rounds.js";
 
 const longText = "a long text that grows";
 const keys = fc.constantFrom("a", "b", "€", "0", "7", "07", "4294967295", "__proto__", "toString");
@@ -70,7 +71,7 @@ describe("the changes between two states", () => {
         expect(JSON.stringify(result)).toBe(JSON.stringify(after));
         expect(diff(result, after)).toEqual([]);
       }),
-      { numRuns: 1_000 },
+      { numRuns: rounds(1_000) },
     );
   });
 
@@ -79,7 +80,7 @@ describe("the changes between two states", () => {
       fc.property(pairs, ([before, after]) => {
         expect(bytesOf(diff(before, after))).toBeLessThanOrEqual(bytesOf([["set", [], after]]));
       }),
-      { numRuns: 1_000 },
+      { numRuns: rounds(1_000) },
     );
   });
 
@@ -225,7 +226,7 @@ describe("applying changes", () => {
         expect(JSON.stringify(applyChanges(first, changes))).toBe(JSON.stringify(second));
         expect(JSON.stringify([first, changes])).toBe(text);
       }),
-      { numRuns: 500 },
+      { numRuns: rounds(500) },
     );
   });
 
@@ -247,7 +248,7 @@ describe("keeping equal parts", () => {
         expect(JSON.stringify(keepEqualContainers(before, overTheWire(after)))).toBe(JSON.stringify(after));
         expect(keepEqualContainers(before, overTheWire(before))).toBe(before);
       }),
-      { numRuns: 1_000 },
+      { numRuns: rounds(1_000) },
     );
   });
 });

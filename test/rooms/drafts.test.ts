@@ -14,7 +14,7 @@ import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit, finishEdits } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
-import { rounds } from "../support/rounds.js";
+import { isThorough, rounds, slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -266,7 +266,7 @@ describe("the state of a callback", () => {
         // A commit has one diff for all its actions.
         expect(JSON.stringify(applyChanges(first, diff(first, state))) === JSON.stringify(state)).toBe(true);
       }),
-      { numRuns: rounds(300) },
+      { numRuns: isThorough ? 300 : 15 },
     );
   });
 
@@ -307,24 +307,27 @@ describe("the state of a callback", () => {
     },
   );
 
-  it("has the right size and diff after any number of actions on a long list and a large object", () => {
-    const first = deepFreeze({ items: wide.map(([id]) => ({ id })), cards: Object.fromEntries(wide) });
-    let [state, committed]: Loose[] = [first, first];
+  slowTest(
+    "has the right size and diff after any number of actions on a long list and a large object",
+    () => {
+      const first = deepFreeze({ items: wide.map(([id]) => ({ id })), cards: Object.fromEntries(wide) });
+      let [state, committed]: Loose[] = [first, first];
 
-    for (let count = 1; count <= 700; count++) {
-      const { next } = change(state, ({ items, cards }) => {
-        items[(count * 7) % 500].id = "x".repeat(count % 9);
-        cards[`k${count}`] = count * 1_000;
-      });
-      sizeAfter(state, next);
-      state = next;
-      if (count % 70 !== 0) continue;
+      for (let count = 1; count <= 700; count++) {
+        const { next } = change(state, ({ items, cards }) => {
+          items[(count * 7) % 500].id = "x".repeat(count % 9);
+          cards[`k${count}`] = count * 1_000;
+        });
+        sizeAfter(state, next);
+        state = next;
+        if (count % 70 !== 0) continue;
 
-      expect(sizeOf(state).jsonBytes).toBe(JSON.stringify(state).length);
-      expect(JSON.stringify(applyChanges(committed, diff(committed, state)))).toBe(JSON.stringify(state));
-      committed = state;
-    }
-  });
+        expect(sizeOf(state).jsonBytes).toBe(JSON.stringify(state).length);
+        expect(JSON.stringify(applyChanges(committed, diff(committed, state)))).toBe(JSON.stringify(state));
+        committed = state;
+      }
+    },
+  );
 
   it.each<[string, (cards: Loose, id: number) => unknown]>([
     ["change", (cards, id) => cards[`k${id}`]++],
@@ -487,7 +490,7 @@ describe("a callback that has used much of a large state", () => {
     expect(await isDraft("room:1", "peek")).toBe(true);
   });
 
-  it("returns to drafts when it has used little for long", () => {
+  slowTest("returns to drafts when it has used little for long", () => {
     const choice = new CopyChoice();
     const state = deepFreeze({ padding });
     change(state, readAll, choice);

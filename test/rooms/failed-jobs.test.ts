@@ -2,6 +2,7 @@ import { channel, memoryStore } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { call } from "../support/rooms/room-calls.js";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 const DAY_MS = 86_400_000;
@@ -136,7 +137,7 @@ describe("a timer or task that keeps failing", () => {
     expect(await show(node)).toBeUndefined();
   });
 
-  it("never makes its record too large for the store", async () => {
+  slowTest("never makes its record too large for the store", async () => {
     const memory = memoryStore();
     const recordBytesMax = 5_000;
     cluster().store = {

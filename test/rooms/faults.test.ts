@@ -4,6 +4,7 @@ import type { RoomWrite } from "../../src/rooms/store.js";
 import { auction, counter, countsUpTo } from "../support/rooms/room-apps.js";
 import { stateAt } from "../support/rooms/room-calls.js";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -59,7 +60,7 @@ describe("when the owner of a room fails", () => {
     for (const client of [ada, bob]) expect(client.payloads("sold")).toEqual([{ amount: 5, by: "Bob" }]);
   });
 
-  it("and wakes up after minutes with a forwarded push, the push does not commit again", async () => {
+  slowTest("and wakes up after minutes with a forwarded push, the push does not commit again", async () => {
     const [owner, second] = await startCounter();
     const ada = await second.join("room:1");
 
@@ -102,7 +103,7 @@ describe("in a split", () => {
     for (const client of clients) expect(client.payloads("counted")).toEqual(countsUpTo(41, 2));
   });
 
-  it("a node that commits without a break lets the other side write", async () => {
+  slowTest("a node that commits without a break lets the other side write", async () => {
     const [owner, second] = await startCounter();
     const ada = await second.join("room:1");
     cluster().split([second]);

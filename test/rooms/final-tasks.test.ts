@@ -2,6 +2,7 @@ import { channel, type RetryOptions, type Task } from "simurgh";
 import { describe, expect, it, vi } from "vitest";
 import { call, stateAt } from "../support/rooms/room-calls.js";
 import { delay, forEver, pass, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -63,7 +64,7 @@ describe("a task that the ending callback starts", () => {
     expect(saved).toEqual(["room:1 2"]);
   });
 
-  it("is retried for retryMs, and its failure does not reach the successor", async () => {
+  slowTest("is retried for retryMs, and its failure does not reach the successor", async () => {
     const save = vi.fn<Save>().mockRejectedValue(new Error("away"));
     const node = await cluster().start(match(save, { retryMs: 600_000 }));
 

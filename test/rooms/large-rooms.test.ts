@@ -20,6 +20,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { isThorough, slowTest } from "../support/rounds.js";
 import { seeds } from "../support/seed.js";
 import { deferred } from "../support/wait.js";
 
@@ -182,7 +183,7 @@ describe("a large room", () => {
     return { written: written / ACTIONS, sent: sent / ACTIONS };
   }
 
-  it("writes and sends about as much for each action with 900 KB as with 45 KB", async () => {
+  slowTest("writes and sends about as much for each action with 900 KB as with 45 KB", async () => {
     const nodes = await cluster().startThree(boards.view(() => ({})));
     const [small, large] = [await costOf(nodes, 45), await costOf(nodes, 900)];
 
@@ -378,7 +379,7 @@ describe("the format of a store", () => {
     expect(ada.payloads("room_gap")).toEqual([]);
   });
 
-  it("switches back although a room commits without a pause", async () => {
+  slowTest("switches back although a room commits without a pause", async () => {
     const node = await cluster().start(boards);
     const steps = await fill(node);
 
@@ -500,7 +501,7 @@ describe("writers in a split that pause, fail and die between any two requests",
     return undefined;
   }
 
-  it.each(seeds(12))("lose no answered action, with seed %i", async (seed) => {
+  it.each(seeds(isThorough ? 12 : 1))("lose no answered action, with seed %i", async (seed) => {
     const random = new Prng(seed, "large rooms");
     const store = await cluster().open();
     const answered: number[] = [];

@@ -5,6 +5,7 @@ import { applyChanges } from "../../src/rooms/state/changes.js";
 import { diff } from "../../src/rooms/state/diff.js";
 import { counter } from "../support/rooms/room-apps.js";
 import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -194,7 +195,7 @@ describe("the payload of a push", () => {
     expect(reasons).toEqual(["invalid payload", "invalid payload"]);
   });
 
-  it("counts the keys of each kind of object once, if several kinds alternate", async () => {
+  slowTest("counts the keys of each kind of object once, if several kinds alternate", async () => {
     const ada = await (await cluster().start(tally)).join("room:1");
     const list = Array(9_000)
       .fill([{ x: 0 }, { y: 0 }, { z: 0 }])
@@ -222,7 +223,7 @@ describe("an object of the state", () => {
     return settled(room.call("merge", objectWith(1, "other")));
   }
 
-  it("can have 50,000 keys", async () => {
+  slowTest("can have 50,000 keys", async () => {
     expect(await mergeOneTooMany({})).toMatchObject({ response: { reason: "state too large" } });
   });
 

@@ -8,6 +8,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { isThorough, slowTest } from "../support/rounds.js";
 import { deferred } from "../support/wait.js";
 
 const cluster = useRoomCluster();
@@ -112,7 +113,7 @@ describe("a member", () => {
     expect(bob.state).toMatchObject({ log: ["+Ada", "+Bob", "-Ada"], members: ["Bob"] });
   });
 
-  it("leaves although its node could not store the disconnect for minutes", async () => {
+  slowTest("leaves although its node could not store the disconnect for minutes", async () => {
     let leaves = 0;
     const node = await cluster().start(table({ idleMs: 600_000, onLeave: () => void leaves++ }));
     const ada = await node.join("room:1");
@@ -323,7 +324,7 @@ describe("members through faults", () => {
     expect(await logAt(node)).toEqual(["+Ada", "-Ada"]);
   });
 
-  it("are connected again when their node thaws, and are still found when it dies", async () => {
+  slowTest("are connected again when their node thaws, and are still found when it dies", async () => {
     const [a, b] = await cluster().startThree(table({ afterMs: 200_000 }));
     await a.join("room:1");
     const bob = await b.join("room:1", "Bob");
@@ -449,7 +450,7 @@ describe("the cost of members", () => {
   it("is no write for each quiet room, and the rooms end when they are empty", async () => {
     const node = await cluster().start(table({ idleMs: 2_000 }));
     const clients = await Promise.all(
-      Array.from({ length: 200 }, (_, n) => node.connect(`room:${n}`, `user${n}`)),
+      Array.from({ length: isThorough ? 200 : 40 }, (_, n) => node.connect(`room:${n}`, `user${n}`)),
     );
     await settled(Promise.all(clients.map((client) => client.push("phx_join"))));
 

@@ -15,6 +15,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 afterEach(() => void vi.restoreAllMocks());
@@ -168,7 +169,7 @@ describe("rooms.memoryBytesMax", () => {
     expect(roomy.log).toEqual([]);
   });
 
-  it("counts nothing once the rooms have closed and their logs have expired", async () => {
+  slowTest("counts nothing once the rooms have closed and their logs have expired", async () => {
     const hold = vi.spyOn(RoomMemory.prototype, "hold");
     const counted = () =>
       [...new Set(hold.mock.contexts)].flatMap((memory) =>
@@ -379,7 +380,7 @@ describe("a user who fills many rooms", () => {
     expect(await tryJoin(node, "room:more", "Ada")).toBe("ok");
   });
 
-  it("is refused before the others if she joins stored rooms all at once", async () => {
+  slowTest("is refused before the others if she joins stored rooms all at once", async () => {
     const { node, bob } = await start();
     for (const [index, topic] of topics.entries()) {
       await settled(node.endpoint.room(topic).call("write", large));

@@ -1,6 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest, slowVariants } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -32,7 +33,7 @@ async function startBusyRoom() {
 const openRooms = () => cluster().live.map(({ endpoint }) => endpoint.stats().rooms?.open);
 
 describe("a busy room", () => {
-  it.each(["kill", "freeze"] as const)(
+  it.each(["kill", ...slowVariants("freeze")] as const)(
     "goes on within a second after a %s of its owner, and deduplicates all retried calls",
     async (fault) => {
       const { owner, others } = await startBusyRoom();
@@ -52,14 +53,14 @@ describe("a busy room", () => {
     },
   );
 
-  it("serves the clients of the standby while that node loads the replies", async () => {
+  slowTest("serves the clients of the standby while that node loads the replies", async () => {
     const { others } = await startBusyRoom();
     await pass(1_500);
 
     for (const node of others) expect((await settled(add(node), 100)).status).toBe("ok");
   });
 
-  it("is open on two nodes until its replies have expired", async () => {
+  slowTest("is open on two nodes until its replies have expired", async () => {
     await startBusyRoom();
 
     await passInLeaps(30_000);

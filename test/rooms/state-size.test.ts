@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
+import { rounds } from "../support/rounds.js";
 
 const long = "x".repeat(30);
 const texts = fc.constantFrom(
@@ -43,7 +44,7 @@ describe("the size of a state", () => {
           expect(sizeOf(before)).toEqual(sizeOf(copyOf(before)));
         },
       ),
-      { numRuns: 1_000 },
+      { numRuns: rounds(1_000) },
     );
   });
 

@@ -21,6 +21,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 import { writeAfter } from "../support/stores/room-stores.js";
 import { deferred } from "../support/wait.js";
 
@@ -602,7 +603,7 @@ describe("export and import", () => {
     );
   });
 
-  it("take any state that an export can have", () => {
+  slowTest("take any state that an export can have", () => {
     const states = fc.oneof(fc.jsonValue({ stringUnit: "binary" }), fc.array(fc.double()));
     fc.assert(fc.property(states, (state) => void parseLine(lineOfState(JSON.stringify(state)), 0)));
   });

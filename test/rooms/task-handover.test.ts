@@ -8,6 +8,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -93,26 +94,29 @@ it("moves a task at once when an action of the new release migrates its room", a
   expect([old, next].map(runningTasks)).toEqual([0, 1]);
 });
 
-it("keeps the tasks of other nodes than the owner, with a slow store and 20 actions a second", async () => {
-  const attempts: string[] = [];
-  const topics = ["room:1", "room:2", "room:3", "room:4"];
-  const room = release(1, attempts, 600);
-  const first = await cluster().start(room);
-  await settled(Promise.all(topics.map((topic) => call(first, "begin", topic))));
-  const [second] = await cluster().startThree(room);
+slowTest(
+  "keeps the tasks of other nodes than the owner, with a slow store and 20 actions a second",
+  async () => {
+    const attempts: string[] = [];
+    const topics = ["room:1", "room:2", "room:3", "room:4"];
+    const room = release(1, attempts, 600);
+    const first = await cluster().start(room);
+    await settled(Promise.all(topics.map((topic) => call(first, "begin", topic))));
+    const [second] = await cluster().startThree(room);
 
-  cluster().storeDelayMs = 50;
-  const replies = [];
-  for (let step = 0; step < 400; step++) {
-    replies.push(...topics.map((topic) => call(second, "act", topic)));
-    await pass(50);
-  }
-  await settled(Promise.all(replies));
+    cluster().storeDelayMs = 50;
+    const replies = [];
+    for (let step = 0; step < 400; step++) {
+      replies.push(...topics.map((topic) => call(second, "act", topic)));
+      await pass(50);
+    }
+    await settled(Promise.all(replies));
 
-  expect(attempts).toHaveLength(topics.length);
-  for (const topic of topics) {
-    const { actions, seconds } = Object(await settled(first.endpoint.room(topic).state()));
-    expect(actions).toBe(400);
-    expect(seconds).toBeGreaterThan(10);
-  }
-});
+    expect(attempts).toHaveLength(topics.length);
+    for (const topic of topics) {
+      const { actions, seconds } = Object(await settled(first.endpoint.room(topic).state()));
+      expect(actions).toBe(400);
+      expect(seconds).toBeGreaterThan(10);
+    }
+  },
+);

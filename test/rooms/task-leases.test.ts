@@ -10,6 +10,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -66,7 +67,7 @@ describe("the lease of a task", () => {
     expect(node.writes - writesAtStart - topics.length).toBeLessThanOrEqual(11);
   });
 
-  it("is renewed, so that a task of minutes runs once", async () => {
+  slowTest("is renewed, so that a task of minutes runs once", async () => {
     const { room, attempts } = roomWithTask(forEver);
     const [node] = await cluster().startThree(room);
     await startInAllRooms(node);

@@ -1,6 +1,7 @@
 import { channel, type Task } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { delay, forEver, pass, passInLeaps, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -102,37 +103,40 @@ describe("a task", () => {
     expect(ada.state).toEqual({ words: ["attempt 1", "attempt 2"] });
   });
 
-  it("that kills its node is dropped after five attempts, with pauses, and its room goes on", async () => {
-    const killedAtMs: number[] = [];
-    const { room, attempts } = roomWithTask(async (task) => {
-      await say(task, `attempt ${task.attempt}`);
-      killedAtMs.push(Date.now());
-      cluster()
-        .live.find(({ endpoint }) => endpoint.stats().rooms?.tasks_running === 1)
-        ?.kill();
-    });
-    const [first] = await cluster().startThree(room);
-    void first.endpoint.room("room:1").call("ask");
+  slowTest(
+    "that kills its node is dropped after five attempts, with pauses, and its room goes on",
+    async () => {
+      const killedAtMs: number[] = [];
+      const { room, attempts } = roomWithTask(async (task) => {
+        await say(task, `attempt ${task.attempt}`);
+        killedAtMs.push(Date.now());
+        cluster()
+          .live.find(({ endpoint }) => endpoint.stats().rooms?.tasks_running === 1)
+          ?.kill();
+      });
+      const [first] = await cluster().startThree(room);
+      void first.endpoint.room("room:1").call("ask");
 
-    // As a supervisor does, this replaces each dead node.
-    for (let step = 0; step < 25; step++) {
-      await passInLeaps(9_000);
-      while (cluster().live.length < 3) await cluster().start(room);
-    }
+      // As a supervisor does, this replaces each dead node.
+      for (let step = 0; step < 25; step++) {
+        await passInLeaps(9_000);
+        while (cluster().live.length < 3) await cluster().start(room);
+      }
 
-    expect(attempts).toHaveLength(5);
-    const pausesMs = killedAtMs.slice(1).map((atMs, index) => atMs - (killedAtMs[index] ?? 0));
-    expect(Math.min(...pausesMs.slice(1))).toBeGreaterThan(15_000);
+      expect(attempts).toHaveLength(5);
+      const pausesMs = killedAtMs.slice(1).map((atMs, index) => atMs - (killedAtMs[index] ?? 0));
+      expect(Math.min(...pausesMs.slice(1))).toBeGreaterThan(15_000);
 
-    const log = cluster().nodes.flatMap((node) => node.log);
-    expect(log).toContainEqual(expect.stringMatching(/^task dropped.*"room:1".*"answer".*"first"/));
+      const log = cluster().nodes.flatMap((node) => node.log);
+      expect(log).toContainEqual(expect.stringMatching(/^task dropped.*"room:1".*"answer".*"first"/));
 
-    const ada = await (await cluster().start(room)).join("room:1");
-    expect(ada.state).toEqual({ words: [1, 2, 3, 4, 5].map((attempt) => `attempt ${attempt}`) });
-    await ada.ask("ask");
-    await pass(50);
-    expect(attempts[5]?.attempt).toBe(1);
-  });
+      const ada = await (await cluster().start(room)).join("room:1");
+      expect(ada.state).toEqual({ words: [1, 2, 3, 4, 5].map((attempt) => `attempt ${attempt}`) });
+      await ada.ask("ask");
+      await pass(50);
+      expect(attempts[5]?.attempt).toBe(1);
+    },
+  );
 
   it("that has moved through ten deploys still starts again after an error, and after its node has died", async () => {
     const { room, attempts } = roomWithTask(({ attempt }) =>

@@ -10,6 +10,7 @@ import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit } from "../../src/rooms/state/state.js";
 import { useRoomCluster } from "../support/rooms/room-cluster.js";
+import { rounds } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -83,7 +84,7 @@ describe.each([
       fc.property(programs, words, texts, (steps, word, unused) => {
         expect(outcome(steps, word, unused)).toBe(outcome(steps, word));
       }),
-      { numRuns: 500 },
+      { numRuns: rounds(500) },
     );
   });
 

@@ -22,12 +22,15 @@ it("Fifo returns elements in order, like an array", () => {
 
 it("Fifo keeps the order when it grows and shrinks repeatedly", () => {
   const queue = new Fifo<number>();
-  let [pushed, shifted] = [0, 0];
+  const shifted: unknown[] = [];
+  let pushed = 0;
   for (let round = 0; round < 50; round++) {
     for (let i = 0; i < 1_000; i++) queue.push(pushed++);
-    for (let i = 0; i < 900; i++) expect(queue.shift()).toBe(shifted++);
+    for (let i = 0; i < 900; i++) shifted.push(queue.shift());
   }
-  while (queue.length > 0) expect(queue.shift()).toBe(shifted++);
-  expect(shifted).toBe(pushed);
+  while (queue.length > 0) shifted.push(queue.shift());
+
+  expect(shifted).toHaveLength(pushed);
+  expect(shifted.filter((value, index) => value !== index)).toEqual([]);
   expect(queue.shift()).toBeUndefined();
 });

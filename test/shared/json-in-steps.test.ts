@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseInSteps } from "../../src/shared/json-in-steps.js";
+import { rounds } from "../support/rounds.js";
 
 function parse(text: string, pieceLength?: number): unknown {
   const steps = parseInSteps(text, pieceLength);
@@ -51,7 +52,7 @@ const pieceLengths = fc.integer({ min: 1, max: 30 });
 
 describe("parsing in steps", () => {
   it("gives what JSON.parse gives, wherever the text is cut", () => {
-    fc.assert(fc.property(json, pieceLengths, compare), { numRuns: 2_000 });
+    fc.assert(fc.property(json, pieceLengths, compare), { numRuns: rounds(2_000) });
   });
 
   it("refuses the same damaged texts", () => {
@@ -69,7 +70,7 @@ describe("parsing in steps", () => {
           compare(text.slice(0, at) + insert + text.slice(at + removed), pieceLength);
         },
       ),
-      { numRuns: 5_000 },
+      { numRuns: rounds(5_000) },
     );
   });
 

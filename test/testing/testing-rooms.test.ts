@@ -2,6 +2,7 @@ import { channel, createEndpoint, lineLogger, memoryStore, socket } from "simurg
 import { connect, takeErrors } from "simurgh/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { slowTest } from "../support/rounds.js";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -194,7 +195,7 @@ describe("a long fake time", () => {
     expect(timesMs.timer).toEqual([65_000, 600_000, 600_007, 612_007, 612_007 + HOUR_MS]);
   });
 
-  it("runs the timers and tasks of many rooms on time", async () => {
+  slowTest("runs the timers and tasks of many rooms on time", async () => {
     const { endpoint, timesMs, warnings, join } = setUp();
     await join();
     for (let id = 0; id < 200; id++)

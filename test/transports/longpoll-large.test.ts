@@ -3,6 +3,7 @@ import { WebSocket } from "ws";
 import { connect } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { slowTest } from "../support/rounds.js";
 
 /** Asks for a path without a socket, so the client falls back to long polling. */
 class BlockedWebSocket extends WebSocket {
@@ -48,7 +49,7 @@ describe.each([
     expect(await Promise.all(replies)).toEqual(lengths.map((length, index) => ({ index, length })));
   });
 
-  it("carries ten pushes of 300,000 CJK characters, in order with small ones", async () => {
+  slowTest("carries ten pushes of 300,000 CJK characters, in order with small ones", async () => {
     const handle = await open();
     const texts = ["first", ...Array.from({ length: 10 }, () => "漢".repeat(300_000)), "last"];
 
@@ -57,7 +58,7 @@ describe.each([
     expect(replies).toEqual(texts.map(({ length }, index) => ({ index, length })));
   });
 
-  it.each([
+  slowTest.each([
     ["text", 9_000_000, () => ({ text: "漢".repeat(2_900_000) })],
     ["binary", 6_200_000, () => new Uint8Array(6_100_000)],
   ])("carries a %s push that a frameBytesMax of %i allows", async (_kind, frameBytesMax, createPayload) => {

@@ -4,6 +4,7 @@ import { checkUpdate } from "../../src/yjs/check-update.js";
 import { append, compact, stateOf } from "../../src/yjs/document-state.js";
 import { docOf, toBase64 } from "../../src/yjs/protocol.js";
 import { Prng } from "../support/prng.js";
+import { rounds } from "../support/rounds.js";
 
 /** The updates of two clients, with each kind of content. Small ids make it likely that a damaged id means something. */
 function session(): Uint8Array[] {
@@ -59,7 +60,7 @@ describe("the check of an update", () => {
     const updates = session();
     let accepted = 0;
 
-    for (let round = 0; round < 3_000; round++) {
+    for (let round = 0; round < rounds(3_000); round++) {
       const index = random.between(0, updates.length - 1);
       const damaged = Uint8Array.from(updates[index] ?? []);
       for (let count = random.between(1, 2); count > 0; count--)
@@ -78,6 +79,6 @@ describe("the check of an update", () => {
       expect(() => compact(state), damaged.join()).not.toThrow();
       expect(() => docOf(state), damaged.join()).not.toThrow();
     }
-    expect(accepted).toBeGreaterThan(500);
+    expect(accepted).toBeGreaterThan(rounds(500));
   });
 });

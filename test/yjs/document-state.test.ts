@@ -5,6 +5,7 @@ import { checkUpdate } from "../../src/yjs/check-update.js";
 import { append, stateOf } from "../../src/yjs/document-state.js";
 import { docOf, toBase64 } from "../../src/yjs/protocol.js";
 import { Prng } from "../support/prng.js";
+import { slowVariants } from "../support/rounds.js";
 import { typist } from "../support/typing.js";
 
 /** A document whose every edit is appended to a state. */
@@ -20,10 +21,12 @@ function storing(doc: Y.Doc) {
 }
 
 describe("the state of a document", () => {
-  it.each([
+  it.each<readonly [string, number, number]>([
     ["a new document", 0, 0],
-    ["a document of 30,000 earlier edits", 30_000, 0],
-    ["a pasted text of 100 KB", 0, 100_000],
+    ...slowVariants(
+      ["a document of 30,000 earlier edits", 30_000, 0],
+      ["a pasted text of 100 KB", 0, 100_000],
+    ),
   ])(
     "in %s, an edit costs under 300 bytes with compactions, and the state stays within twice",
     (_, age, length) => {

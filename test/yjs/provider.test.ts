@@ -7,7 +7,9 @@ import { channel, createEndpoint, error, memoryStore, type Store, socket } from 
 import { toBase64 } from "../../src/yjs/protocol.js";
 import { type DocumentOptions, readDocument, withDocument } from "../../src/yjs.js";
 import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { Prng } from "../support/prng.js";
+import { isThorough, slowTest } from "../support/rounds.js";
 import { openRooms } from "../support/stores/room-stores.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -144,7 +146,7 @@ describe("a provider", () => {
     for (const { provider } of [ada, bob]) await eventually(() => statesOf(provider)).toHaveLength(2);
   });
 
-  it("sends only what is new in a document that it is given", async () => {
+  slowTest("sends only what is new in a document that it is given", async () => {
     const first = docWith("x".repeat(10_000));
     for (let index = 0; index < 1_000; index++) first.getText().delete(index * 2, 1);
     const site = await start({ load: () => Y.encodeStateAsUpdate(first) });
@@ -219,7 +221,7 @@ describe("a provider", () => {
 
     await Promise.all(
       pages.map(async ({ provider, text }) => {
-        for (let count = 0; count < 150; count++) {
+        for (let count = 0; count < (isThorough ? 150 : 20); count++) {
           text.insert(random.between(0, text.length), "abc");
           text.delete(random.between(0, text.length - 2), 2);
           text.format(random.between(0, 20), 10, { bold: random.chance(0.5) || null });
@@ -286,6 +288,7 @@ describe("a provider", () => {
 
 describe("the server", () => {
   it("refuses the edits of a reader, and takes them once the reader may write", async () => {
+    speedUpTime(5);
     const site = await start({ load: () => docWith("text") });
     const guest = await site.synced("guest");
 
@@ -357,7 +360,7 @@ describe("the server", () => {
     expect(statesOf(ada.provider)).toHaveLength(2);
   });
 
-  it("refuses a paste above a limit, and saves the rest after the writer has deleted it", async () => {
+  slowTest("refuses a paste above a limit, and saves the rest after the writer has deleted it", async () => {
     const site = await start({ load: () => docWith("k".repeat(400_000)) });
     const ada = await site.synced("ada");
     // Editors have one, and it keeps deleted text.
@@ -392,7 +395,7 @@ describe("the server", () => {
     expect(await site.storedText()).toHaveLength(14_600);
   });
 
-  it("takes a document of 2 MB with the limits of the manual", async () => {
+  slowTest("takes a document of 2 MB with the limits of the manual", async () => {
     const site = await start({}, { bytesMax: 4_000_000 });
     const ada = await site.synced("ada");
 
@@ -403,6 +406,7 @@ describe("the server", () => {
   });
 
   it("saves again after a failure and after further edits, and loads that when the idle room is gone", async () => {
+    speedUpTime(5);
     let bytes: Uint8Array | undefined;
     const calls: string[] = [];
     const site = await start({
@@ -428,6 +432,7 @@ describe("the server", () => {
   });
 
   it("saves an idle room whose edits are older than the option save", async () => {
+    speedUpTime(5);
     const store = memoryStore();
     const earlier = await start({}, { store });
     const ada = await earlier.synced("ada");

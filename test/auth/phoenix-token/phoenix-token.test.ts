@@ -2,6 +2,7 @@ import { createHmac } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Json } from "../../../src/shared/json.js";
+import { rounds, slowTest } from "../../support/rounds.js";
 import { secret, signedAt, tokenAt, vectors } from "./vectors.js";
 
 const missing = { ok: false, reason: "missing" };
@@ -165,7 +166,7 @@ describe("an invalid token", () => {
     }
   });
 
-  it("causes no exception, with any value", () => {
+  slowTest("causes no exception, with any value", () => {
     const part = fc.oneof(fc.string({ unit: "binary", maxLength: 60 }), fc.base64String({ maxLength: 60 }));
     const head = fc.constantFrom("SFMyNTY", "SFMzODQ", "SFM1MTI", "");
     const any = fc
@@ -175,7 +176,7 @@ describe("an invalid token", () => {
       fc.property(fc.oneof(any, fc.anything()), (value) => {
         expect(tokens.verify(value)).toEqual(value === null || value === undefined ? missing : invalid);
       }),
-      { numRuns: 3_000 },
+      { numRuns: rounds(3_000) },
     );
   });
 });
@@ -248,7 +249,7 @@ describe("any data in a token", () => {
         const data = JSON.parse(JSON.stringify(json)) as Json;
         expect(tokens.verify(tokens.sign(data))).toEqual(ok(data));
       }),
-      { numRuns: 500 },
+      { numRuns: rounds(500) },
     );
   });
 });

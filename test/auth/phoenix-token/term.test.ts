@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeTerm, encodeTuple } from "../../../src/auth/phoenix-token/term.js";
 import type { Json } from "../../../src/shared/json.js";
+import { rounds } from "../../support/rounds.js";
 import { expectedTerms, vectors } from "./vectors.js";
 
 const fromHex = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));
@@ -61,7 +62,7 @@ describe("invalid bytes of a term", () => {
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeTerm(Uint8Array.from([131, ...bytes]));
       }),
-      { numRuns: 20_000 },
+      { numRuns: rounds(20_000) },
     );
     expect(decodeHex(`83${"6801".repeat(30_000)}6101`)).toBeUndefined();
   });
@@ -83,7 +84,7 @@ describe("any JSON value", () => {
         const data = JSON.parse(JSON.stringify(json)) as Json;
         expect(decodeTerm(encodeTuple([data]))).toEqual([data]);
       }),
-      { numRuns: 2_000 },
+      { numRuns: rounds(2_000) },
     );
   });
 

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { decodeV1, decodeV2, encodeV1, encodeV2 } from "../../../src/channels/protocol/json.js";
 import { nestingMax } from "../../../src/channels/protocol/json-depth.js";
 import { type Message, ProtocolFault, type Ref } from "../../../src/channels/protocol/message.js";
+import { rounds } from "../../support/rounds.js";
 
 const isRef = (ref: unknown) => ref === null || typeof ref === "string" || typeof ref === "number";
 
@@ -162,7 +163,7 @@ describe("decodeV2", () => {
         const cut = at % (text.length + 1);
         return text.slice(0, cut) + junk + text.slice(cut + (junk === "" ? 1 : 0));
       });
-    fc.assert(fc.property(damaged, expectAgreement), { numRuns: 2_000 });
+    fc.assert(fc.property(damaged, expectAgreement), { numRuns: rounds(2_000) });
   });
 
   it("reads any text like JSON.parse", () => {

@@ -5,6 +5,7 @@ import { OwnPresences } from "../../../src/presence/state/own-presences.js";
 import { PresenceReplica } from "../../../src/presence/state/replica.js";
 import { type ReplicaId, replicaId } from "../../../src/presence/state/replica-id.js";
 import { type PresenceDiff, TopicIndex } from "../../../src/presence/state/topic-index.js";
+import { rounds } from "../../support/rounds.js";
 
 /** A replica id with a default start time. */
 export function rid(name: string, startedAtMs = 1_000): ReplicaId {
@@ -87,5 +88,5 @@ export function checkAsync<T>(property: fc.IAsyncProperty<T>, runs = 200): Promi
 }
 
 function parameters(runs: number): { numRuns: number } {
-  return { numRuns: Number(process.env.PROPERTY_RUNS ?? runs) };
+  return { numRuns: Number(process.env.PROPERTY_RUNS ?? rounds(runs)) };
 }

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { rounds } from "../../support/rounds.js";
 import { seeds } from "../../support/seed.js";
 import { simulateClient } from "../client/simulate.js";
 
 /** `CLIENT_SEEDS=20000` searches longer. */
-const seedCount = Number(process.env.CLIENT_SEEDS ?? 200);
+const seedCount = Number(process.env.CLIENT_SEEDS ?? rounds(200));
 
 describe("the client, with a server that delays, refuses, fails and dies", () => {
   // The client reports the outages.

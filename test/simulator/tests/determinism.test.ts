@@ -1,16 +1,17 @@
 import { describe, expect, it } from "vitest";
+import { slowTest, slowVariants } from "../../support/rounds.js";
 import { simulate } from "../simulate.js";
 
 describe("a simulation", () => {
   it("has the same result for the same seed", async () => {
-    for (const seed of [5, 77, 2 ** 40 + 3]) {
+    for (const seed of [5, ...slowVariants(77, 2 ** 40 + 3)]) {
       const first = await simulate({ seed });
       const second = await simulate({ seed });
       expect(second).toEqual(first);
     }
   });
 
-  it("does not depend on the trace or on other simulations in the process", async () => {
+  slowTest("does not depend on the trace or on other simulations in the process", async () => {
     const lines: string[] = [];
     const [read, unread] = await Promise.all([
       simulate({ seed: 9, print: (line) => void lines.push(line) }),
@@ -20,7 +21,7 @@ describe("a simulation", () => {
     expect(lines.length).toBeGreaterThan(1_000);
   });
 
-  it("has different results for different seeds", async () => {
+  slowTest("has different results for different seeds", async () => {
     const hashes = new Set<string>();
     for (let seed = 200; seed < 210; seed++) {
       hashes.add((await simulate({ seed })).hash);

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { isThorough } from "../../support/rounds.js";
 import { HistoryWorld } from "../history/history-world.js";
 
 /** More on demand. */
-const seeds = Number(process.env.SIMURGH_HISTORY_SEEDS ?? 150);
+const seeds = Number(process.env.SIMURGH_HISTORY_SEEDS ?? (isThorough ? 150 : 8));
 
 describe("the history of a simulated cluster", () => {
   it("meets all guarantees during pauses, crashes, deploys and splits, while other nodes are busy", () => {

@@ -3,6 +3,7 @@ import { NodePresence } from "../../../src/presence/node-presence.js";
 import type { PresenceSettings } from "../../../src/presence/settings.js";
 import type { TrackerContext } from "../../../src/presence/tracker.js";
 import { oneIn } from "../../support/engines/faulty-adapter.js";
+import { isThorough, slowTest } from "../../support/rounds.js";
 import type { PresencePlan } from "../presence/plan.js";
 import type { CreatePresence } from "../presence/presence-simulation.js";
 import type { Scenario } from "../scenario.js";
@@ -175,7 +176,7 @@ const optionsOf = (fault: Pick<InjectedFault, "scenario" | "presence">) => ({
 });
 
 describe("the simulator", () => {
-  it.each(faults)(
+  it.each(isThorough ? faults : faults.filter((fault) => fault.scenario === undefined))(
     "reports a violation if presence $name",
     async ({ create: createPresence, finding, ...own }) => {
       const result = await simulate({ ...optionsOf(own), createPresence });
@@ -184,7 +185,7 @@ describe("the simulator", () => {
   );
 
   const scenarios = new Map(faults.map((one) => [JSON.stringify(one.scenario ?? {}), one]));
-  it.each([...scenarios])("reports no violation if presence has no fault (%s)", async (_, own) => {
+  slowTest.each([...scenarios])("reports no violation if presence has no fault (%s)", async (_, own) => {
     expect((await simulate(optionsOf(own))).violation).toBeUndefined();
   });
 });

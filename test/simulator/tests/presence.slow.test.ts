@@ -7,9 +7,18 @@ import { violationsOf } from "../violations.js";
 const firstSeed = 1_006;
 const seeds = 16;
 
+/** Seeds that found a bug in the past. */
+const found: readonly (readonly [seed: number, fault: string])[] = [
+  [10, "a stopped presence kept the timeouts of its fetches"],
+];
+
 const run = (seed: number) => simulate({ seed, presence: {} });
 
 describe("presence in a simulated cluster", () => {
+  it.each(found)("has no violation with seed %i: %s", async (seed) => {
+    expect(violationsOf([await run(seed)])).toEqual([]);
+  });
+
   it("has no violation with any fault", async () => {
     const results: SimulationResult[] = [];
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await run(seed));

@@ -112,7 +112,7 @@ export function healthCases({ make, toFree, setUp, open, openMany }: BalancerFix
     const before = health.checks;
     await until(() => health.checks >= before + 5, "the health port receives checks");
     expect(await state(n1.name)).toBe("up");
-    health.readyStatus = undefined;
+    await health.die();
     await reaches(n1.name, "down");
     const next = await startBackend("next");
     toFree.push(() => next.die());

@@ -4,11 +4,13 @@ import { z } from "zod";
 import { connect } from "../../../src/client.js";
 import { channel, error, presence, socket } from "../../../src/index.js";
 import { useEndpoints } from "../channels/endpoints.js";
+import { deferred } from "../wait.js";
 
 function createApp() {
   const people = presence();
   /** Topic and password of each join. */
   const joins: string[] = [];
+  const testEnded = deferred();
 
   const room = channel<{ said: { text: string }; history: { recovered: boolean } }>()
     .history("said")
@@ -23,25 +25,31 @@ function createApp() {
       return { name };
     })
     .on("say", z.object({ text: z.string() }), (ch, payload) => ch.broadcast("said", payload))
-    .on("hang", () => new Promise<void>(() => {}));
+    .on("hang", () => testEnded.promise);
 
-  return { people, joins, app: socket({ id: () => "user" }).channel("room:*", room) };
+  return {
+    people,
+    joins,
+    endHandlers: testEnded.resolve,
+    app: socket({ id: () => "user" }).channel("room:*", room),
+  };
 }
 
 /** Starts a server whose rooms need the password `right`, with one client. Call it within `describe`. */
 export function useLockedRooms() {
   const start = useEndpoints();
-  const disconnects: (() => void)[] = [];
+  const ends: (() => void)[] = [];
   afterEach(() => {
-    for (const disconnect of disconnects.splice(0)) disconnect();
+    for (const end of ends.splice(0)) end();
   });
 
   return async () => {
-    const { app, people, joins } = createApp();
+    const { app, people, joins, endHandlers } = createApp();
     const { endpoint, port } = await start({ sockets: { "/socket": app }, presence: people });
 
     const client = connect<typeof app>(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
-    disconnects.push(client.disconnect);
+    // An endpoint that stops would wait for a handler that hangs.
+    ends.push(client.disconnect, endHandlers);
 
     const say = (text: string, topic = "room:a") => endpoint.broadcast(topic, "said", { text });
     return { endpoint, client, joins, say };

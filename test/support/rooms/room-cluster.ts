@@ -472,12 +472,16 @@ export class RoomCluster {
 
 /** A new cluster and fake time for each test. Call it within `describe`. */
 export function useRoomCluster(): () => RoomCluster {
+  const { rss } = process.memoryUsage;
   let cluster = new RoomCluster();
 
   beforeEach(() => {
     vi.useFakeTimers({
       toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
     });
+    // Each node asks the system for its memory every second, and these tests let hours pass.
+    const rssBytes = rss();
+    process.memoryUsage.rss = () => rssBytes;
     cluster = new RoomCluster();
   });
   afterEach(async () => {
@@ -485,6 +489,7 @@ export function useRoomCluster(): () => RoomCluster {
       await settled(Promise.all(cluster.nodes.map(({ endpoint }) => endpoint.stop())), 60_000);
     } finally {
       vi.useRealTimers();
+      process.memoryUsage.rss = rss;
     }
   });
 

@@ -1,0 +1,19 @@
+import { onTestFinished, vi } from "vitest";
+
+const TICK_MS = 5;
+
+/**
+ * Makes timers and clocks run faster until the test ends, for tests with real sockets that wait for a timer of the product. Call it
+ * before anything starts. Time advances only between turns of the event loop, so a slow machine causes no timeouts.
+ */
+export function speedUpTime(factor: number): void {
+  const ticker = setInterval(() => vi.advanceTimersByTime(factor * TICK_MS), TICK_MS);
+  vi.useFakeTimers({
+    toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
+  });
+
+  onTestFinished(() => {
+    vi.useRealTimers();
+    clearInterval(ticker);
+  });
+}
