@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 
 /**
  * What a build makes: everything in this repository, only this package and `create-simurgh`, or only what `npm start` runs.
@@ -116,8 +116,20 @@ export async function buildAndStamp(scope, build) {
  */
 const packagesIn = (path) => new Map(Object.entries(JSON.parse(readFileSync(path, "utf8")).packages));
 
-/** Whether npm has installed all workspaces, even if they are outdated now. Only then does it list the link to this package. */
-export const hasWorkspaces = () => existsSync(npmListing) && packagesIn(npmListing).has(ownLink);
+/**
+ * Where npm may install a dependency of a folder: in that folder, or in any above it.
+ *
+ * @param {string} name
+ * @param {string} folder
+ * @returns {string[]}
+ */
+function placesOf(name, folder) {
+  const place = posix.join(folder, "node_modules", name);
+  return folder === "" || folder === "." ? [place] : [place, ...placesOf(name, posix.dirname(folder))];
+}
+
+/** Whether npm has installed all workspaces, even if they are outdated now. The demo's workspace is never installed without the others. */
+export const hasWorkspaces = () => existsSync(npmListing) && packagesIn(npmListing).has(demoFolder);
 
 /** Whether npm has installed the tools, even if they are outdated now. */
 export const hasTools = () => existsSync(npmListing) && packagesIn(npmListing).has(toolsFolder);
@@ -147,8 +159,6 @@ export function isInstalled(purpose) {
     if (!existsSync(join(folder, "package.json"))) return true;
 
     const names = Object.keys({ ...wanted.dependencies, ...wanted.devDependencies });
-    return names.every(
-      (name) => installed.has(`node_modules/${name}`) || installed.has(`${folder}/node_modules/${name}`),
-    );
+    return names.every((name) => placesOf(name, folder).some((place) => installed.has(place)));
   });
 }

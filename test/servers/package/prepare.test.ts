@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { isInstalled } from "../../../scripts/lib/freshness.mjs";
 import { runIn } from "../../support/package/installed-package.js";
 import { startProgram } from "../../support/program.js";
 
@@ -287,6 +288,9 @@ describe("scripts/prepare.mjs", () => {
 
       expect(await prepare("--tools")).toEqual(installed);
       expect([".in-use", "tests", "simurgh"].filter((name) => !has(`node_modules/${name}`))).toEqual([]);
+
+      expect(await prepare("--packages-only")).toEqual(installed);
+      expect(has("node_modules/.in-use")).toBe(true);
     });
   });
 
@@ -329,4 +333,8 @@ test("the root has the dependencies of the chat, because npm start installs no w
   const { simurgh: _link, ...ofChat } = dependenciesOf("../../../examples/chat/package.json");
 
   expect(dependenciesOf("../../../package.json")).toMatchObject(ofChat);
+});
+
+test("this repository counts as installed, so that its scripts do not install it again", () => {
+  expect(isInstalled("all")).toBe(true);
 });
