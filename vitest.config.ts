@@ -29,7 +29,7 @@ for (const [name, replacement] of Object.entries(replaced))
 const cores = availableParallelism();
 const sharedWorkers = cores <= 4 ? Math.min(2 * cores, 4) : cores - 1;
 
-/** Tests are short and make much garbage, and the workers already use all cores. These flags save about a fifth of the CPU time. */
+/** Tests are short and create a lot of garbage, and the workers already use all cores. These flags save about a fifth of the CPU time. */
 const v8Flags = [
   "--min-semi-space-size=32",
   "--max-semi-space-size=64",

@@ -4,7 +4,7 @@ const TICK_MS = 5;
 
 /**
  * Makes timers and clocks run faster until the test ends, for tests with real sockets that wait for a timer of the product. Call it
- * before anything starts. Time advances only between turns of the event loop, so a slow machine causes no timeouts.
+ * before anything starts. Time advances only between turns of the event loop, so a blocked event loop causes no timeouts.
  */
 export function speedUpTime(factor: number): void {
   const ticker = setInterval(() => vi.advanceTimersByTime(factor * TICK_MS), TICK_MS);

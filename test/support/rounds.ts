@@ -19,7 +19,7 @@ export function slowVariants<const Variants extends readonly unknown[]>(
 
 const leftOut = Object.assign(() => {}, { each: () => () => {} });
 
-/** `it` for a test that only `test:all` runs: a case of a feature at a large size, or over a long time. */
+/** `it` for a test that only `test:all` runs: a large or long-running case. */
 export const slowTest: ((name: string, run: () => unknown) => void) & Pick<typeof it, "each"> = isThorough
   ? it
   : leftOut;

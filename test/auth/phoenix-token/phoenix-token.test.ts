@@ -2,7 +2,7 @@ import { createHmac } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Json } from "../../../src/shared/json.js";
-import { rounds, slowTest } from "../../support/rounds.js";
+import { rounds } from "../../support/rounds.js";
 import { secret, signedAt, tokenAt, vectors } from "./vectors.js";
 
 const missing = { ok: false, reason: "missing" };
@@ -166,7 +166,7 @@ describe("an invalid token", () => {
     }
   });
 
-  slowTest("causes no exception, with any value", () => {
+  it("causes no exception, with any value", () => {
     const part = fc.oneof(fc.string({ unit: "binary", maxLength: 60 }), fc.base64String({ maxLength: 60 }));
     const head = fc.constantFrom("SFMyNTY", "SFMzODQ", "SFM1MTI", "");
     const any = fc

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { ask, nextMessage } from "../http.js";
+import { isThorough } from "../rounds.js";
 import { until } from "../wait.js";
 import { startBackend } from "./backend.js";
 import { type BalancerFixture, startBalancer } from "./fixture.js";
@@ -112,7 +113,9 @@ export function healthCases({ make, toFree, setUp, open, openMany }: BalancerFix
     const before = health.checks;
     await until(() => health.checks >= before + 5, "the health port receives checks");
     expect(await state(n1.name)).toBe("up");
-    await health.die();
+    // A silent port takes 3 s to count as down, and a closed one does so at once.
+    if (isThorough) health.readyStatus = undefined;
+    else await health.die();
     await reaches(n1.name, "down");
     const next = await startBackend("next");
     toFree.push(() => next.die());
