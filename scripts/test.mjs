@@ -50,6 +50,7 @@ const progressMs = 10_000;
 const bin = (/** @type {string} */ name) => join("node_modules", ".bin", name);
 const readIfExists = (/** @type {string} */ path) => (existsSync(path) ? readFileSync(path, "utf8") : "");
 const progressFileOf = (/** @type {string} */ name) => join(scratch, `${name}.progress`);
+const isInProcess = (/** @type {import("./lib/layers.mjs").Layer} */ { workers }) => workers === undefined;
 const secondsOf = (/** @type {number} */ ms) => `${(ms / 1000).toFixed(1)} s`.padStart(8);
 
 /**
@@ -195,7 +196,7 @@ function vitestStage(name, args, { echo = false } = {}) {
  * @param {readonly import("./lib/layers.mjs").Layer[]} chosen
  */
 async function runLayers(chosen) {
-  const inProcess = chosen.filter(({ workers }) => workers === undefined);
+  const inProcess = chosen.filter(isInProcess);
   if (inProcess.length > 0)
     await vitestStage(
       "in-process",
@@ -222,6 +223,23 @@ function typesStage() {
   return commandStage("types", bin("tsc"), ["-p", isAll ? "test" : "test/types"]);
 }
 
+async function runBasic() {
+  // The demo's nodes mostly wait, and its test has no promise about time, so the other checks can run meanwhile.
+  await Promise.all([
+    lintStage(),
+    typesStage(),
+    runLayers(basicLayers.filter((layer) => !isInProcess(layer))),
+  ]);
+  await runLayers(basicLayers.filter(isInProcess));
+}
+
+async function runAll() {
+  if (!isOnlyAdded) await lintStage();
+  await typesStage();
+  await Promise.all([programsStage(), auditStage()]);
+  await runLayers(layers);
+}
+
 /** @param {readonly string[]} given arguments for Vitest */
 async function runSelection(given) {
   const args = given.map((word, index) => {
@@ -238,11 +256,7 @@ async function runStages() {
   if (selection.length > 0) return runSelection(selection);
 
   if (!(await buildStage())) return;
-  if (!isOnlyAdded) await lintStage();
-  await typesStage();
-
-  if (isAll) await Promise.all([programsStage(), auditStage()]);
-  await runLayers(isAll ? layers : basicLayers);
+  await (isAll ? runAll() : runBasic());
 }
 
 /** The time of all cores of the machine, since it was started. */
