@@ -11,7 +11,7 @@ import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { keysOf } from "../../src/rooms/state/large-objects.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
-import { edit, finishEdits } from "../../src/rooms/state/state.js";
+import { edit } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { isThorough, rounds, slowTest } from "../support/rounds.js";
@@ -120,8 +120,8 @@ function storedText(value: unknown): string | undefined {
   }
 }
 
-/** Changes a state in place, as one action of a commit. Returns the result of the callback, and the next state. */
-function changeInCommit<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
+/** Changes a state in place, as an action does. Returns the result of the callback, and the next state. */
+function change<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
   const edited = edit({
     state,
     input: [],
@@ -130,12 +130,6 @@ function changeInCommit<Result>(state: Loose, callback: (state: Loose) => Result
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
   return { result: edited.result, next: loose(edited.change?.state) };
-}
-
-/** The same as a commit of its own. */
-function change<Result>(state: Loose, callback: (state: Loose) => Result, choice?: CopyChoice) {
-  const { result, next } = changeInCommit(state, callback, choice);
-  return { result, next: loose(finishEdits(next, state)) };
 }
 
 /** These are frozen throughout, so they stay plain. Successive states share most of them. */
@@ -203,7 +197,6 @@ describe("the state of a callback", () => {
     );
   });
 
-  // The programs above walk by `Object.getOwnPropertyNames`, after which a draft has all its keys.
   it("behaves as plain JavaScript in an object by id, with the order of its keys, for nodes and clients", () => {
     const ids = fc.constantFrom("k0", "k1", "k499", "new", "newer", "7", "3", "4294967295", "length");
     const byId: ((cards: Loose, id: string, other: string, value: unknown) => unknown)[] = [
@@ -228,21 +221,20 @@ describe("the state of a callback", () => {
 
         for (const commit of commits) {
           let expected = JSON.stringify(state);
-          let working = state;
+          let next: Loose = state;
 
           for (const action of commit) {
             const runAll = ({ cards }: Loose) =>
               action.map(([use, id, other, value]) => textOf(use(cards, id, other, value)));
             const copy = JSON.parse(expected);
-            const { result, next } = changeInCommit(working, runAll);
+            const { result, next: after } = change(next, runAll);
 
             expect(result).toEqual(runAll(copy));
             expected = JSON.stringify(copy);
-            expect(sizeAfter(working, next).jsonBytes).toBe(Buffer.byteLength(expected));
-            working = next;
+            expect(sizeAfter(next, after).jsonBytes).toBe(Buffer.byteLength(expected));
+            next = after;
           }
 
-          const next: Loose = finishEdits(working, state);
           const changes = JSON.parse(JSON.stringify(diff(state, next)));
           const applied: Loose = applyChanges(shown, changes);
           const kept: Loose = keepEqualContainers(shown, applied);
@@ -293,14 +285,13 @@ describe("the state of a callback", () => {
         ({ cards }: Loose) => cards.k9++,
       ];
 
-      let [working, expected]: Loose[] = [first, structuredClone(first)];
+      let [next, expected]: Loose[] = [first, structuredClone(first)];
       for (const action of actions) {
-        working = changeInCommit(working, action).next;
+        next = change(next, action).next;
         action(expected);
         expected = JSON.parse(JSON.stringify(expected));
       }
 
-      const next = finishEdits(working, first);
       expect(JSON.stringify(next)).toBe(JSON.stringify(expected));
       expect(JSON.stringify(applyChanges(first, diff(first, next)))).toBe(JSON.stringify(expected));
       expect(isPlainState(next)).toBe(true);
@@ -328,38 +319,6 @@ describe("the state of a callback", () => {
       }
     },
   );
-
-  it.each<[string, (cards: Loose, id: number) => unknown]>([
-    ["change", (cards, id) => cards[`k${id}`]++],
-    ["add", (cards, id) => Reflect.set(cards, `new ${id}`, 1)],
-    ["delete", (cards, id) => delete cards[`k${id}`]],
-  ])("passes over a large object only once for a commit whose actions %s a key", (_what, use) => {
-    let reads = 0;
-    const counted = new Proxy(
-      Object.freeze(Object.fromEntries([...wide, ...wide.map(([id]) => [`${id}+`, 0])])),
-      {
-        get(target, key) {
-          if (key === "k400") reads++;
-          return Reflect.get(target, key);
-        },
-      },
-    );
-    const state = deepFreeze({ cards: counted, padding });
-    sizeOf(state);
-    reads = 0;
-
-    let working: Loose = state;
-    for (let id = 0; id < 10; id++) {
-      const { next } = changeInCommit(working, ({ cards }) => use(cards, id));
-      sizeAfter(working, next);
-      working = next;
-    }
-    const next = finishEdits(working, state);
-    sizeAfter(state, next);
-
-    expect(diff(state, next)).toHaveLength(10);
-    expect(reads).toBe(1);
-  });
 
   it.each(sizes)("is logged with the values of plain data, if it is %s", (_size, further) => {
     // Node 26 writes `Proxy(…)` around every proxy.

@@ -4,7 +4,7 @@ import type { Json, JsonObject } from "../../shared/json.js";
 import { isList } from "../state/changes.js";
 import { INHERITED_NAMES, prototypeWithout } from "../state/inherited-names.js";
 import { keysOf } from "../state/large-objects.js";
-import { isContainer, isPlainObject } from "../state/plain-json.js";
+import { isContainer } from "../state/plain-json.js";
 
 /** Makes equal frozen states whose objects do not inherit some names. Successive states still share their unchanged containers. */
 class BareStates {
@@ -40,19 +40,3 @@ export const BARE_STATES = [
   new BareStates(INHERITED_NAMES),
   new BareStates(INHERITED_NAMES.filter((name) => name !== "hasOwnProperty")),
 ];
-
-const EXACTLY_A_NAME = new RegExp(`^(?:${INHERITED_NAMES.join("|")})$`, "i");
-
-/** Whether a key or a text of plain data is an inherited name, in any case of letters, down to this many levels. */
-export function hasInheritedName(value: unknown, levels = Number.POSITIVE_INFINITY): boolean {
-  if (typeof value === "string") return value.length >= "valueOf".length && EXACTLY_A_NAME.test(value);
-  if (!isContainer(value) || levels === 0) return false;
-  if (Array.isArray(value)) return [...value].some((item) => hasInheritedName(item, levels - 1));
-
-  return (
-    isPlainObject(value) &&
-    Object.keys(value).some(
-      (key) => hasInheritedName(key) || hasInheritedName(Reflect.get(value, key), levels - 1),
-    )
-  );
-}

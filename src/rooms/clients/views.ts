@@ -2,12 +2,10 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { Viewer } from "../room-types.js";
+import { namesOfUser } from "../state/inherited-names.js";
 import { isFailedCall, isTypeError } from "../state/state.js";
-import { BARE_STATES, hasInheritedName } from "./bare-state.js";
+import { BARE_STATES } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
-
-/** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
-const ASSIGNS_LEVELS = 3;
 
 type View = NonNullable<RoomDefinition["view"]>;
 
@@ -38,7 +36,7 @@ export class Views {
     const runView = (state: Json): unknown => view(state, assigns, viewer);
 
     // Otherwise a user named `constructor` would pass `name in state.admins`, and see what only those may see.
-    const hasSuchName = hasInheritedName(assigns, ASSIGNS_LEVELS) || hasInheritedName(viewer?.member);
+    const hasSuchName = namesOfUser(assigns, viewer?.member).length > 0;
     return hasSuchName ? this.#runHidingNames(runView) : this.#run(runView);
   }
 

@@ -251,7 +251,6 @@ export class NextCommit {
       removed: removed.length > 0 && status === "open" ? removed : undefined,
       endsRoom: status === "ending",
     };
-    this.#room.finishState();
     const { state, changes } = this.#stateAndChanges();
     return {
       record: this.#record(storeEpoch, state, changes.length > 0 || this.#haveMembersChanged),
@@ -366,7 +365,7 @@ export class NextCommit {
       return action.run(room, value, JSON.parse(assigns));
     };
 
-    const change = () => this.#change({ kind: "action", name, input: [payload, assigns], member }, callback);
+    const change = () => this.#change({ kind: "action", name, input: [payload], assigns, member }, callback);
 
     // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
     const needsPause =

@@ -21,6 +21,10 @@ export interface Effects {
   endsRoom: boolean;
 }
 
+export function hasEffects({ broadcasts, jobs, left, endsRoom }: Effects): boolean {
+  return broadcasts.length > 0 || jobs.size > 0 || left.length > 0 || endsRoom;
+}
+
 /** All that a callback can read, besides the state. */
 export interface Scene {
   readonly definition: RoomDefinition;

@@ -11,13 +11,14 @@ import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomR
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 import { CopyChoice } from "../state/copy-choice.js";
-import { type Edit, edit, finishEdits, migratedStateOf } from "../state/state.js";
+import { namesOfUser } from "../state/inherited-names.js";
+import { type Edit, edit, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
 import { SMALL_STATE_BYTES } from "../storage/snapshots.js";
 import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { historyIdOf } from "./history-id.js";
-import { type Effects, RoomChange } from "./room-change.js";
+import { type Effects, hasEffects, RoomChange } from "./room-change.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
@@ -69,6 +70,8 @@ export interface ChangeOptions {
   readonly name?: string;
   /** See `EditRequest.input`. */
   readonly input?: readonly string[];
+  /** The assigns of the caller, as JSON text. Default: none. */
+  readonly assigns?: string;
   /** `room.member`. */
   readonly member?: Member | undefined;
   /** Gives the callback a plain copy, even of a large state. Default: false. */
@@ -192,6 +195,7 @@ export class WorkingCopy {
       kind,
       name,
       input = [],
+      assigns = "{}",
       member,
       needsCopy = false,
       lagMs = this.#context.clock.lagMsMax,
@@ -206,7 +210,8 @@ export class WorkingCopy {
     const { binaryFields } = this.#context;
     const { result, change } = edit({
       state: before,
-      input: [topic, ...input, member === undefined ? "" : JSON.stringify(member)],
+      input: [topic, ...input, assigns, member === undefined ? "" : JSON.stringify(member)],
+      ownNames: () => namesOfUser(JSON.parse(assigns), member),
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
@@ -218,7 +223,11 @@ export class WorkingCopy {
         if (kind === "action" && name !== undefined)
           binaryFields.checkReply("reply", name, toReply(returned));
 
-        return { result: { effects, reply, replyBytes }, change: reply.status === "ok" ? room : undefined };
+        return {
+          result: { effects, reply, replyBytes },
+          change: reply.status === "ok" ? room : undefined,
+          hasEffects: hasEffects(effects),
+        };
       },
     });
     return { options, before, result, change };
@@ -231,11 +240,6 @@ export class WorkingCopy {
     } catch (cause) {
       return this.crash(outcome.options, cause);
     }
-  }
-
-  /** Call it after the last change, before the state is read. */
-  finishState(): void {
-    if (this.state !== undefined) this.state = finishEdits(this.state, this.#base?.state);
   }
 
   #checkAndApply({ options, before, result, change }: Outcome): Reply {

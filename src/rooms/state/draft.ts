@@ -4,10 +4,9 @@
  */
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { isList, isObject, type JsonContainer } from "./changes.js";
+import { isList, type JsonContainer } from "./changes.js";
 import { type HiddenNames, objectAsText } from "./inherited-names.js";
-import { copyObject, isLarge, keysOf } from "./large-objects.js";
-import { LazyCopy } from "./lazy-copy.js";
+import { copyObject, keysOf } from "./large-objects.js";
 import { type Container, isContainer } from "./plain-json.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
@@ -122,10 +121,7 @@ function isShortcut(key: string | symbol): key is Shortcut {
  */
 export class Draft implements ProxyHandler<Container> {
   readonly base: JsonContainer;
-  /** It may lack keys until `completeCopy` is called. */
   readonly copy: Container;
-  /** Only for a large object. */
-  readonly lazy: LazyCopy | undefined;
   readonly proxy: Container;
   readonly depth: number;
   /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
@@ -137,20 +133,9 @@ export class Draft implements ProxyHandler<Container> {
   constructor(drafts: Drafts, base: JsonContainer, depth: number) {
     this.#drafts = drafts;
     this.base = base;
-    this.lazy = isObject(base) && isLarge(base) ? new LazyCopy(base) : undefined;
-    this.copy = this.lazy?.object ?? shallowCopy(base);
+    this.copy = shallowCopy(base);
     this.depth = depth;
-
-    const lazyTarget = this.lazy === undefined ? this.copy : new Proxy(this.copy, this.lazy);
-    this.proxy = new Proxy(
-      isList(base) || 0 in base ? new Proxy(lazyTarget, forInspection) : lazyTarget,
-      this,
-    );
-  }
-
-  completeCopy(): Container {
-    this.lazy?.complete();
-    return this.copy;
+    this.proxy = new Proxy(isList(base) || 0 in base ? new Proxy(this.copy, forInspection) : this.copy, this);
   }
 
   get(_target: Container, key: string | symbol): unknown {
@@ -189,7 +174,6 @@ export class Draft implements ProxyHandler<Container> {
 
   deleteProperty(_target: Container, key: string | symbol): boolean {
     this.needsFullPass = true;
-    if (typeof key === "string") this.lazy?.deleted.add(key);
     return Reflect.deleteProperty(this.copy, key);
   }
 
@@ -204,16 +188,15 @@ export class Draft implements ProxyHandler<Container> {
 
     this.needsFullPass = true;
     this.#drafts.add(descriptor.value);
-    return Reflect.defineProperty(this.completeCopy(), key, descriptor);
+    return Reflect.defineProperty(this.copy, key, descriptor);
   }
 
   setPrototypeOf(_target: Container, prototype: object | null): boolean {
     this.needsFullPass = true;
-    return Reflect.setPrototypeOf(this.completeCopy(), prototype);
+    return Reflect.setPrototypeOf(this.copy, prototype);
   }
 
   #hasOwn(key: string | symbol): boolean {
-    this.lazy?.load(key);
     return Object.hasOwn(this.copy, key);
   }
 

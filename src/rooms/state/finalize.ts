@@ -5,20 +5,17 @@ import { noteChange } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
 import { type Draft, type Drafts, shallowCopy } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
-import { frozenObjectOf, keysOf } from "./large-objects.js";
-import type { LazyCopy } from "./lazy-copy.js";
-import { withChanges } from "./overlay.js";
+import { frozenObjectOf, keysOf, rememberKeys } from "./large-objects.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
-/** A pass over a shorter list costs less than noting its changes. */
+/** A pass over a smaller list or object costs less than noting its changes. */
 const NOTED_FROM_ITEMS = 200;
 
 /** Finalizes the values of one callback. */
 export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
   readonly addedNames: string[] = [];
-  mayHaveOverlays = false;
   readonly #drafts: Drafts;
   readonly #keysMax: number;
 
@@ -40,44 +37,13 @@ export class Finalizer {
     const draft = this.#drafts.draftOf(value);
     if (draft === undefined) return this.#finalizeAll(value, this.#drafts.originOf(value) ?? old, depth);
 
-    const finalized = this.#finalizeDraft(draft, depth);
+    const finalized = draft.needsFullPass
+      ? this.#finalizeAll(draft.copy, draft.base, depth, draft)
+      : this.#finalizeTouched(draft, depth);
 
     // The draft may have moved deeper. The containers that it has kept were checked only for its old depth.
     if (depth > draft.depth && depth + depthOf(finalized) > DEPTH_MAX) throw new TooDeep();
     return finalized;
-  }
-
-  #finalizeDraft(draft: Draft, depth: number): Json {
-    if (draft.lazy?.isComplete === false) return this.#finalizeLazy(draft.lazy, depth);
-    if (draft.needsFullPass) return this.#finalizeAll(draft.copy, draft.base, depth, draft);
-
-    return this.#finalizeTouched(draft, depth);
-  }
-
-  /** Looks only at the keys of a large object that the callback has used. */
-  #finalizeLazy({ base, object, deleted }: LazyCopy, depth: number): Json {
-    const gone = new Set([...deleted].filter((key) => Object.hasOwn(base, key)));
-    const values = new Map<string, Json>();
-
-    for (const [key, value] of Object.entries(object)) {
-      const old = ownValue(base, key);
-      if (old === undefined && isInheritedName(key)) this.addedNames.push(key);
-
-      if (value === undefined) {
-        if (old !== undefined) gone.add(key);
-        continue;
-      }
-
-      const finalized = old !== undefined && value === old ? old : this.#finalizeAt(key, value, old, depth);
-      if (finalized !== old || gone.has(key)) values.set(key, finalized);
-    }
-    if (gone.size === 0 && values.size === 0) return base;
-
-    const next = withChanges(base, { deleted: gone, values });
-    this.mayHaveOverlays = true;
-
-    if (keysOf(next).length > Math.max(this.#keysMax, keysOf(base).length)) throw new TooManyKeys();
-    return next;
   }
 
   /** `draft` is set if `container` is its copy, which has frozen containers of the state. */
@@ -136,7 +102,8 @@ export class Finalizer {
     }
     if (next === undefined) return base;
 
-    if (isList(base) && base.length >= NOTED_FROM_ITEMS) noteChange(base, next, [...touched]);
+    const { length } = isList(base) ? base : rememberKeys(next, keysOf(base));
+    if (length >= NOTED_FROM_ITEMS) noteChange(base, next, [...touched]);
     // It is a copy of a container of the state, with finalized values.
     return Object.freeze(next) as Json;
   }

@@ -1,6 +1,6 @@
 /**
  * All objects inherit names such as `constructor`. Libraries rely on that, but `players[name]` must be missing until it is set. So a callback
- * that adds such a key gets objects in which that name is hidden. `edit` finds out which names these are.
+ * can get objects in which some of these names are hidden. `chooseRun` decides which.
  */
 
 import { type Container, isContainer, isPlainObject } from "./plain-json.js";
@@ -9,6 +9,13 @@ import { DEPTH_MAX } from "./state-errors.js";
 export const INHERITED_NAMES: readonly string[] = Object.getOwnPropertyNames(Object.prototype);
 const NAME_SET = new Set(INHERITED_NAMES);
 
+// Both searches ignore case, because programs often make a key of a word in lower case.
+const ANY_NAME = new RegExp(INHERITED_NAMES.join("|"), "i");
+const EXACTLY_A_NAME = new RegExp(`^(?:${INHERITED_NAMES.join("|")})$`, "i");
+
+/** Deep enough for `assigns.user.teams[0]`. Assigns need not be JSON, and may contain themselves. */
+const ASSIGNS_LEVELS = 3;
+
 /** What `object[key]` gives for such a name: `Object.prototype`, `Object`, `toString` and so on. */
 export const INHERITED_VALUES: ReadonlySet<unknown> = new Set(
   INHERITED_NAMES.map((name) => Reflect.get({}, name)).filter((value) => value !== undefined),
@@ -16,6 +23,37 @@ export const INHERITED_VALUES: ReadonlySet<unknown> = new Set(
 
 export function isInheritedName(key: string): boolean {
   return NAME_SET.has(key);
+}
+
+/** The inherited names that occur anywhere in these texts. */
+export function namesInTexts(texts: readonly string[]): string[] {
+  const matching = texts.filter((text) => ANY_NAME.test(text)).map((text) => text.toLowerCase());
+  if (matching.length === 0) return [];
+
+  return INHERITED_NAMES.filter((name) => matching.some((text) => text.includes(name.toLowerCase())));
+}
+
+/** The inherited names that are a whole key or text of a user's assigns or member. */
+export function namesOfUser(assigns: object, member: object | undefined): string[] {
+  const words: string[] = [];
+
+  const search = (value: unknown, levels: number): void => {
+    if (typeof value === "string" && EXACTLY_A_NAME.test(value)) words.push(value);
+    if (!isContainer(value) || levels === 0) return;
+
+    if (Array.isArray(value)) {
+      for (const item of value) search(item, levels - 1);
+    } else if (isPlainObject(value)) {
+      for (const key of Object.keys(value)) {
+        search(key, 0);
+        search(Reflect.get(value, key), levels - 1);
+      }
+    }
+  };
+  search(assigns, ASSIGNS_LEVELS);
+  search(member, Number.POSITIVE_INFINITY);
+
+  return namesInTexts(words);
 }
 
 /** The inherited names that are ordinary keys for one run of a callback. */

@@ -15,7 +15,7 @@ export function keysOf(object: JsonObject): readonly string[] {
 }
 
 /** `keys` MUST be what `Object.keys` would return. */
-export function rememberKeys(object: JsonObject, keys: readonly string[]): readonly string[] {
+export function rememberKeys(object: object, keys: readonly string[]): readonly string[] {
   if (keys.length >= LARGE_FROM_KEYS) keysOfLarge.set(object, keys);
   return keys;
 }

@@ -5,14 +5,14 @@ import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { RoomRecord } from "../record.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+import { chooseRun, type RunFacts } from "./choose-run.js";
 import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
-import { HiddenNames, INHERITED_NAMES } from "./inherited-names.js";
-import { flatten } from "./overlay.js";
+import { HiddenNames, namesInTexts } from "./inherited-names.js";
 import { isContainer } from "./plain-json.js";
 import { NotJson } from "./state-errors.js";
-import { sizeAfter, sizeOf } from "./state-size.js";
+import { sizeOf } from "./state-size.js";
 
 /**
  * What V8 and JavaScriptCore say about a change of a frozen object.
@@ -29,12 +29,16 @@ export interface Edit<Result, State> {
   readonly result: Result;
   /** Undefined if the change is discarded. */
   readonly change: { readonly state: State } | undefined;
+  /** Whether the change is more than its state, such as a broadcast or a timer. Default: false. */
+  readonly hasEffects?: boolean;
 }
 
 export interface EditRequest<Result> {
   readonly state: Json;
   /** The text that the callback gets from its caller, such as its payload. */
   readonly input: readonly string[];
+  /** The inherited names that are the caller's own. They MUST be in `input` too. Default: none. */
+  ownNames?(): readonly string[];
   /** Maximum keys of each object of the next state. */
   readonly keysMax: number;
   readonly choice: CopyChoice;
@@ -43,69 +47,33 @@ export interface EditRequest<Result> {
   callback(state: unknown): Edit<Result, unknown>;
 }
 
-type Run<Result> =
-  | { readonly kind: "returned"; readonly edit: Edit<Result, Json>; readonly addedNames: readonly string[] }
-  | { readonly kind: "threw"; readonly cause: unknown };
-
-/** The results of `edit` that may have overlays. */
-const withOverlays = new WeakSet<object>();
-
-const ANY_INHERITED_NAME = new RegExp(INHERITED_NAMES.join("|"), "i");
+type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, Json> } | { readonly cause: unknown });
 
 /**
- * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does. The next state
- * can be edited again, and must pass through `finishEdits` before any other use.
+ * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does.
  *
- * The callback runs as plain JavaScript. Inherited names, such as `constructor`, are hidden from it in two cases, for which it runs again:
- * the names that it adds as keys, and all names if it fails otherwise.
+ * The callback may run several times, with and without inherited names such as `constructor`. The caller's own names are hidden in every
+ * run. Otherwise a user named `constructor` would pass `if (admins[name])`.
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   const { state, input, choice, needsCopy } = request;
   const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values);
-  const runHiding = (names: readonly string[]) => run(request, names, prefersCopy && names.length === 0);
 
-  // With plain objects, `players[name] ??= …` does nothing for an inherited name, and leaves no trace. Only a trial shows that it adds a key.
-  const trials = inheritedNamesIn(input)
-    .map((name) => ({ name, run: runHiding([name]) }))
-    .filter(({ name, run }) => namesAddedBy(run).includes(name));
-  const hidden = trials.map(({ name }) => name);
-  const first = (trials.length === 1 ? trials[0]?.run : undefined) ?? runHiding(hidden);
+  const namesInCall = namesInTexts(input);
+  const ownNames = namesInCall.length === 0 ? [] : (request.ownNames?.() ?? []);
+  const isOther = (name: string): boolean => !ownNames.includes(name);
 
-  // No assignment makes `__proto__` a key of a plain object, so that key is a copied one.
-  const missed = namesAddedBy(first).filter((name) => name !== "__proto__" && !hidden.includes(name));
-  const hasFailed = first.kind === "threw" && isTypeError(first.cause);
-  const needsRerun = hasFailed || missed.length > 0;
-  const second = needsRerun ? runHiding(hasFailed ? INHERITED_NAMES : [...hidden, ...missed]) : undefined;
+  const chosen = chooseRun(namesInCall.filter(isOther), (names) => {
+    const hidden = [...ownNames, ...names];
+    const done = run(request, hidden, prefersCopy && hidden.length === 0);
 
-  if (second?.kind === "returned") return second.edit;
-  if (first.kind === "returned") return first.edit;
-  throw first.cause;
-}
+    // No assignment makes `__proto__` a key of a plain object. Unless it was hidden, that key is a copied one.
+    const isAssigned = (name: string): boolean => name !== "__proto__" || names.includes(name);
+    return { ...done, addedNames: done.addedNames.filter(isOther).filter(isAssigned) };
+  });
 
-/** The state after a series of edits, as plain objects. `before` is the state before the first. */
-export function finishEdits(state: Json, before: Json | undefined): Json {
-  if (!needsFlattening(state)) return state;
-
-  const flat = flatten(state, before);
-  // Passes the known size on, which saves measuring the whole state.
-  sizeAfter(state, flat);
-  return flat;
-}
-
-function needsFlattening(state: Json): boolean {
-  return isContainer(state) && withOverlays.has(state);
-}
-
-/** The search ignores case, because programs often make a key of a word in lower case. */
-function inheritedNamesIn(input: readonly string[]): string[] {
-  const texts = input.filter((text) => ANY_INHERITED_NAME.test(text)).map((text) => text.toLowerCase());
-  if (texts.length === 0) return [];
-
-  return INHERITED_NAMES.filter((name) => texts.some((text) => text.includes(name.toLowerCase())));
-}
-
-function namesAddedBy<Result>(run: Run<Result>): string[] {
-  return run.kind === "returned" ? [...new Set(run.addedNames)] : [];
+  if ("cause" in chosen) throw chosen.cause;
+  return chosen.edit;
 }
 
 /** A callback that fails at what only plain objects can do, such as `postMessage(room.state)`, runs again on a copy. */
@@ -118,14 +86,18 @@ function run<Result>(
   const finalizer = new Finalizer(drafts, request.keysMax);
 
   try {
-    const { result, change } = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
-    const finalized = change && { state: finalize(change.state, request.state, finalizer) };
-    const mayHaveOverlays = finalizer.mayHaveOverlays || needsFlattening(request.state);
-    if (mayHaveOverlays && isContainer(finalized?.state)) withOverlays.add(finalized.state);
+    const edited = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
+    const change = edited.change && { state: finalize(edited.change.state, request.state, finalizer) };
+    const hasChanges = change !== undefined && (change.state !== request.state || edited.hasEffects);
 
-    return { kind: "returned", edit: { result, change: finalized }, addedNames: finalizer.addedNames };
+    return {
+      outcome: hasChanges ? "changes" : "nothing",
+      addedNames: finalizer.addedNames,
+      edit: { result: edited.result, change },
+    };
   } catch (cause) {
-    if (usesCopy || !isFailedClone(cause)) return { kind: "threw", cause };
+    if (usesCopy || !isFailedClone(cause))
+      return { outcome: isTypeError(cause) ? "type error" : "other error", addedNames: [], cause };
   } finally {
     drafts.names.restore();
     request.choice.noteUses(drafts.uses);

@@ -1,0 +1,124 @@
+/** Libraries must take every form of a state for the plain data that it stands for. */
+
+import { isDeepStrictEqual, types } from "node:util";
+import { Ajv } from "ajv";
+import deepmerge from "deepmerge";
+import { defu } from "defu";
+import { dequal } from "dequal";
+import equal from "fast-deep-equal";
+import { produce } from "immer";
+import { klona } from "klona";
+import _ from "lodash";
+import { channel } from "simurgh";
+import * as v from "valibot";
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+type Cards = Record<string, { x: number; tags?: string[] }>;
+
+const patch = (): Cards => ({ c1: { x: -1 }, added: { x: 0, tags: [] } });
+const parsed = (cards: Cards): Cards => JSON.parse(JSON.stringify(cards));
+const isCards = new Ajv().compile({
+  type: "object",
+  minProperties: 3,
+  additionalProperties: { type: "object", required: ["x"] },
+});
+
+/** Each gets the cards before anything else has read them. */
+const libraries: Record<string, (cards: Cards) => unknown> = {
+  "defu, as defaults": (cards) => defu(patch(), cards),
+  "defu, as overrides": (cards) => defu(cards, patch()),
+  deepmerge: (cards) => deepmerge(cards, patch()),
+  "lodash merge": (cards) => _.merge({}, cards, patch()),
+  "lodash defaultsDeep": (cards) => _.defaultsDeep(patch(), cards),
+  "lodash cloneDeep": (cards) => _.cloneDeep(cards),
+  "lodash isPlainObject": (cards) => _.isPlainObject(cards),
+  "lodash isEqual": (cards) => _.isEqual(cards, parsed(cards)),
+  immer: (cards) => produce(cards, (draft) => void Object.assign(draft, patch())),
+  klona: (cards) => klona(cards),
+  structuredClone: (cards) => structuredClone(cards),
+  dequal: (cards) => [dequal(cards, {}), dequal(cards, parsed(cards))],
+  "fast-deep-equal": (cards) => [equal(cards, {}), equal(cards, parsed(cards))],
+  isDeepStrictEqual: (cards) => [isDeepStrictEqual(cards, {}), isDeepStrictEqual(cards, parsed(cards))],
+  zod: (cards) => z.record(z.string(), z.object({ x: z.number() })).parse(cards),
+  valibot: (cards) => v.parse(v.record(v.string(), v.object({ x: v.number() })), cards),
+  ajv: (cards) => isCards(cards),
+  "a test for symbols": (cards) => [Symbol.toStringTag in cards, Object.getOwnPropertySymbols(cards)],
+};
+
+const cardsOf = (count: number): Cards =>
+  Object.fromEntries(Array.from({ length: count }, (_item, x) => [`c${x}`, { x, tags: ["new"] }]));
+
+/** As text, because the order of keys counts. */
+const expectedOf = (count: number) =>
+  _.mapValues(libraries, (use) => JSON.stringify(use({ ...cardsOf(count), c0: { x: 7 } })));
+
+describe.each([
+  { form: "a copy", count: 5, padding: 0, isDraft: false },
+  { form: "a draft", count: 5, padding: 1_001, isDraft: true },
+  { form: "a draft of 600 cards", count: 600, padding: 0, isDraft: true },
+  { form: "a copy of 600 cards", count: 600, padding: 0, isDraft: false },
+])("libraries compute the same with $form as with plain objects", ({ count, padding, isDraft }) => {
+  const board = () =>
+    channel()
+      .state(() => ({ cards: cardsOf(count), padding: Array(padding).fill(0), result: null as unknown }))
+      .join(() => {})
+      .action("touch", ({ state }) => {
+        state.cards.c0 = { x: 7 };
+      });
+
+  it.each(["its own commit", "the commit of an earlier action"])("in %s", async (commit) => {
+    // One action for each library, because a callback that has read much gets copies from then on.
+    let room = board();
+    for (const [name, use] of Object.entries(libraries)) {
+      room = room.action(name, ({ state }, payload) => {
+        if (Object(payload).isWarmUp) return void [1, 2].map(() => JSON.stringify(state));
+
+        state.result = use(state.cards);
+        return { isDraft: types.isProxy(state) };
+      }) as typeof room;
+    }
+    const { endpoint } = await cluster().start(room);
+    const results: Record<string, string> = {};
+
+    for (const [index, name] of Object.keys(libraries).entries()) {
+      const handle = endpoint.room(`room:${index}`);
+      if (!isDraft) await settled(handle.call(name, { isWarmUp: true }));
+
+      const touched = handle.call("touch");
+      if (commit === "its own commit") await settled(touched);
+
+      expect((await settled(handle.call(name))).response, name).toEqual({ isDraft });
+      results[name] = JSON.stringify(Object(await settled(handle.state())).result);
+    }
+
+    expect(_.pickBy(expectedOf(count), (text, name) => text !== results[name])).toEqual({});
+  });
+});
+
+it.each([5, 600])("libraries compute the same with the %i cards of a view or a task", async (count) => {
+  const useAll = (cards: Cards) => _.mapValues(libraries, (use) => JSON.stringify(use(cards)));
+  const seen: Record<string, unknown> = {};
+
+  const room = channel()
+    .state(() => ({ cards: cardsOf(count) }))
+    .join(() => {})
+    .view(({ cards }) => {
+      if (cards.c0?.x === 7) seen.view = useAll(cards as Cards);
+      return {};
+    })
+    .action("touch", (room) => {
+      room.state.cards.c0 = { x: 7 };
+      room.start("use");
+    })
+    .task("use", async (task) => {
+      seen.task = useAll(task.state.cards);
+    });
+  await (await (await cluster().start(room)).join("room:1")).ask("touch");
+  await pass(100);
+
+  expect(seen).toEqual({ view: expectedOf(count), task: expectedOf(count) });
+});
