@@ -1,3 +1,5 @@
+/** Which refusals are temporary. All parts of the client ask here. */
+
 import type { ServerReply } from "./wire.js";
 
 /** Milliseconds that the server or the application asks the client to wait. Undefined: it does not ask. */
@@ -11,21 +13,31 @@ export function isOutage({ code, response }: ServerReply): boolean {
   return code === "store_unavailable" || (code !== undefined && Object(response).retry === true);
 }
 
-/** Whether the same request may succeed later. */
+/** Whether the same request may succeed later, although neither the request nor its user has changed. */
 export function isTemporary(reply: ServerReply): boolean {
   switch (reply.code) {
+    // A callback has failed.
     case "join_crashed":
     case "join_timeout":
+    case "action_crashed":
+    // The node is overloaded.
     case "too_many_joins":
+    case "too_many_tokens":
     case "rate_limited":
+    case "room_busy":
+    case "store_full":
+    // Something that the node needs is away.
     case "history_not_available":
     case "token_unavailable":
-    case "too_many_tokens":
-    case "store_unavailable":
     case "nodes_have_no_common_store":
     case "room_needs_a_newer_release":
       return true;
     default:
-      return retryAfterMsOf(reply) !== undefined;
+      return isOutage(reply) || retryAfterMsOf(reply) !== undefined;
   }
+}
+
+/** Whether a join may succeed once the client has left another topic. Earlier releases send no code with this refusal. */
+export function isOverChannelLimit({ response }: ServerReply): boolean {
+  return Object(response).reason === "too many channels joined";
 }

@@ -10,6 +10,7 @@ import { TokenRequest, tokenRetryMs } from "./token.js";
 const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: true, canRetry: false };
 
 const otherUser = { reason: "another user has signed in" };
+const tokenFailed = { reason: "token function failed" };
 
 interface Renewal {
   /** `expiry`: the server has warned. `sign-in`: the application has asked, so the user may be another one. */
@@ -82,7 +83,7 @@ export class TokenRenewal {
       },
       failed: (error) => {
         // The user may have signed out, and must then lose the connection.
-        if (renewal.cause === "sign-in") this.#reconnect(renewal);
+        if (renewal.cause === "sign-in") this.#reconnect(renewal, tokenFailed);
         this.#socket.setError(error);
       },
     });
@@ -118,15 +119,15 @@ export class TokenRenewal {
     this.#reconnect(renewal);
   }
 
-  #reconnect(renewal: Renewal): void {
-    if (renewal.cause === "sign-in") this.#rejectEarlierPushes(renewal);
+  #reconnect(renewal: Renewal, rejection = otherUser): void {
+    if (renewal.cause === "sign-in") this.#rejectEarlierPushes(renewal, rejection);
     // The old connection must end while the new user's pushes are still held.
     this.#socket.reconnect();
     this.#finish(renewal);
   }
 
-  #rejectEarlierPushes({ earlierPushes }: Renewal): void {
-    this.#socket.pushes.reject(earlierPushes, otherUser);
+  #rejectEarlierPushes({ earlierPushes }: Renewal, rejection = otherUser): void {
+    this.#socket.pushes.reject(earlierPushes, rejection);
   }
 
   /** A sign-in is overtaken by the next one. The server will never learn who made the pushes in between. */

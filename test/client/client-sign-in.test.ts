@@ -127,10 +127,10 @@ describe("a sign-out", () => {
   }
 
   it.each([
-    ["throws", noSession],
-    ["returns null", () => null],
-    ["returns undefined", () => undefined],
-  ])("closes the user's connection if the function `token` %s", async (_how, signedOut) => {
+    ["throws", noSession, "token function failed"],
+    ["returns null", () => null, "another user has signed in"],
+    ["returns undefined", () => undefined, "another user has signed in"],
+  ])("closes the user's connection if the function `token` %s", async (_how, signedOut, reason) => {
     const token = vi.fn<NonNullable<ConnectOptions["token"]>>(() => "ada");
     const { endpoint, client, handle, joined } = await open("/token", { token });
     await joined;
@@ -139,7 +139,7 @@ describe("a sign-out", () => {
     token.mockImplementation(signedOut);
     await client.renewToken();
     expect(client.status).toBe("connecting");
-    await expect(ofAda).rejects.toMatchObject({ reason: "another user has signed in" });
+    await expect(ofAda).rejects.toMatchObject({ reason });
     await until(() => endpoint.stats().connections === 0 && client.error, "the connection is closed");
 
     token.mockImplementation(() => "omar");

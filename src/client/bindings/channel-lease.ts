@@ -1,13 +1,11 @@
 import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
+import { isOverChannelLimit } from "../refusals.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 
 /** Milliseconds that a topic stays joined without a holder: long enough for a page change and for React's StrictMode. */
 const leaveDelayMs = 1_000;
-
-/** Why a server refuses a join at its limit of channels. Earlier releases send no code with it. */
-const tooManyChannels = "too many channels joined";
 
 export type Params = Readonly<Record<string, unknown>>;
 
@@ -148,7 +146,8 @@ export class ChannelLease {
    */
   #retryIfOverLimit(): void {
     clearTimeout(this.#retryTimer);
-    if (this.#state !== "active" || this.channel.error?.reason !== tooManyChannels) return;
+    const { error } = this.channel;
+    if (this.#state !== "active" || error === undefined || !isOverChannelLimit(error)) return;
 
     // Another refusal becomes the `error` of the channel, and leads here again.
     const delayMs = leaveDelayMs + this.#backoff.nextDelayMs();

@@ -1,6 +1,7 @@
 import * as Y from "yjs";
 import { Backoff } from "../../client/backoff.js";
 import { ChannelError } from "../../client/errors.js";
+import { isTemporary } from "../../client/refusals.js";
 import { docOf, events, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 
@@ -109,7 +110,7 @@ function missingIn(stored: Y.Doc, doc: Y.Doc): Uint8Array[] {
   return updates;
 }
 
-/** A refusal without a code is about the update or the user. It is tried again only after another edit or join. */
+/** A final refusal is about the update or the user. The push is tried again only after another edit or join. */
 function mayPass(cause: unknown): boolean {
-  return cause instanceof ChannelError && (cause.status !== "error" || cause.code !== undefined);
+  return cause instanceof ChannelError && (cause.status !== "error" || isTemporary(cause));
 }

@@ -187,6 +187,8 @@ describe("the client in time", () => {
     "store_unavailable",
     "nodes_have_no_common_store",
     "room_needs_a_newer_release",
+    "room_busy",
+    "store_full",
   ])("joins again after the refusal %s", async (code) => {
     expect(await statusAfterRefusal(code)).toBe("joined");
   });
