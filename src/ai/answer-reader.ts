@@ -15,6 +15,9 @@ const deltaFields: Readonly<Record<string, string>> = {
   "tool-input-delta": "inputTextDelta",
 };
 
+/** Stands for the reason of a `finish` that has none. Only a stream of the application sends that, and means that it is complete. */
+const UNSTATED = "unstated";
+
 /** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */
 export class AnswerReader {
   message: Message;
@@ -74,15 +77,32 @@ export class AnswerReader {
       return;
     }
 
-    if (chunk.type === "start-step") this.#isInStep = true;
-    if (chunk.type === "finish-step") this.#isInStep = false;
-    if (chunk.type === "finish") this.#finishReason = chunk.finishReason;
-    if (chunk.type === "abort")
-      this.failure ??= { cause: new Error(`the model was aborted: ${chunk.reason}`) };
-
+    this.#noteProgress(chunk);
     this.passDeltas();
     // The pages already know the answer by its id.
     this.#input.enqueue(chunk.type === "start" ? { ...chunk, messageId: this.message.id } : chunk);
+  }
+
+  #noteProgress(chunk: Chunk): void {
+    switch (chunk.type) {
+      case "start-step":
+        this.#isInStep = true;
+        // Another stream follows, which can still be cut off.
+        if (this.#finishReason === UNSTATED) this.#finishReason = undefined;
+        return;
+
+      case "finish-step":
+        this.#isInStep = false;
+        return;
+
+      // An application that merges a model's stream can add a `finish` of its own, which must not hide the model's reason.
+      case "finish":
+        this.#finishReason = chunk.finishReason ?? this.#finishReason ?? UNSTATED;
+        return;
+
+      case "abort":
+        this.failure ??= { cause: new Error(`the model was aborted: ${chunk.reason}`) };
+    }
   }
 
   #joinDelta(chunk: Chunk, field: string): void {

@@ -140,6 +140,31 @@ describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
   it("fails an answer whose stream breaks", () =>
     expectFailure(() => streamOf([...step(text("t")).slice(0, 4), new Error("connection reset")])));
 
+  type Chunks = ReturnType<typeof step>;
+  const unended = step(text("t")).slice(0, 4);
+
+  it.each<[string, Chunks]>([
+    ["its step", [...step(text("t")).slice(0, -1), { type: "finish" }]],
+    ["its text", [...unended.slice(1), { type: "finish" }]],
+    ["its step and its text", [...unended, { type: "finish" }]],
+  ])("completes an answer with a finish that has no reason, without the end of %s", async (_what, chunks) => {
+    const route = plainChat(sdk, { transport: httpRoute(sdk, () => streamOf(chunks)) });
+    const chat = openTab(sdk, await startRoom(sdk, () => streamOf(chunks)));
+    await Promise.all([converse(sdk, route), converse(sdk, chat)]);
+
+    const textsOf = ({ messages }: typeof chat) =>
+      messages.map(({ parts }) => parts.flatMap((part) => (part.type === "text" ? part.text : [])));
+    expect([chat.status, textsOf(chat)]).toEqual([route.status, textsOf(route)]);
+    expect(chat.status).toBe("ready");
+  });
+
+  it.each<[string, Chunks]>([
+    ["after it", [{ type: "finish" }, ...unended]],
+    ["before it", [...unended, { type: "finish", finishReason: "other" }, { type: "finish" }]],
+  ])("fails an answer with a finish that has no reason, if a model is cut off %s", (_when, chunks) =>
+    expectFailure(() => streamOf(chunks)),
+  );
+
   /** `streamText` with a model whose stream ends after two words, and the given `finish`. */
   function modelEnding(unified?: string): Answer {
     const usage = { inputTokens: {}, outputTokens: {} };
