@@ -311,6 +311,7 @@ export class OpenRoom {
       chooseSuccessor: () => (this.#host.isStopping() ? peers.youngest(this.requirements()) : undefined),
       hasOlderCode: (process) => peers.hasOlderCode(process, this.#pattern),
       holdsLease: (id) => tasks.holds(id),
+      runningMsOf: (id) => tasks.runningMsOf(id),
       hasHistory: (event) => pubsub.history?.keeps(topic, event) === true,
       historyMs: pubsub.history?.ttlMs ?? Number.POSITIVE_INFINITY,
       isInHistory: (historyId) => this.#historySender.isStored(historyId),

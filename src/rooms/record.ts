@@ -178,8 +178,8 @@ export interface TimerJob extends JobBase {
 export interface TaskJob extends JobBase {
   /** The running attempt. Only this attempt may commit. */
   readonly lease?: Lease;
-  /** The latest attempts, in a row, during which the node has died or frozen. Undefined: none. */
-  readonly lostAttempts?: number;
+  /** The latest attempts, in a row, during which the node has died or frozen. A long attempt resets it. Undefined: none. */
+  readonly lostAttempts?: number | undefined;
   /**
    * The successor: a stopping node has handed the task to this node, which may take it before it is due. Existing stores have the field
    * under this name.

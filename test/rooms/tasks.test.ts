@@ -138,6 +138,29 @@ describe("a task", () => {
     },
   );
 
+  /** Kills the only node five times, each time when the task has run this long. Returns how many attempts have begun. */
+  async function attemptsAfterKills(runMs: number): Promise<number> {
+    const { room, attempts } = roomWithTask(forEver);
+    let node = await cluster().start(room);
+    await settled(node.endpoint.room("room:1").call("ask"));
+
+    for (let kills = 1; kills <= 5; kills++) {
+      await passInLeaps(runMs);
+      node.kill();
+      node = await cluster().start(room);
+      for (let step = 0; step < 15 && attempts.length <= kills; step++) await passInLeaps(6_500);
+    }
+    return attempts.length;
+  }
+
+  slowTest("survives any number of crashes that are far apart", async () => {
+    expect(await attemptsAfterKills(340_000)).toBe(6);
+  });
+
+  slowTest("is also dropped if it needs minutes to kill its node", async () => {
+    expect(await attemptsAfterKills(130_000)).toBe(5);
+  });
+
   it("that has moved through ten deploys still starts again after an error, and after its node has died", async () => {
     const { room, attempts } = roomWithTask(({ attempt }) =>
       attempt === 11 ? Promise.reject(new Error("the model is down")) : forEver(),

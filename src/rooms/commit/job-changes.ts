@@ -3,6 +3,7 @@ import type { Reply } from "../../shared/result.js";
 import { encodeFailedJob } from "../codec.js";
 import { failures } from "../failures.js";
 import {
+  HEALTHY_AFTER_MS,
   idOf,
   LOST_ATTEMPTS_MAX,
   lostPauseMs,
@@ -39,6 +40,8 @@ export interface JobWriter {
   chooseSuccessor(): string | undefined;
   hasOlderCode(process: string): boolean;
   holdsLease(id: string): boolean;
+  /** How long the attempt with this lease has been running on this node. */
+  runningMsOf(leaseId: string): number;
 }
 
 /** What one commit does to the attempts of its room's tasks and timers: it leases them, retries them, and marks them as failed. */
@@ -189,7 +192,7 @@ export class JobChanges {
       if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
 
       if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
-        if (renewalAtMs(job) <= nowMs) this.#lease(job);
+        if (renewalAtMs(job) <= nowMs) this.#renewLease(job, this.#writer.runningMsOf(job.lease.id));
         continue;
       }
 
@@ -235,6 +238,10 @@ export class JobChanges {
 
     this.newTasks++;
     this.#lease({ ...job, attempts: job.attempts + 1, lease, heir: undefined });
+  }
+
+  #renewLease(job: TaskJob, runningMs: number): void {
+    this.#lease(runningMs >= HEALTHY_AFTER_MS ? { ...job, lostAttempts: undefined } : job);
   }
 
   #lease(job: TaskJob): void {

@@ -18,6 +18,9 @@ export const RESERVATION_MS = 5_000;
 /** A task is dropped when this many attempts in a row have lost their node: the task may be what kills the nodes. */
 export const LOST_ATTEMPTS_MAX = 5;
 
+/** An attempt that runs this long has not killed its node, so the lost attempts before it are forgotten. */
+export const HEALTHY_AFTER_MS = 300_000;
+
 /** Maximum characters of a job's key, because every commit stores it. */
 export const KEY_LENGTH_MAX = 200;
 

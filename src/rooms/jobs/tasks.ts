@@ -52,6 +52,12 @@ export class Tasks {
     return this.#attempts.has(lease);
   }
 
+  /** 0 for a lease that this node does not hold. */
+  runningMsOf(lease: string): number {
+    const attempt = this.#attempts.get(lease);
+    return attempt === undefined ? 0 : this.#context.clock.monotonic() - attempt.startedAtMs;
+  }
+
   /** Starts and aborts attempts, so that they match the record. */
   follow(record: RoomRecord | undefined): void {
     const { taskBudget } = this.#context;
@@ -97,6 +103,8 @@ export class Tasks {
 
 class Attempt {
   readonly state: TaskState;
+  /** By the monotonic clock. */
+  readonly startedAtMs: number;
   readonly #host: TaskHost;
   readonly #context: RoomContext;
   readonly #lease: string;
@@ -114,6 +122,7 @@ class Attempt {
     this.#lease = lease;
     this.#job = job;
     this.state = state;
+    this.startedAtMs = context.clock.monotonic();
     this.#batcher = new UpdateBatcher(context.clock);
 
     const callback = host.definition.tasks.get(job.name);
