@@ -1,13 +1,15 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once, setMaxListeners } from "node:events";
-import { existsSync, lstatSync, readdirSync, realpathSync, watch, watchFile } from "node:fs";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { once } from "node:events";
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, relative } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { DASHBOARD_PATH } from "../../dashboard/dashboard.js";
 import { lineWriter } from "../../system/output.js";
-import { variables } from "../fleet/messages.js";
+import { Restarts } from "../dev/restarts.js";
+import { importWatcher, POLL_MS, watchFolder } from "../dev/watch.js";
+import { isOwnMessage, type NodeCommand, type NodeMessage, variables } from "../fleet/messages.js";
 import { appPath, launchContext } from "../fleet/release.js";
 import { importedFiles, reportingEnv } from "../node/import-reports.js";
 import { portOption } from "../options.js";
@@ -17,12 +19,11 @@ import { withYoungGenerationLimit } from "../support/young-generation.js";
 
 const out = lineWriter(process.stdout);
 
-/** Other JSON files can be data that the application writes. */
-const sourceFile = /\.[cm]?[jt]sx?$|(package|config)\.json$/;
-/** Installed packages, and hidden files such as the output of a bundler. */
-const ignoredName = /^(\.(?!\.$)|node_modules$)/;
+/** Editors and bundlers write several times, or several files. One restart is enough for all of them. */
+const SETTLE_MS = 100;
 
-const pollMs = 200;
+/** Time for a node to stop and release its tasks. It is killed afterwards, because the application may be in an endless loop. */
+const STOP_MS = 2_000;
 
 export function addDev(program: Command): void {
   program
@@ -64,77 +65,63 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
   // Also after an error, such as too many watched folders.
   process.on("exit", () => node?.kill("SIGKILL"));
 
-  let restart = new AbortController();
-  const watchImport = importWatcher(dirname(path), () => restart.abort());
+  // Node reports its imports by their real paths.
+  const root = realpathSync(dirname(path));
+  const nameOf = (file: string): string => relative(process.cwd(), file);
+  const restarts = new Restarts((file) =>
+    out(`${nameOf(file)} is written at each start, so that write no longer restarts the node`),
+  );
+  const watchImport = importWatcher(root, (file) => restarts.fileChanged(file));
+
   // A node with an IPC channel does not set this limit itself.
   const flags = withYoungGenerationLimit(process.execArgv, inherited.NODE_OPTIONS);
+  const args = [...flags, program, "node", path, "--host", loopback, "--port", String(port)];
+  if (fresh) args.push("--store", "memory");
 
   for (let isStopped = false; !isStopped; ) {
-    restart = new AbortController();
-    const changed = once(restart.signal, "abort").then(() => false);
-    abortAtChange(dirname(path), restart);
-
-    const args = [...flags, program, "node", path, "--host", loopback, "--port", String(port)];
-    if (fresh) args.push("--store", "memory");
+    const changed = restarts.nodeStarts().then(async (file) => {
+      out(`restarting: ${nameOf(file)} has changed`);
+      return pause(SETTLE_MS, false);
+    });
+    const watching = new AbortController();
+    watchFolder(root, watching.signal, (file) => restarts.fileChanged(file));
 
     node = spawn(process.execPath, args, { stdio: ["inherit", "inherit", "inherit", "ipc"], env });
-    node.on("message", (message) => importedFiles(message).forEach(watchImport));
-    const exited = once(node, "exit").then(([code]) => code !== null && out("waiting for a change"));
+    let isListening = false;
+    node.on("message", (message) => {
+      for (const file of importedFiles(message)) {
+        restarts.nodeImports(file);
+        watchImport(file);
+      }
+
+      if (isListening || !isOwnMessage<NodeMessage>(message)) return;
+      isListening = true;
+      restarts.nodeListens();
+    });
+
+    let isAskedToStop = false;
+    const exited = once(node, "exit").then(([code]) => {
+      restarts.nodeExited();
+      if (code !== null && !isAskedToStop) out("waiting for a change");
+    });
 
     isStopped = await Promise.race([changed, stopped]);
-    // Also works while the application is in an endless loop.
-    node.kill("SIGKILL");
-    await exited;
+    isAskedToStop = true;
+    await stop(node, exited, isListening ? STOP_MS : 0);
+    watching.abort();
 
     // A build can delete the application before it writes the new one.
-    while (!isStopped && !existsSync(path)) isStopped = await Promise.race([pause(pollMs, false), stopped]);
+    while (!isStopped && !existsSync(path)) isStopped = await Promise.race([pause(POLL_MS, false), stopped]);
   }
 }
 
-/** Aborts when a source file below a folder changes, also in a new folder. Watches folders, because editors replace files. */
-function abortAtChange(root: string, change: AbortController): void {
-  // Each folder adds a listener.
-  setMaxListeners(0, change.signal);
+/** A killed node would keep the leases of its tasks, and each restart would count as a crash for them. */
+async function stop(node: ChildProcess, exited: Promise<void>, limitMs: number): Promise<void> {
+  const kill = (): void => void node.kill("SIGKILL");
+  const timer = setTimeout(kill, limitMs);
 
-  const add = (folder: string, isNew: boolean) => {
-    try {
-      watch(folder, { signal: change.signal }, (_event, name) => look(join(folder, name ?? ""), true));
-      for (const entry of readdirSync(folder)) look(join(folder, entry), isNew);
-    } catch (error) {
-      const { code } = Object(error);
-      if (code === "ENOENT") change.abort();
-      // A folder can belong to another user, such as the volume of a database.
-      else if (code !== "EACCES") throw error;
-    }
-  };
-  const look = (path: string, isNew: boolean) => {
-    const isSource = sourceFile.test(path);
-    if (isSource && isNew) change.abort();
-    if (isSource || ignoredName.test(basename(path))) return;
-    // Symbolic links are not followed, because they can lead to a parent folder.
-    if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) add(path, isNew);
-  };
-  add(root, false);
-}
-
-/**
- * Returns a function that watches an imported source file from then on, if it is outside of `root`. Polls, because a build can
- * replace the whole folder of the file.
- */
-function importWatcher(root: string, onChange: () => void): (path: string) => void {
-  // Node reports real paths, so a linked package of the workspace is not in `node_modules`.
-  const realRoot = realpathSync(root);
-  const watched = new Set<string>();
-
-  return (path) => {
-    const names = relative(realRoot, path).split(sep);
-    const isOwnSource = sourceFile.test(path) && !names.some((name) => ignoredName.test(name));
-    if (!isOwnSource || names[0] !== ".." || watched.has(path)) return;
-
-    watched.add(path);
-    watchFile(path, { interval: pollMs }, (stats) => {
-      // Vite imports a temporary file at each start, and deletes it.
-      if (stats.isFile()) onChange();
-    });
-  };
+  // This fails if the node has exited, or if the application has closed the channel.
+  node.send({ type: "simurgh:stop" } satisfies NodeCommand, (error) => error && kill());
+  await exited;
+  clearTimeout(timer);
 }

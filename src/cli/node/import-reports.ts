@@ -12,6 +12,11 @@ const ofDev = "simurgh";
 /** With this environment, Node sends the reports through its IPC channel. */
 export const reportingEnv = { [variable]: ofDev };
 
+/** Whether `simurgh dev` has started this process. */
+export function isUnderDev(): boolean {
+  return process.env[variable] === ofDev;
+}
+
 /** The paths in a report. Other messages have none. */
 export function importedFiles(message: unknown): string[] {
   const { "watch:import": imported, "watch:require": required } = Object(message);
@@ -22,7 +27,7 @@ export function importedFiles(message: unknown): string[] {
 
 /** Hides the variable from the child processes and threads of the application, which would send their reports to the application. */
 export function keepReportsFromChildren(): void {
-  if (process.env[variable] !== ofDev) return;
+  if (!isUnderDev()) return;
 
   // Node reads it for each import, but passes on only what is enumerable. `process.env` itself refuses such properties.
   delete process.env[variable];
@@ -32,7 +37,7 @@ export function keepReportsFromChildren(): void {
 
 /** Resolves when the reports so far are sent. A node that fails would otherwise exit before it has named the faulty file. */
 export async function flushReports(): Promise<void> {
-  if (process.env[variable] !== ofDev || !process.connected) return;
+  if (!isUnderDev() || !process.connected) return;
 
   // Bun sends no reports, but its cache of `require` also lists the ES modules that it has loaded.
   const files = process.versions.bun === undefined ? [] : Object.keys(createRequire(import.meta.url).cache);

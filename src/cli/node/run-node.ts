@@ -7,7 +7,7 @@ import { logUnhandled } from "../support/unhandled-errors.js";
 import { NodeLifecycle } from "./lifecycle.js";
 import type { NodeOptions } from "./node-options.js";
 import { createEngine, startNode } from "./start-node.js";
-import { findSupervisor } from "./supervisor.js";
+import { findDev, findSupervisor } from "./supervisor.js";
 
 const statusPeriodMs = 1_000;
 
@@ -17,6 +17,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
   logUnhandled("unhandledRejection", logger);
 
   const supervisor = findSupervisor();
+  const parent = supervisor ?? findDev();
   if (supervisor === undefined) endWithNpm();
 
   let end = (_code: number) => {};
@@ -41,7 +42,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
     else pubsub?.disconnect?.(command.name);
   }
 
-  supervisor?.onCommand((command, client) => {
+  parent?.onCommand((command, client) => {
     if (command.type === "simurgh:added" || command.type === "simurgh:removed") void changePeers(command);
     else if (lifecycle !== undefined) lifecycle.handle(command, client);
     else if (command.type === "simurgh:drain" || command.type === "simurgh:stop") end(0);
@@ -63,7 +64,7 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
       name: options.name,
       drainMsMax: options.drainTimeout * 1_000,
       logger,
-      send: (message) => supervisor?.send(message),
+      send: (message) => parent?.send(message),
       onEnd: () => end(0),
     });
     lifecycle.report();

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { isOwnMessage, type NodeCommand, type NodeMessage, variables } from "../fleet/messages.js";
+import { isUnderDev } from "./import-reports.js";
 
 /** The `simurgh up` that has started this node. */
 export interface Supervisor {
@@ -11,7 +12,16 @@ export interface Supervisor {
 
 /** Undefined: the node runs on its own. */
 export function findSupervisor(): Supervisor | undefined {
-  if (process.env[variables.supervised] !== "1" || process.send === undefined) return undefined;
+  return process.env[variables.supervised] === "1" ? linkToParent() : undefined;
+}
+
+/** `simurgh dev` speaks the same protocol, but only to learn that the node has started, and to stop it. */
+export function findDev(): Pick<Supervisor, "send" | "onCommand"> | undefined {
+  return isUnderDev() ? linkToParent() : undefined;
+}
+
+function linkToParent(): Supervisor | undefined {
+  if (process.send === undefined) return undefined;
 
   return {
     send(message) {

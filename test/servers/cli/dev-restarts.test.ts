@@ -1,0 +1,89 @@
+/** What a restart of `simurgh dev` does to tasks, and which changes cause none. */
+import { expect, test } from "vitest";
+import { ask } from "../../support/http.js";
+import { lasting } from "../../support/lasting.js";
+import { UserProject } from "../../support/package/user-project.js";
+import { until } from "../../support/wait.js";
+
+const countOf = (text: string, part: string) => text.split(part).length - 1;
+
+test("a task continues after each of six saves, and none counts as a crash", async () => {
+  const app = (version: number) => `
+    import { channel, createEndpoint, socket } from "simurgh";
+    const game = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .action("begin", (room) => room.start("work"))
+      .task("work", () => new Promise(() => console.log("works in version ${version}")));
+    const http = async (_request, response) => response.end((await endpoint.room("game:1").call("begin")).status);
+    const endpoint = createEndpoint({ http, sockets: { "/socket": socket().channel("game:*", game) } });
+    await endpoint.listen(0);`;
+  const project = new UserProject({ "app.mjs": app(0) });
+  const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+  await untilAnswer("ok");
+  await program.line("works in version 0");
+
+  for (let version = 1; version <= 6; version++) {
+    project.write("app.mjs", app(version));
+    await program.line(`works in version ${version}`);
+    expect(program.stdout + program.stderr).not.toContain("task has lost its node");
+  }
+
+  expect(countOf(program.stdout, "restarting: app.mjs has changed")).toBe(6);
+  expect(program.stdout).not.toContain("waiting for a change");
+});
+
+const answering = (text: string) => `
+  import { createEndpoint } from "simurgh";
+  const http = (request, response) => {
+    if (request.url === "/hang") for (console.log("hangs"); ; );
+    response.end(${text});
+  };
+  await createEndpoint({ sockets: {}, http }).listen(0);`;
+
+test("a node in an endless loop is replaced too", async () => {
+  const project = new UserProject({ "app.mjs": answering('"old"') });
+  const { program, port, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+  await untilAnswer("old");
+
+  const hanging = expect(fetch(`http://127.0.0.1:${port}/hang`)).rejects.toThrow();
+  await program.line("hangs");
+  project.write("app.mjs", answering('"new"'));
+
+  await hanging;
+  await untilAnswer("new");
+});
+
+test.each(["before", "after"])("files that the program writes %s it listens cause no loop", async (when) => {
+  const writing = `
+    for (const name of ["page", "chunk"]) writeFileSync("public/" + name + ".js", "// " + Date.now());
+    console.log("has written");`;
+  const app = (text: string) =>
+    `import { writeFileSync } from "node:fs";
+    ${when === "before" ? writing + answering(text) : answering(text) + writing}`;
+  const project = new UserProject({ "app.mjs": app('"old"'), "public/index.html": "" });
+  const { program, port, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+
+  await program.line("public/page.js is written at each start");
+  await untilAnswer("old");
+  await lasting(1_000);
+  expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(2);
+  expect(countOf(program.stdout, "has written")).toBe(3);
+
+  project.write("app.mjs", app('"new"'));
+  await until(() => countOf(program.stdout, "has written") === 4, "the next start");
+  await untilAnswer("new");
+  await lasting(1_000);
+  expect([countOf(program.stdout, "restarting: "), (await ask(port)).body]).toEqual([3, "new"]);
+});
+
+test("a module that the program generates and then imports causes no loop", async () => {
+  const generating = `import { writeFileSync } from "node:fs";
+    writeFileSync("routes.mjs", 'export const text = "generated"; // ' + Date.now());
+    const { text } = await import("./routes.mjs");`;
+  const project = new UserProject({ "app.mjs": generating + answering("text") });
+  const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+
+  await program.line("routes.mjs is written at each start");
+  await untilAnswer("generated");
+});
