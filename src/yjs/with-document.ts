@@ -8,6 +8,7 @@ import {
 import type { ChannelContext } from "../channels/channel-types.js";
 import { invalid } from "../options/option-checks.js";
 import type { ActionCaller, ActionTypes, RoomTypes } from "../rooms/room-types.js";
+import { tooOld } from "../shared/load-package.js";
 import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/result.js";
 import { awareness, setAwareness } from "./awareness.js";
 import { type CheckedUpdate, checkUpdate } from "./check-update.js";
@@ -66,6 +67,7 @@ export function withDocument<
 ): Channel<Sends, Assigns, Params, Joined, Pushes, History, DocumentRoom> {
   const { callbacks } = channel;
   const { load, save, idleMs } = options;
+  if (Y.decodeUpdate === undefined) throw tooOld("yjs");
   if (callbacks.join === undefined) throw invalid("withDocument needs a channel with join");
   if (callbacks.room !== undefined)
     throw invalid("withDocument gives the channel its state: remove .state(…), and use the option load");

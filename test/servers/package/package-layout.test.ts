@@ -62,6 +62,11 @@ describe("the built files", () => {
     expect(files.filter((file) => file.startsWith("dist/chunks/"))).toEqual([]);
   });
 
+  // npm checks the range of an optional peer even in a project that never uses its entry, and fails with ERESOLVE.
+  test("accept any version of an optional peer", () => {
+    expect(new Set(Object.values(manifest.peerDependencies))).toEqual(new Set(["*"]));
+  });
+
   test("import an optional peer at once only in its own entries", () => {
     const peers = Object.keys(manifest.peerDependencies);
     const isPeer = (name: string) => peers.some((peer) => `${name}/`.startsWith(`${peer}/`));
