@@ -33,10 +33,10 @@ export class Refuse {
   constructor(answer: Partial<HttpAnswer>, reason?: string) {
     if (typeof (answer.body ?? "") !== "string")
       throw new TypeError("the body of refuse(…) must be text: use JSON.stringify(…)");
-    if (typeof (reason ?? "") !== "string") throw new TypeError("the reason of refuse(…) must be text");
 
     this.answer = answer;
-    this.reason = reason;
+    // Programs in plain JavaScript could pass any value under this name before it had a meaning.
+    this.reason = typeof reason === "string" ? reason : undefined;
   }
 }
 

@@ -17,6 +17,11 @@ describe("the result of connect", () => {
     ["accepts", () => ({ user: 1 }), { kind: "accepted", assigns: { user: 1 } }],
     ["accepts asynchronously", async () => ({ user: 1 }), { kind: "accepted", assigns: { user: 1 } }],
     ["refuses", () => refuse(), { kind: "refused", answer: { status: 403 } }],
+    [
+      "refuses with a reason that is no text",
+      () => refuse({ reason: 42 as never }),
+      { kind: "refused", answer: { status: 403 } },
+    ],
     ["refuses asynchronously", async () => refuse({}), { kind: "refused", answer: { status: 403 } }],
     ["throws", () => throwNo(), { kind: "refused", answer: { status: 500 } }],
     ["rejects", () => Promise.reject(new Error("no")), { kind: "refused", answer: { status: 500 } }],
