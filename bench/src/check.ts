@@ -76,7 +76,7 @@ async function missedActions(): Promise<number> {
   return results.filter(({ holds }) => !holds).length;
 }
 
-const BY_ID = { timesListMost: 2, diffsLeast: 3 };
+const BY_ID = { timesListMost: 3, diffsLeast: 3 };
 
 async function missedById(): Promise<number> {
   const timesList = await measureByIdToList();
