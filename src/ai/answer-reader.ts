@@ -71,24 +71,26 @@ export class AnswerReader {
   #take(chunk: Chunk): void {
     if (this.#input === undefined) throw new Error("the SDK has refused a chunk of the answer");
 
+    this.#noteProgress(chunk);
+
     const field = deltaFields[chunk.type];
     if (field !== undefined) {
       this.#joinDelta(chunk, field);
       return;
     }
 
-    this.#noteProgress(chunk);
     this.passDeltas();
     // The pages already know the answer by its id.
     this.#input.enqueue(chunk.type === "start" ? { ...chunk, messageId: this.message.id } : chunk);
   }
 
   #noteProgress(chunk: Chunk): void {
+    // The answer goes on after the application's `finish`, so it can still be cut off.
+    if (this.#finishReason === UNSTATED && /start|delta/.test(chunk.type)) this.#finishReason = undefined;
+
     switch (chunk.type) {
       case "start-step":
         this.#isInStep = true;
-        // Another stream follows, which can still be cut off.
-        if (this.#finishReason === UNSTATED) this.#finishReason = undefined;
         return;
 
       case "finish-step":

@@ -19,7 +19,6 @@ export function isTemporary(reply: ServerReply): boolean {
     // A callback has failed.
     case "join_crashed":
     case "join_timeout":
-    case "action_crashed":
     // The node is overloaded.
     case "too_many_joins":
     case "too_many_tokens":

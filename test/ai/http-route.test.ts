@@ -160,6 +160,7 @@ describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
 
   it.each<[string, Chunks]>([
     ["after it", [{ type: "finish" }, ...unended]],
+    ["in a text after it", unended.toSpliced(1, 0, { type: "finish" })],
     ["before it", [...unended, { type: "finish", finishReason: "other" }, { type: "finish" }]],
   ])("fails an answer with a finish that has no reason, if a model is cut off %s", (_when, chunks) =>
     expectFailure(() => streamOf(chunks)),

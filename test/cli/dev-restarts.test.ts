@@ -12,7 +12,8 @@ function watching() {
     const restarted = restarts.nodeStarts();
     restarts[end]();
     vi.advanceTimersByTime(afterMs);
-    restarts.fileChanged(file);
+    restarts.fileWritten(file);
+    vi.advanceTimersByTime(100);
 
     return (await Promise.race([restarted, "runs on"])) === file;
   };
@@ -31,12 +32,12 @@ it("restarts for each save while the program fails at its start", async () => {
   for (let save = 0; save < 10; save++) expect(await change(`${save % 2}.ts`, 500, "nodeExited")).toBe(true);
 });
 
-it("ignores a file that changes in each start, but only during a start", async () => {
+it("ignores a file that changes in each start, until it changes later", async () => {
   const change = watching();
   const restarts = [];
-  for (const afterMs of [0, 0, 0, 60_000, 0]) restarts.push(await change("page.js", afterMs));
+  for (const afterMs of [0, 0, 0, 0, 0, 0, 60_000, 0]) restarts.push(await change("page.js", afterMs));
 
-  expect(restarts).toEqual([true, true, false, true, false]);
+  expect(restarts).toEqual([true, true, true, true, false, false, true, true]);
 });
 
 it("forgets early saves after a complete start", async () => {
@@ -46,4 +47,12 @@ it("forgets early saves after a complete start", async () => {
     expect(await change("app.ts", 60_000)).toBe(true);
     expect(await change("rules.ts", 500)).toBe(true);
   }
+});
+
+it("ends a loop that has begun with a change after a complete start", async () => {
+  const change = watching();
+  const restarts = [await change("page.js", 60_000)];
+  for (let start = 0; start < 30; start++) restarts.push(await change("page.js", 0));
+
+  expect(restarts.lastIndexOf(true)).toBe(20);
 });

@@ -61,6 +61,36 @@ describe.each([
     expect(node.log).toEqual([expect.stringMatching(/^action crashed .*TypeError/)]);
   });
 
+  it.each(names)("an action that checks one object and writes another refuses the key %s", async (item) => {
+    const room = channel()
+      .state(() => ({ prices: {} as Record<string, number>, cart: {} as Record<string, number>, padding }))
+      .join(() => {})
+      .action("buy", z.object({ item: z.string() }), ({ state: { prices, cart } }, { item }) => {
+        const price = prices[item];
+        if (!price) return error({ reason: "unknown" });
+
+        cart[item] = (cart[item] ?? 0) + price;
+        return {};
+      });
+    const client = await (await cluster().start(room)).join("room:1");
+
+    await client.ask("buy", { item });
+    expect(JSON.stringify(Object(client.state).cart)).toBe("{}");
+  });
+
+  it("an enter that throws a TypeError admits nobody", async () => {
+    const room = channel<object, { name: string }>()
+      .state(() => ({ banned: [{ name: "road constructor" }], padding }))
+      .join(() => {})
+      .enter(({ state }, { assigns: { name } }) => {
+        if (state.banned.some((user) => equal(user, { name }))) throw new TypeError("banned");
+      });
+
+    await expect((await cluster().start(room)).join("room:1", "road constructor")).rejects.toThrow(
+      crashed.reason,
+    );
+  });
+
   describe.each(names)("a user named %s", (name) => {
     const club = () =>
       channel<object, { name: string }>()

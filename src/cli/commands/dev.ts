@@ -19,11 +19,8 @@ import { withYoungGenerationLimit } from "../support/young-generation.js";
 
 const out = lineWriter(process.stdout);
 
-/** Editors and bundlers write several times, or several files. One restart is enough for all of them. */
-const SETTLE_MS = 100;
-
-/** Time for a node to stop and release its tasks. It is killed afterwards, because the application may be in an endless loop. */
-const STOP_MS = 2_000;
+/** A node reports its status every second. One that is silent for this long during its stop is in an endless loop. */
+const SILENCE_MS_MAX = 2_000;
 
 export function addDev(program: Command): void {
   program
@@ -69,9 +66,11 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
   const root = realpathSync(dirname(path));
   const nameOf = (file: string): string => relative(process.cwd(), file);
   const restarts = new Restarts((file) =>
-    out(`${nameOf(file)} is written at each start, so that write no longer restarts the node`),
+    out(
+      `not restarting: ${nameOf(file)} changes in each start. If you have just edited it, save it again in a few seconds`,
+    ),
   );
-  const watchImport = importWatcher(root, (file) => restarts.fileChanged(file));
+  const watchImport = importWatcher(root, (file) => restarts.fileWritten(file));
 
   // A node with an IPC channel does not set this limit itself.
   const flags = withYoungGenerationLimit(process.execArgv, inherited.NODE_OPTIONS);
@@ -79,12 +78,12 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
   if (fresh) args.push("--store", "memory");
 
   for (let isStopped = false; !isStopped; ) {
-    const changed = restarts.nodeStarts().then(async (file) => {
+    const changed = restarts.nodeStarts().then((file) => {
       out(`restarting: ${nameOf(file)} has changed`);
-      return pause(SETTLE_MS, false);
+      return false;
     });
     const watching = new AbortController();
-    watchFolder(root, watching.signal, (file) => restarts.fileChanged(file));
+    watchFolder(root, watching.signal, (file) => restarts.fileWritten(file));
 
     node = spawn(process.execPath, args, { stdio: ["inherit", "inherit", "inherit", "ipc"], env });
     let isListening = false;
@@ -107,7 +106,10 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
 
     isStopped = await Promise.race([changed, stopped]);
     isAskedToStop = true;
-    await stop(node, exited, isListening ? STOP_MS : 0);
+    if (isListening) askToStop(node);
+    else node.kill("SIGKILL");
+
+    await exited;
     watching.abort();
 
     // A build can delete the application before it writes the new one.
@@ -116,12 +118,11 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
 }
 
 /** A killed node would keep the leases of its tasks, and each restart would count as a crash for them. */
-async function stop(node: ChildProcess, exited: Promise<void>, limitMs: number): Promise<void> {
+function askToStop(node: ChildProcess): void {
   const kill = (): void => void node.kill("SIGKILL");
-  const timer = setTimeout(kill, limitMs);
+  const silence = setTimeout(kill, SILENCE_MS_MAX).unref();
+  node.on("message", () => silence.refresh());
 
   // This fails if the node has exited, or if the application has closed the channel.
   node.send({ type: "simurgh:stop" } satisfies NodeCommand, (error) => error && kill());
-  await exited;
-  clearTimeout(timer);
 }

@@ -1,55 +1,60 @@
 /**
  * Decides which changes restart the node of `simurgh dev`. An application that writes a source file while it starts, such as the bundle of
- * its page, would restart itself forever. No system says who has written a file, so such a file is recognised by its timing.
- * A file that the node has already imported always restarts it, so a wrong guess never leaves old code running on the server.
+ * its page, would restart itself forever, and no system says who has written a file.
+ *
+ * Most such files have the same content each time, so their writes can safely be ignored. The others are recognised by their timing. That
+ * is a guess, so it is printed, and never applies to a file that the node has already imported.
  */
 
-import { statSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
+
+/** Editors and bundlers write a file in several steps, or several files. They are looked at together, after this time. */
+const SETTLE_MS = 100;
 
 /** A start lasts this long after the node listens, because a bundler may still be running. */
 const AFTER_LISTEN_MS = 3_000;
 
-/** A file that has cut this many starts in a row short, and changes during the next one too, is written by the application. */
-const CUT_STARTS_MAX = 2;
+/** A file that has cut this many starts in a row short is written by the application. An editor can keep saving the file that it began with. */
+const CUT_STARTS_MAX = { other: 4, saved: 20 };
 
 /** One process of the node. */
 interface Run {
-  /** When its start is over, by `performance.now()`. */
+  /** When its start is over, by `Date.now()`. */
   startEndsAtMs: number;
-  /** When it has reported each import, by `Date.now()`. */
+  /** When it has reported each import. */
   readonly importedAtMs: Map<string, number>;
-  /** The files that have changed since it was spawned, and whether the application may have written them. */
-  readonly changed: Map<string, boolean>;
-  /** Whether the first of them has changed during the start. */
-  isCutShort: boolean;
+  /** The files that wait for `SETTLE_MS`, and whether the node was starting when each was written. */
+  readonly written: Map<string, boolean>;
+  readonly ignored: Set<string>;
   restart(file: string): void;
 }
 
 export class Restarts {
-  readonly #onOwnFile: (file: string) => void;
+  readonly #onIgnored: (file: string) => void;
   #run: Run | undefined = undefined;
-  /** The files that the application writes while it starts. They still restart the node if they change later. */
-  readonly #ownFiles = new Set<string>();
-  /** How many starts each file has cut short, since the last complete start. */
+  /** The files that have restarted a node, with the hash of the content that the present node has started with. */
+  readonly #hashes = new Map<string, string | undefined>();
+  /** How many starts each file has cut short, since it last changed outside of a start. */
   readonly #cutStarts = new Map<string, number>();
-  /** The files that have restarted the node after that start. An editor that saves automatically keeps writing them. */
-  #savedFiles: ReadonlySet<string> = new Set();
+  /** The latest file that has changed outside of a start. */
+  #savedFile: string | undefined = undefined;
 
-  /** `onOwnFile` is called once for each file that the application is found to write. */
-  constructor(onOwnFile: (file: string) => void) {
-    this.#onOwnFile = onOwnFile;
+  /** `onIgnored` is called once in each start for a file that is ignored although its content has changed. */
+  constructor(onIgnored: (file: string) => void) {
+    this.#onIgnored = onIgnored;
   }
 
   /** Resolves with the first file for which this node must restart. */
   nodeStarts(): Promise<string> {
-    if (this.#run !== undefined) this.#learnFrom(this.#run);
+    for (const file of this.#hashes.keys()) this.#hashes.set(file, hashOf(file));
 
     return new Promise((restart) => {
       this.#run = {
         startEndsAtMs: Number.POSITIVE_INFINITY,
         importedAtMs: new Map(),
-        changed: new Map(),
-        isCutShort: false,
+        written: new Map(),
+        ignored: new Set(),
         restart,
       };
     });
@@ -60,46 +65,69 @@ export class Restarts {
   }
 
   nodeListens(): void {
-    if (this.#run !== undefined) this.#run.startEndsAtMs = performance.now() + AFTER_LISTEN_MS;
+    if (this.#run !== undefined) this.#run.startEndsAtMs = Date.now() + AFTER_LISTEN_MS;
   }
 
   nodeExited(): void {
-    if (this.#run !== undefined) this.#run.startEndsAtMs = performance.now();
+    if (this.#run !== undefined) this.#run.startEndsAtMs = Date.now();
   }
 
-  fileChanged(file: string): void {
+  fileWritten(file: string): void {
     const run = this.#run;
-    if (run === undefined) return;
+    if (run === undefined || run.written.has(file)) return;
 
-    const isStarting = performance.now() < run.startEndsAtMs;
-    const mayBeOwn = isStarting && !hasChangedSince(file, run.importedAtMs.get(file));
-    if (mayBeOwn && this.#isOwn(file)) return;
-
-    if (run.changed.size === 0) run.isCutShort = isStarting;
-    run.changed.set(file, mayBeOwn);
-    run.restart(file);
+    if (run.written.size === 0) setTimeout(() => this.#decide(run), SETTLE_MS);
+    run.written.set(file, Date.now() < run.startEndsAtMs);
   }
 
-  #isOwn(file: string): boolean {
-    if (this.#ownFiles.has(file)) return true;
-    if ((this.#cutStarts.get(file) ?? 0) < CUT_STARTS_MAX) return false;
+  #decide(run: Run): void {
+    const changed = [...run.written].filter(([file, isStarting]) => !this.#isIgnored(run, file, isStarting));
+    run.written.clear();
 
-    this.#ownFiles.add(file);
-    this.#onOwnFile(file);
+    for (const [file, isStarting] of changed) {
+      this.#hashes.set(file, undefined);
+      if (isStarting) this.#cutStarts.set(file, (this.#cutStarts.get(file) ?? 0) + 1);
+      else this.#noteSave(file);
+
+      run.restart(file);
+    }
+  }
+
+  #isIgnored(run: Run, file: string, isStarting: boolean): boolean {
+    const importedAtMs = run.importedAtMs.get(file);
+    // People also save a module without a change, just to restart the node.
+    if (importedAtMs !== undefined && !isStarting) return false;
+
+    const hash = this.#hashes.get(file);
+    if (hash !== undefined && hash === hashOf(file)) return true;
+
+    const isLooping = isStarting && (this.#cutStarts.get(file) ?? 0) >= this.#cutStartsMaxOf(file);
+    if (!isLooping || hasChangedSince(file, importedAtMs)) return false;
+
+    if (!run.ignored.has(file)) this.#onIgnored(file);
+    run.ignored.add(file);
     return true;
   }
 
-  #learnFrom({ changed, isCutShort }: Run): void {
-    if (!isCutShort) {
-      this.#cutStarts.clear();
-      this.#savedFiles = new Set(changed.keys());
-      return;
-    }
+  #cutStartsMaxOf(file: string): number {
+    return file === this.#savedFile ? CUT_STARTS_MAX.saved : CUT_STARTS_MAX.other;
+  }
 
-    for (const [file, mayBeOwn] of changed) {
-      if (!mayBeOwn || this.#savedFiles.has(file)) continue;
-      this.#cutStarts.set(file, (this.#cutStarts.get(file) ?? 0) + 1);
+  /** A start was complete, so the counts begin anew, except for the application's own files. */
+  #noteSave(file: string): void {
+    for (const [other, count] of this.#cutStarts) {
+      if (other === file || count < this.#cutStartsMaxOf(other)) this.#cutStarts.delete(other);
     }
+    this.#savedFile = file;
+  }
+}
+
+/** Undefined for what cannot be read, such as a deleted file. That counts as a change. */
+function hashOf(file: string): string | undefined {
+  try {
+    return createHash("sha256").update(readFileSync(file)).digest("base64");
+  } catch {
+    return undefined;
   }
 }
 

@@ -36,7 +36,7 @@ export const COPIED_STATE_SHARE = 0.25;
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
 
-/** Maximum keys of an object. Each commit that changes an object copies it, which takes about 100 ms with this many keys. */
+/** Maximum keys of an object. Each action that uses an object copies it, which takes tens of milliseconds with this many keys. */
 const KEYS_MAX = 50_000;
 
 /** Maximum objects and lists of a state. An action that reads them all, as `find` may, takes about as long. */
@@ -226,7 +226,7 @@ export class WorkingCopy {
         return {
           result: { effects, reply, replyBytes },
           change: reply.status === "ok" ? room : undefined,
-          hasEffects: hasEffects(effects),
+          hasEffects: kind === "enter" || hasEffects(effects),
         };
       },
     });

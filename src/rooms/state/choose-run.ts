@@ -35,10 +35,15 @@ export function chooseRun<Run extends RunFacts>(
   if (withKeys !== undefined) return withKeys;
 
   const plain = hiding([]);
-  if (plain.outcome !== "type error") return confirm([plain]) ?? plain;
+  const hasFailed = plain.outcome === "type error";
+
+  // The plain run has found an inherited value where the trial has found nothing, as in `if (!prices[item]) return`.
+  const isMisled = hasFailed || plain.addedNames.some((name) => namesInCall.includes(name));
+  const harmless = isMisled ? trials.find(({ outcome }) => outcome === "nothing") : undefined;
+  if (harmless !== undefined) return harmless;
 
   // The name may have come from the state, and not with the call.
-  return trials.find(({ outcome }) => outcome === "nothing") ?? confirm([hiding(INHERITED_NAMES)]) ?? plain;
+  return confirm([hasFailed ? hiding(INHERITED_NAMES) : plain]) ?? plain;
 }
 
 /** One run for all names, so that a text with many of them costs no more. If that throws, the callback may need one of the methods. */

@@ -1,6 +1,5 @@
 /** What a restart of `simurgh dev` does to tasks, and which changes cause none. */
 import { expect, test } from "vitest";
-import { ask } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
 import { UserProject } from "../../support/package/user-project.js";
 import { until } from "../../support/wait.js";
@@ -33,6 +32,30 @@ test("a task continues after each of six saves, and none counts as a crash", asy
   expect(program.stdout).not.toContain("waiting for a change");
 });
 
+test("a task is handed over although a handler is still running", async () => {
+  const app = `
+    import { channel, createEndpoint, socket } from "simurgh";
+    import { connect } from "simurgh/client";
+    const game = channel()
+      .state(() => ({}))
+      .join(() => {})
+      .action("begin", (room) => room.start("work"))
+      .task("work", ({ attempt }) => new Promise(() => console.log("attempt", attempt)))
+      .on("slow", () => new Promise((done) => setTimeout(done, 3_000, console.log("handles"))));
+    const { port } = await createEndpoint({ sockets: { "/socket": socket().channel("game:*", game) } }).listen(0);
+    if (isFirst) {
+      const handle = connect("ws://127.0.0.1:" + port + "/socket").channel("game:1");
+      handle.join().then(() => handle.push("begin")).then(() => handle.push("slow")).catch(() => {});
+    }`;
+  const project = new UserProject({ "app.mjs": `const isFirst = true; ${app}` });
+  const { program } = await project.serve(["dev", "app.mjs"]);
+  await program.line("handles");
+
+  project.write("app.mjs", `const isFirst = false; ${app}`);
+  await program.line("attempt 2");
+  expect(program.stdout + program.stderr).not.toContain("task has lost its node");
+});
+
 const answering = (text: string) => `
   import { createEndpoint } from "simurgh";
   const http = (request, response) => {
@@ -56,25 +79,40 @@ test("a node in an endless loop is replaced too", async () => {
 
 test.each(["before", "after"])("files that the program writes %s it listens cause no loop", async (when) => {
   const writing = `
-    for (const name of ["page", "chunk"]) writeFileSync("public/" + name + ".js", "// " + Date.now());
-    console.log("has written");`;
+    for (const name of ["page", "chunk"]) writeFileSync("public/" + name + ".js", "// " + Date.now());`;
   const app = (text: string) =>
     `import { writeFileSync } from "node:fs";
     ${when === "before" ? writing + answering(text) : answering(text) + writing}`;
   const project = new UserProject({ "app.mjs": app('"old"'), "public/index.html": "" });
-  const { program, port, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+  const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
 
-  await program.line("public/page.js is written at each start");
+  await program.line("not restarting: public/page.js changes in each start");
   await untilAnswer("old");
   await lasting(1_000);
-  expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(2);
-  expect(countOf(program.stdout, "has written")).toBe(3);
+  expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(4);
 
   project.write("app.mjs", app('"new"'));
-  await until(() => countOf(program.stdout, "has written") === 4, "the next start");
   await untilAnswer("new");
   await lasting(1_000);
-  expect([countOf(program.stdout, "restarting: "), (await ask(port)).body]).toEqual([3, "new"]);
+  expect(countOf(program.stdout, " has changed")).toBe(5);
+});
+
+test.each([
+  ["long after it listens", 'setTimeout(() => write("public/page.js"), 3_200);'],
+  [
+    "after it has imported it",
+    'await import("./public/page.js"); setTimeout(() => write("public/page.js"), 100);',
+  ],
+])("a file that the program writes with the same content %s causes one restart", async (_when, writing) => {
+  const app = `import { writeFileSync } from "node:fs";
+    const write = (name) => { writeFileSync(name, "// the same"); console.log("has written"); };
+    ${answering('"up"')} ${writing}`;
+  const project = new UserProject({ "app.mjs": app, "public/page.js": "" });
+  const { program } = await project.serve(["dev", "app.mjs"]);
+
+  await until(() => countOf(program.stdout, "has written") === 2, "the second start has written", 30_000);
+  await lasting(500);
+  expect(countOf(program.stdout, "restarting: ")).toBe(1);
 });
 
 test("a module that the program generates and then imports causes no loop", async () => {
@@ -84,6 +122,6 @@ test("a module that the program generates and then imports causes no loop", asyn
   const project = new UserProject({ "app.mjs": generating + answering("text") });
   const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
 
-  await program.line("routes.mjs is written at each start");
+  await program.line("not restarting: routes.mjs changes in each start");
   await untilAnswer("generated");
 });

@@ -195,6 +195,7 @@ describe("the client in time", () => {
 
   it("does not join again after a final refusal", async () => {
     expect(await statusAfterRefusal("unmatched_topic")).toBe("closed");
+    expect(await statusAfterRefusal("action_crashed")).toBe("closed");
   });
 
   it("says after some seconds why it cannot connect, until it can", async () => {
