@@ -1,3 +1,9 @@
 /** The Yjs provider, on `simurgh/client`. Needs the packages `yjs` and `y-protocols`. */
 
-export { type DocumentProvider, documentProvider, type ProviderOptions } from "./yjs/client/provider.js";
+export { documentProvider } from "./yjs/client/provider.js";
+export type {
+  DocumentProvider,
+  ProviderEvents,
+  ProviderListener,
+  ProviderOptions,
+} from "./yjs/client/provider-types.js";

@@ -36,7 +36,37 @@ export async function writeCommonJs() {
   });
   writeFileSync(join(folder, "package.json"), '{ "type": "commonjs", "sideEffects": false }\n');
   writeCommonJsTypes();
+  await writeRequiredYjs();
 }
+
+/**
+ * `require("yjs")` and `import "yjs"` load two copies of Yjs, whose documents do not mix. So `require` gets entries that require Yjs too.
+ * They share all other modules with the rest of the package.
+ */
+async function writeRequiredYjs() {
+  await build({
+    entryPoints: ["dist/yjs.js", "dist/yjs-client.js"],
+    outdir: join("dist", "cjs"),
+    entryNames: "required-[name]",
+    bundle: true,
+    format: "cjs",
+    platform: "node",
+    packages: "external",
+    plugins: [onlyYjsModules],
+    logLevel: "error",
+  });
+}
+
+/** @type {import("esbuild").Plugin} */
+const onlyYjsModules = {
+  name: "only the modules of Yjs",
+  setup(plugin) {
+    plugin.onResolve({ filter: /^\./ }, ({ path, resolveDir }) => {
+      const inDist = relative("dist", join(resolveDir, path)).replaceAll("\\", "/");
+      return inDist.startsWith("yjs") ? undefined : { path: `../${inDist}`, external: true };
+    });
+  },
+};
 
 /** The types of the copy are those of the ES modules, so that a project with both kinds of files can pass values between them. */
 function writeCommonJsTypes() {

@@ -10,6 +10,7 @@
  * | presence | `ChannelPresence` | `channelAttachments` in `mount.ts` |
  * | rooms | `ChannelRoom` | `channelAttachments` in `mount.ts` |
  * | `ch.subscribe` | `Subscriptions` | `channel.attach`, at the first call |
+ * | documents | `Postponer` | `channel.attach`, at the first edit |
  * | tokens | `SessionAuth` | `session.attach`, in `openSession` |
  * | dashboard | `Follower` | `session.attach`, while it follows the session |
  */
@@ -103,6 +104,8 @@ export interface AttachedChannel extends FeedReader, Address {
 
   /** The attachment of a class, if the channel has one. */
   attachment<Found extends ChannelAttachment>(type: ClassOf<Found>): Found | undefined;
+  /** Adds an attachment to a channel that is alive, and returns it. */
+  attach<Added extends ChannelAttachment>(attachment: Added): Added;
   /** Runs a callback like a handler: after those that run or wait, and an exception crashes the channel. */
   post(callback: () => MaybePromise<HandlerResult>): void;
   /** Like `post`, but before the callbacks of `afterJoin`. Only in `onJoined`. */

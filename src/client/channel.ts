@@ -99,6 +99,8 @@ export function createChannel(socket: Socket, topic: string) {
     },
     /** For `presenceList`. A function, because Vue would wrap a property. */
     presences: () => handle.presences,
+    /** For `documentProvider`. */
+    socket: () => socket,
     /** `keepsParams`, for components: these params apply only if no other handle has joined the topic. */
     join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
     rejoin: (params?: GivenParams) => handle.rejoin(params),

@@ -43,12 +43,15 @@ export class Socket implements ConnectionOwner {
   readonly pendingJoins = new PendingJoins();
   readonly pushes = new Pushes(this);
   readonly renewal = new TokenRenewal(this);
+  /** Called before the application closes the connection, to push what they have held back. `pause` waits for the promises. */
+  readonly closingListeners = new Set<() => Promise<unknown> | undefined>();
+  /** Whether `pause` has been called, and `resume` has not. */
+  isPaused = false;
   readonly #topics = new Map<string, Topic>();
   /** The subscribers that were refused and have not left, with the names of their topics. */
   readonly #refused = new Map<Subscriber, string>();
   /** Ends what ties the socket to its page. Undefined until the first attempt to connect. */
   #detach: readonly Cancel[] | undefined;
-  #isPaused = false;
   #refs = 0;
 
   constructor(address: string | undefined, options: ConnectOptions) {
@@ -69,7 +72,7 @@ export class Socket implements ConnectionOwner {
 
   /** Replaces the connection or the attempt. */
   reconnect(): void {
-    if (this.status === "closed" || this.#isPaused || this.address === undefined) return;
+    if (this.status === "closed" || this.isPaused || this.address === undefined) return;
     this.#detach ??= [register(this, this.address, this.options.params), followPage(this.connection)];
 
     this.connection.connect();
@@ -78,22 +81,33 @@ export class Socket implements ConnectionOwner {
 
   /** Closes the connection, and keeps the topics. Nothing connects again before `resume`. */
   pause(): void {
-    this.#isPaused = true;
+    this.isPaused = true;
     for (const detach of this.#detach ?? []) detach();
     this.#detach = undefined;
 
-    this.connection.stop();
-    this.#setStatus("connecting");
+    const stop = (): void => {
+      if (!this.isPaused) return;
+      this.connection.stop();
+      this.#setStatus("connecting");
+    };
+    const waits = this.#announceClosing();
+    if (waits.length === 0) stop();
+    else void Promise.all(waits).then(stop);
+  }
+
+  #announceClosing(): Promise<unknown>[] {
+    return [...this.closingListeners].flatMap((listener) => listener() ?? []);
   }
 
   resume(): void {
-    this.#isPaused = false;
+    this.isPaused = false;
     this.activate();
   }
 
   /** Closes the connection for good. */
   disconnect(): void {
     if (this.status === "closed") return;
+    this.#announceClosing();
     this.status = "closed";
     this.#refused.clear();
     for (const detach of this.#detach ?? []) detach();

@@ -209,6 +209,7 @@ export class NodeRooms implements Watched, RequestListener {
     host.peers.setStage("stopped");
     for (const { room } of this.#rooms.values()) room.tasks.stop();
     await this.#lastCommits(host);
+    if (this.#store.name === "memory") this.#warnOfLostJobs();
 
     this.#host = undefined;
     this.#dueWorkMonitor = undefined;
@@ -218,6 +219,22 @@ export class NodeRooms implements Watched, RequestListener {
     for (const room of this.#rooms.values()) room.close();
     this.#rooms.clear();
     await this.closeStore();
+  }
+
+  /** Jobs that are never given up are those that must not be lost, such as the `save` of a document. */
+  #warnOfLostJobs(): void {
+    const lost = [...this.#rooms.values()].flatMap(({ room: { topic, definition, record } }) =>
+      (record?.jobs ?? [])
+        .filter(({ name }) => definition.retryMs.get(name) === Number.POSITIVE_INFINITY)
+        .map(({ name }) => ({ topic, name })),
+    );
+    if (lost.length === 0) return;
+
+    this.context.logger.warn("stopped before timers or tasks were done, and the memory store loses them", {
+      count: lost.length,
+      ...lost[0],
+      fix: "use a store that keeps rooms, such as --store files or --store postgres",
+    });
   }
 
   async #lastCommits(host: RoomHost): Promise<void> {

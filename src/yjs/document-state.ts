@@ -4,6 +4,8 @@
  */
 
 import * as Y from "yjs";
+import type { Channel } from "../channels/channel-definition.js";
+import type { RoomTypes } from "../rooms/room-types.js";
 import { docOf, fromBase64, toBase64 } from "./protocol.js";
 
 /** A document as Yjs updates in base64. This is what clients see of the state. */
@@ -22,7 +24,24 @@ export interface DocumentState extends StoredUpdates {
   unsavedEdits: number;
   /** Whether the timer or the task of `save` is under way. */
   isSaving: boolean;
+  /** When `isSaving` was set. Missing in a room of 0.5. */
+  savingSinceMs?: number;
+  /** When the deleted content is removed. Missing if none is due. */
+  purgeAtMs?: number;
 }
+
+type Nothing = Readonly<Record<never, never>>;
+
+/** A channel with a document's state, while `withDocument` builds it. */
+export type StoredChannel = Channel<
+  object,
+  object,
+  never,
+  never,
+  Nothing,
+  false,
+  RoomTypes<DocumentState, DocumentState, Nothing>
+>;
 
 /** Merging this many updates shrinks typed text to about a sixth, and keeps the lists of the state short. */
 const UPDATES_MAX = 32;
@@ -43,6 +62,14 @@ export function stateOf(doc: Y.Doc): DocumentState {
 export function compact(state: DocumentState): void {
   const { merged, updates, bytesLeft } = stateOf(docOf(state));
   Object.assign(state, { merged, updates, bytesLeft });
+}
+
+/** Whether a compaction would remove content. Only the updates since the last one can have any that is deleted. */
+export function hasDeletedContent({ merged, updates }: StoredUpdates): boolean {
+  return (
+    merged.slice(1).some((update) => Y.decodeUpdateV2(fromBase64(update)).ds.clients.size > 0) ||
+    updates.some((update) => Y.decodeUpdate(fromBase64(update)).ds.clients.size > 0)
+  );
 }
 
 /** `deletedLength`: the characters and items that the update deletes. */

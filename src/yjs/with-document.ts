@@ -11,12 +11,12 @@ import type { ActionCaller, ActionTypes, RoomTypes } from "../rooms/room-types.j
 import { tooOld } from "../shared/load-package.js";
 import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/result.js";
 import { awareness, setAwareness } from "./awareness.js";
-import { type CheckedUpdate, checkUpdate } from "./check-update.js";
-import { append, compact, type DocumentState, type StoredUpdates, stateOf } from "./document-state.js";
-import { docOf, events, isStoredDocument } from "./protocol.js";
+import { checkUpdate } from "./check-update.js";
+import { type DocumentState, hasDeletedContent, type StoredUpdates, stateOf } from "./document-state.js";
+import { docOf, events } from "./protocol.js";
+import { noteEdit, schedulePurge, withPurges } from "./purges.js";
 import { scheduleSave, withSaves } from "./saves.js";
-
-const appendAction = "doc_append";
+import { actions, appendEdit, type Edit, storeUpdate } from "./updates.js";
 
 type Loaded = Y.Doc | Uint8Array | Reply | null | undefined;
 
@@ -24,10 +24,13 @@ type Loaded = Y.Doc | Uint8Array | Reply | null | undefined;
 export interface DocumentOptions {
   /**
    * Returns the first content of a new room: a document, or the result of `Y.encodeStateAsUpdate`. `error(…)` refuses the join. Default: an
-   * empty document, as when it returns nothing.
+   * empty document, as when it returns nothing. It can run on several nodes at once.
    */
   load?(topic: string): Loaded | PromiseLike<Loaded>;
-  /** Gets a copy of the document 2 s after an edit, on one node. It is called again after further edits, and if it throws. */
+  /**
+   * Gets a copy of the document 2 s after an edit. It is called again after further edits, and if it throws. A call on a frozen node can
+   * finish after a later one, so merge the copy into what is stored.
+   */
   save?(topic: string, doc: Y.Doc): unknown;
   /** Milliseconds without clients and unsaved edits after which the room is deleted. Default: the room stays in the store. */
   readonly idleMs?: number | undefined;
@@ -35,8 +38,7 @@ export interface DocumentOptions {
 
 type DocumentRoom = RoomTypes<DocumentState, StoredUpdates, Readonly<Record<never, never>>>;
 
-type Edit = CheckedUpdate & { readonly mustCompact: boolean };
-type Caller = ActionCaller<{ [appendAction]: ActionTypes<Edit> }>;
+type Caller = ActionCaller<{ [actions.append]: ActionTypes<Edit> }>;
 
 /** The channels whose `join` has replied with `canWrite: true`. */
 const writers = new WeakSet<object>();
@@ -87,37 +89,21 @@ export function withDocument<
     },
   );
 
-  const document: AnyChannel = withSaves(stored, options)
+  const document: AnyChannel = withSaves(withPurges(stored), options)
     .view(({ merged, updates }) => ({ merged, updates }))
-    .internalAction(appendAction, (room, payload: unknown) => {
-      appendEdit(room.state, payload as Edit); // Only `storeUpdate` calls this action.
+    .internalAction(actions.append, (room, payload: unknown) => {
+      appendEdit(room, payload as Edit); // Only `storeUpdate` calls this action.
       if (save !== undefined) scheduleSave(room);
     })
-    .on(events.update, (ch: object, payload) => storeUpdate(ch as Caller, payload)) // The channel has state.
+    // The call creates the room. One that 0.5 has written can have deleted content without a timer.
+    .internalAction(actions.open, (room) => {
+      if (hasDeletedContent(room.state)) schedulePurge(room);
+    })
+    .on(events.update, (ch: object, payload) => receiveUpdate(ch as Caller, payload)) // The channel has state.
     .on(events.awareness, setAwareness);
 
   // Only the provider pushes the new events, so their types are left out.
   return document as Channel<Sends, Assigns, Params, Joined, Pushes, History, DocumentRoom>;
-}
-
-/**
- * A copy of the present document, or undefined if its room does not exist. Changes of the copy are not stored.
- *
- * @example
- * ```ts
- * import { readDocument } from "simurgh/yjs";
- *
- * const doc = await readDocument(endpoint.room("doc:minutes"));
- * console.log(doc?.getText().toString());
- * ```
- */
-export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
-  const state = await room.state();
-  if (state === undefined) return undefined;
-  if (!isStoredDocument(state))
-    throw new TypeError("readDocument needs a room whose channel uses withDocument");
-
-  return docOf(state);
 }
 
 function admitting(join: AnyHandler): AnyHandler {
@@ -139,38 +125,39 @@ function admitting(join: AnyHandler): AnyHandler {
     });
 }
 
-function firstState(loaded: Loaded): DocumentState | Reply {
-  if (loaded instanceof Reply) return loaded;
-  if (loaded instanceof Y.Doc) return stateOf(loaded);
-
-  const doc = new Y.Doc();
-  if (loaded instanceof Uint8Array) Y.applyUpdate(doc, loaded);
-  else if (loaded !== undefined && loaded !== null)
-    throw new TypeError("load must return a Y.Doc of the same copy of yjs, a Uint8Array, or nothing");
-
-  return stateOf(doc);
-}
-
-async function storeUpdate(ch: Caller, payload: unknown): Promise<HandlerResult> {
+async function receiveUpdate(ch: Caller, payload: unknown): Promise<HandlerResult> {
   if (!writers.has(ch)) return error({ reason: "read only" });
 
   const checked = checkUpdate(Object(payload).update);
   if (checked === undefined) return error({ reason: "invalid update" });
 
-  const reply = await ch.call(appendAction, { ...checked, mustCompact: false });
-  if (!isTooLarge(reply)) return reply;
-
-  // Only the room knows its limit. Without a compaction, a full document could not even shrink.
-  const secondReply = await ch.call(appendAction, { ...checked, mustCompact: true });
-  return isTooLarge(secondReply) ? error({ reason: "document too large" }) : secondReply;
+  noteEdit(ch, checked.deletedLength > 0);
+  return storeUpdate(checked, (edit) => ch.call(actions.append, edit));
 }
 
-function isTooLarge({ response }: Reply): boolean {
-  return Object(response).reason === "state too large";
+function firstState(loaded: Loaded): DocumentState | Reply {
+  if (loaded instanceof Reply) return loaded;
+
+  // Even a document goes through its bytes, because it may keep deleted content for undo.
+  const doc = new Y.Doc();
+  if (loaded !== undefined && loaded !== null) Y.applyUpdate(doc, bytesOf(loaded));
+  return stateOf(doc);
 }
 
-function appendEdit(state: DocumentState, { update, deletedLength, mustCompact }: Edit): void {
-  append(state, update, deletedLength);
-  state.unsavedEdits++;
-  if (mustCompact) compact(state);
+function bytesOf(loaded: Y.Doc | Uint8Array): Uint8Array {
+  if (loaded instanceof Y.Doc) return Y.encodeStateAsUpdate(loaded);
+
+  if (!(loaded instanceof Uint8Array)) {
+    throw new TypeError(
+      "load must return a Y.Doc, a Uint8Array, or nothing. For a Y.Doc of another copy of yjs, return Y.encodeStateAsUpdate(doc)",
+    );
+  }
+
+  // Version 2 begins with a zero, which version 1 reads as "no content". An empty document of version 1 is just two zeros.
+  if (loaded[0] === 0 && loaded.length > 2) {
+    throw new TypeError(
+      "load must return the bytes of Y.encodeStateAsUpdate. For those of Y.encodeStateAsUpdateV2, return Y.convertUpdateFormatV2ToV1(bytes)",
+    );
+  }
+  return loaded;
 }

@@ -5,24 +5,14 @@ import * as Y from "yjs";
 import { connect } from "../../src/client-node.js";
 import { channel, createEndpoint, error, memoryStore, type Store, socket } from "../../src/index.js";
 import { toBase64 } from "../../src/yjs/protocol.js";
-import { type DocumentOptions, readDocument, withDocument } from "../../src/yjs.js";
-import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
+import { readDocument, withDocument } from "../../src/yjs.js";
+import { documentProvider } from "../../src/yjs-client.js";
 import { speedUpTime } from "../support/fast-time.js";
 import { Prng } from "../support/prng.js";
 import { isThorough, slowTest } from "../support/rounds.js";
 import { openRooms } from "../support/stores/room-stores.js";
-import { deferred, until } from "../support/wait.js";
-
-const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });
-const saved = (provider: DocumentProvider) =>
-  until(() => provider.isSynced && !provider.hasUnsavedChanges, "all edits are saved");
-const statesOf = ({ awareness }: DocumentProvider) => [...awareness.getStates().values()];
-
-function docWith(text: string): Y.Doc {
-  const doc = new Y.Doc();
-  doc.getText().insert(0, text);
-  return doc;
-}
+import { until } from "../support/wait.js";
+import { docWith, eventually, saved, start, statesOf } from "./site.js";
 
 /** Resolves with a function that puts the room's present record back into the store, and tells no node. */
 async function backUp(store: Store, room: string): Promise<() => Promise<void>> {
@@ -35,79 +25,6 @@ async function backUp(store: Store, room: string): Promise<() => Promise<void>> 
     const write = { room, expectedTag, tag, version, record: record ?? "", dueAtMs: undefined };
     const [entry = ""] = await rooms.log(room, version - 1);
     expect(await rooms.write({ ...write, entry })).toBe(true);
-  };
-}
-
-async function start(options: DocumentOptions = {}, { store = memoryStore(), bytesMax = 1_000_000 } = {}) {
-  /** Joins wait for this. */
-  let gate = Promise.resolve();
-  const roles = new Map([
-    ["guest", "reader"],
-    ["mallory", "none"],
-  ]);
-
-  const notes = channel<object, { name: string }>().join(async (ch) => {
-    await gate;
-    const role = roles.get(ch.assigns.name);
-    return role === "none" ? error({ reason: "unauthorized" }) : { canWrite: role !== "reader" };
-  });
-  const app = socket({
-    connect: ({ params }) => ({ name: String(params.name) }),
-    id: ({ assigns }) => `user:${assigns.name}`,
-  }).channel("doc:*", withDocument(notes, options));
-
-  const logger = { debug() {}, info() {}, warn: vi.fn(), error: vi.fn() };
-  const endpoint = createEndpoint({
-    sockets: { "/socket": { socket: app, websocket: { frameBytesMax: bytesMax } } },
-    rooms: { stateBytesMax: bytesMax },
-    store,
-    logger,
-  });
-  const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
-  onTestFinished(() => endpoint.stop());
-
-  function clientOf(name: string) {
-    const client = connect<typeof app>(`ws://127.0.0.1:${port}/socket`, { params: { name } });
-    onTestFinished(() => client.disconnect());
-    return client;
-  }
-
-  function open(name: string, doc?: Y.Doc, client = clientOf(name)) {
-    const provider = documentProvider(client, "doc:1", { doc });
-    onTestFinished(() => provider.destroy());
-    return { provider, text: provider.doc.getText(), client };
-  }
-
-  return {
-    logger,
-    roles,
-    room: endpoint.room("doc:1"),
-    open,
-    clientOf,
-    erase: () => endpoint.storedRooms.erase("doc:1"),
-    stop: () => endpoint.stop(),
-    storedText: async () => (await readDocument(endpoint.room("doc:1")))?.getText().toString(),
-    async synced(name: string) {
-      const page = open(name);
-      await saved(page.provider);
-      return page;
-    },
-    /** A client that pushes what it likes. */
-    async raw(name: string) {
-      const client = connect(`ws://127.0.0.1:${port}/socket`, { params: { name } });
-      onTestFinished(() => client.disconnect());
-      const handle = client.channel("doc:1");
-      await handle.join();
-      return handle;
-    },
-    /** Keeps a user out of the document until the returned function is called. */
-    async takeOffline(name: string, provider: DocumentProvider) {
-      const { promise, resolve } = deferred();
-      gate = promise;
-      endpoint.disconnect(`user:${name}`);
-      await until(() => !provider.isSynced, "the provider is offline");
-      return resolve;
-    },
   };
 }
 
@@ -251,6 +168,7 @@ describe("a provider", () => {
 
     await eventually(() => origins.size).toBe(2);
     expect(guest.provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
+    await Promise.all([saved(ada.provider), saved(bob.provider)]);
   });
 
   it("saves its edits again if the store has lost them", async () => {
@@ -450,6 +368,21 @@ describe("the server", () => {
     expect(site.logger.error).not.toHaveBeenCalled();
   });
 
+  it.each([
+    ["warns", 1, () => {}],
+    ["has nothing to say without save", 0, undefined],
+  ])("%s if a stop with the memory store loses a save that is due", async (_what, warnings, save) => {
+    const site = await start(save && { save });
+    const ada = await site.synced("ada");
+    ada.text.insert(0, "shown as saved");
+    await saved(ada.provider);
+
+    await site.stop();
+
+    const warning = [expect.stringContaining("memory store"), expect.objectContaining({ topic: "doc:1" })];
+    expect(site.logger.warn.mock.calls).toEqual(Array(warnings).fill(warning));
+  });
+
   it("opens a room that holds a plain list of updates", async () => {
     const store = memoryStore();
     const updates = [toBase64(Y.encodeStateAsUpdate(docWith("stored before")))];
@@ -494,6 +427,11 @@ describe("a mistake of the application", () => {
     ["a join without canWrite", withDocument(channel().join(() => ({}))), "must return { canWrite: true }"],
     // @ts-expect-error Text is no document.
     ["text from load", withDocument(writable, { load: () => "<p>Hello</p>" }), "load must return a Y.Doc"],
+    [
+      "version 2 of the encoding from load",
+      withDocument(writable, { load: () => Y.encodeStateAsUpdateV2(docWith("text")) }),
+      "Y.convertUpdateFormatV2ToV1",
+    ],
   ])("is logged with its fix: %s", async (_, document, fix) => {
     const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
     const endpoint = createEndpoint({ sockets: { "/socket": socket().channel("doc", document) }, logger });

@@ -17,14 +17,18 @@ export class OwnCaret {
   readonly #secret = toBase64(crypto.getRandomValues(new Uint8Array(15)));
   #isDue = false;
   #isSending = false;
-  #isStopped = false;
+  #isStopped = true;
   #warnedOf: string | undefined = undefined;
 
   constructor(awareness: Awareness, channel: DocumentChannel) {
     this.#awareness = awareness;
     this.#channel = channel;
+  }
 
-    awareness.on("change", this.#onChange);
+  start(): void {
+    this.#isStopped = false;
+    this.#awareness.on("change", this.#onChange);
+    if (this.#channel.status === "joined") this.send();
   }
 
   /** Removes the page's presence. That cannot wait for its turn, because the provider is about to leave. */

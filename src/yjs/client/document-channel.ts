@@ -1,4 +1,5 @@
 import type { ChannelError } from "../../client/errors.js";
+import type { Socket } from "../../client/socket.js";
 import type { ChannelStatus } from "../../client/topic.js";
 import type { StoredUpdates } from "../document-state.js";
 
@@ -10,6 +11,7 @@ export interface DocumentChannel {
   readonly error: ChannelError | undefined;
   readonly state: StoredUpdates | undefined;
   readonly hasEnded: boolean;
+  socket(): Pick<Socket, "status" | "isPaused" | "closingListeners">;
   join(params: unknown): Promise<unknown>;
   leave(): void;
   push(event: string, payload: object): Promise<unknown>;

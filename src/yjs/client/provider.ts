@@ -8,36 +8,19 @@ import type { ChannelsOf, RejoinArguments, TopicOf } from "../../client/types.js
 import type { StoredUpdates } from "../document-state.js";
 import { applyUpdates, isStoredDocument } from "../protocol.js";
 import { OtherCarets, OwnCaret } from "./carets.js";
+import { Closing } from "./closing.js";
 import type { DocumentChannel } from "./document-channel.js";
+import { EventListeners } from "./event-listeners.js";
+import type { DocumentProvider, ProviderEvents, ProviderOptions } from "./provider-types.js";
+import { watchSubdocuments } from "./subdocuments.js";
 import { UnsavedEdits } from "./unsaved-edits.js";
 
-/** A Yjs provider. Pass `doc` and `awareness` to the binding of your editor. */
-export interface DocumentProvider {
-  readonly doc: Y.Doc;
-  readonly awareness: Awareness;
-  /** Whether the provider is connected, and `doc` has the server's content. */
-  readonly isSynced: boolean;
-  /** Whether `doc` has edits that the server has not stored yet. */
-  readonly hasUnsavedChanges: boolean;
-  /** What the server's `join` has replied. False before the first join. It stays while the client is offline. */
-  readonly canWrite: boolean;
-  /** Why the join or the latest save has failed, usually a `ChannelError`. A lost connection is no error. */
-  readonly error: Error | undefined;
-  /** Calls `listener` after each change of `isSynced`, `hasUnsavedChanges`, `canWrite` or `error`. Returns a function that removes it. */
-  onStatus(listener: () => void): () => void;
-  /** Removes the page's caret, and stops following `doc`. The topic is left once the edits so far are saved or refused. */
-  destroy(): void;
-}
-
-/** Options of `documentProvider`. */
-export interface ProviderOptions<Params = object> {
-  /** A document of your own. Its content is merged with the server's. Default: a new one. */
-  readonly doc?: Y.Doc | undefined;
-  /** An `Awareness` of your own, for that document. `destroy` leaves it usable. Default: a new one. */
-  readonly awareness?: Awareness | undefined;
-  /** The params of the join, or a function that returns them. */
-  readonly params?: Params | undefined;
-}
+const statuses = {
+  joined: "connected",
+  joining: "connecting",
+  errored: "connecting",
+  closed: "disconnected",
+} as const;
 
 /** Joins a topic whose channel uses `withDocument`, and keeps a Yjs document in sync with it. See docs/recipes/yjs.md. */
 export function documentProvider<App, Topic extends TopicOf<ChannelsOf<App>>>(
@@ -50,33 +33,54 @@ export function documentProvider<App, Topic extends TopicOf<ChannelsOf<App>>>(
   return new Provider(channel as DocumentChannel, options);
 }
 
+/** `leaving`: the application has closed the provider, which is still saving its last edits. */
+type Membership = "joined" | "leaving" | "left";
+
+/** What the listeners know. */
+interface Announced {
+  readonly status: ProviderEvents["status"]["status"];
+  readonly isSynced: boolean;
+  /** What `onStatus` reports. */
+  readonly values: readonly unknown[];
+}
+
 class Provider implements DocumentProvider {
   readonly doc: Y.Doc;
   readonly awareness: Awareness;
   readonly #channel: DocumentChannel;
+  readonly #params: unknown;
   readonly #edits: UnsavedEdits;
-  readonly #ownCaret: OwnCaret;
-  readonly #otherCarets: OtherCarets;
+  readonly #closing: Closing;
   readonly #ownsAwareness: boolean;
   readonly #endError = new ChannelError("document", "closed", { reason: "room ended" });
   readonly #listeners = new Listeners();
+  readonly #events = new EventListeners();
+  readonly #stopWatchingSubdocuments: () => void;
+  readonly #ownCaret: OwnCaret;
+  readonly #otherCarets: OtherCarets;
+  #membership: Membership = "left";
   /** The state that `doc` has. */
   #applied: StoredUpdates = { merged: [], updates: [] };
   /** Each join has a new reply. This is the reply to the latest join whose state has arrived. */
   #syncedReply: object | undefined = undefined;
-  #announced: readonly unknown[] = [];
-  #isApplying = false;
+  #announced: Announced = { status: "disconnected", isSynced: false, values: [] };
+  #isAnnouncementDue = false;
+  /** Whether edits of `doc` are now caused by the server's content, and not by the user. */
+  #isReceiving = false;
   #isDestroyed = false;
 
   constructor(channel: DocumentChannel, options: ProviderOptions<unknown>) {
-    const { awareness, params, doc = awareness?.doc ?? new Y.Doc() } = options;
+    const { awareness, params, connect = true, doc = awareness?.doc ?? new Y.Doc() } = options;
     this.doc = doc;
     this.awareness = awareness ?? new Awareness(doc);
     this.#ownsAwareness = awareness === undefined;
     this.#channel = channel;
+    this.#params = params;
     this.#edits = new UnsavedEdits(this, channel, () => this.#changed());
+    this.#closing = new Closing(channel, this.#edits);
     this.#ownCaret = new OwnCaret(this.awareness, channel);
     this.#otherCarets = new OtherCarets(this.awareness, channel);
+    this.#stopWatchingSubdocuments = watchSubdocuments(doc, channel.topic);
 
     if (hasContent(doc)) this.#edits.add(Y.encodeStateAsUpdate(doc));
     doc.on("update", this.#onUpdate);
@@ -89,12 +93,15 @@ class Provider implements DocumentProvider {
       if (this.canWrite) this.#edits.compare();
     });
 
-    // `error` has the refusal.
-    channel.join(params).catch(() => {});
+    if (connect) this.connect();
   }
 
   get isSynced(): boolean {
     return this.#channel.status === "joined" && this.#channel.reply === this.#syncedReply;
+  }
+
+  get synced(): boolean {
+    return this.isSynced;
   }
 
   get hasUnsavedChanges(): boolean {
@@ -102,7 +109,9 @@ class Provider implements DocumentProvider {
   }
 
   get canWrite(): boolean {
-    return this.#channel.reply?.canWrite === true;
+    const { status, reply, error, hasEnded } = this.#channel;
+    const isShutOut = status === "closed" && (error !== undefined || hasEnded);
+    return reply?.canWrite === true && !isShutOut;
   }
 
   get error(): Error | undefined {
@@ -111,6 +120,30 @@ class Provider implements DocumentProvider {
   }
 
   readonly onStatus = this.#listeners.add;
+  readonly on = this.#events.on;
+  readonly once = this.#events.once;
+  readonly off = this.#events.off;
+  readonly whenSaved = (): Promise<void> => this.#closing.whenSaved();
+
+  readonly connect = (): void => {
+    const isJoining = this.#membership === "joined" && this.#channel.status !== "closed";
+    if (this.#isDestroyed || isJoining) return;
+    this.#membership = "joined";
+
+    this.#closing.watch();
+    this.#ownCaret.start();
+    // `error` has the refusal.
+    this.#channel.join(this.#params).catch(() => {});
+  };
+
+  readonly disconnect = (): void => {
+    if (this.#membership !== "joined") return;
+    this.#membership = "leaving";
+
+    this.#edits.flush();
+    this.#ownCaret.stop();
+    this.#changed();
+  };
 
   readonly destroy = (): void => {
     if (this.#isDestroyed) return;
@@ -118,15 +151,18 @@ class Provider implements DocumentProvider {
 
     this.doc.off("update", this.#onUpdate);
     this.doc.off("destroy", this.destroy);
-    this.#ownCaret.stop();
+    this.#stopWatchingSubdocuments();
+
+    if (this.#membership === "left") this.#closing.warnOfLoss();
+    else this.disconnect();
+
     this.#otherCarets.stop();
     if (this.#ownsAwareness) this.awareness.destroy();
-    this.#changed();
   };
 
   readonly #onUpdate = (update: Uint8Array, origin: unknown): void => {
-    // Yjs tidies up the formatting after an update. A reader leaves it to the writers to save that.
-    const isOfReader = this.#isApplying && !this.canWrite;
+    // Yjs tidies up the formatting after an update, and extensions add ids. A reader leaves it to the writers to save that.
+    const isOfReader = this.#isReceiving && !this.canWrite;
     if (origin === this || isOfReader) return;
 
     this.#edits.add(update);
@@ -154,30 +190,57 @@ class Provider implements DocumentProvider {
     const updates = addedItems(this.#applied.updates, state.updates);
     this.#applied = state;
 
-    this.#isApplying = true;
+    this.#receiving(() => applyUpdates(this.doc, { merged, updates }, this));
+  }
+
+  #receiving(work: () => void): void {
+    this.#isReceiving = true;
     try {
-      applyUpdates(this.doc, { merged, updates }, this);
+      work();
     } finally {
-      this.#isApplying = false;
+      this.#isReceiving = false;
     }
   }
 
   #changed(): void {
-    if (this.#isDestroyed) {
-      if (!this.#edits.isPending || this.#channel.status === "closed") this.#channel.leave();
-      return;
-    }
+    const isFinished = this.#edits.isEmpty || !this.#edits.isPending || this.#channel.status === "closed";
+    if (this.#membership === "leaving" && isFinished) this.#leave();
 
     // An edit arrives in the middle of the editor's update, during which a listener must not change the editor.
-    queueMicrotask(() => this.#announce());
+    if (this.#isAnnouncementDue) return;
+    this.#isAnnouncementDue = true;
+    queueMicrotask(() => {
+      this.#isAnnouncementDue = false;
+      this.#closing.review();
+      if (!this.#isDestroyed) this.#announce();
+    });
+  }
+
+  #leave(): void {
+    this.#membership = "left";
+    this.#syncedReply = undefined;
+
+    this.#closing.warnOfLoss();
+    this.#closing.unwatch();
+    this.#channel.leave();
   }
 
   #announce(): void {
-    const status = [this.isSynced, this.hasUnsavedChanges, this.canWrite, this.error];
-    if (this.#isDestroyed || status.every((value, index) => value === this.#announced[index])) return;
+    const { isSynced } = this;
+    const status = statuses[this.#channel.status];
+    const values = [isSynced, this.hasUnsavedChanges, this.canWrite, this.error];
+    const before = this.#announced;
+    this.#announced = { status, isSynced, values };
 
-    this.#announced = status;
-    this.#listeners.call();
+    // First, so that an editor is editable when its extensions hear of the sync.
+    if (values.some((value, index) => value !== before.values[index])) this.#listeners.call();
+    if (status !== before.status) this.#events.emit("status", { status });
+    if (isSynced === before.isSynced) return;
+
+    this.#receiving(() => {
+      this.#events.emit("sync", isSynced);
+      if (isSynced) this.#events.emit("synced", { state: true });
+    });
   }
 }
 

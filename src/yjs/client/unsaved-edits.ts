@@ -8,20 +8,25 @@ import type { DocumentChannel } from "./document-channel.js";
 /** The least pause after a failure. Without it, each key would send a refused paste again. */
 const RETRY_MS_MIN = 500;
 
+/** The time of `Y.mergeUpdates` grows with the square of their number, so no more than this are merged at once. */
+const MERGED_AT_ONCE_MAX = 16;
+
 interface Owner {
   readonly doc: Y.Doc;
   readonly isSynced: boolean;
 }
 
-/** Saves the edits of a page. One push is under way at a time, and the next one has all edits since. */
+/** Saves the edits of a page. One push is under way at a time, and the next one has all edits since. Only `flush` does not wait. */
 export class UnsavedEdits {
   /** Why the latest push has failed. */
   error: Error | undefined = undefined;
   readonly #owner: Owner;
   readonly #channel: DocumentChannel;
   readonly #changed: () => void;
-  #updates: Uint8Array[] = [];
-  /** Whether `#updates` may differ from what the server lacks. */
+  /** The updates that no push has. */
+  #waiting: Uint8Array[] = [];
+  #pushesUnderWay = 0;
+  /** Whether `#waiting` may differ from what the server lacks. */
   #mustCompare = false;
   /** Whether there is a reason for another push. */
   #isDue = false;
@@ -34,16 +39,16 @@ export class UnsavedEdits {
   }
 
   get isEmpty(): boolean {
-    return this.#updates.length === 0;
+    return this.#waiting.length === 0 && this.#pushesUnderWay === 0;
   }
 
   /** False if all is saved, or if the server has refused the rest. */
   get isPending(): boolean {
-    return this.#isDue || this.#isSaving;
+    return this.#isDue || this.#pushesUnderWay > 0;
   }
 
   add(update: Uint8Array): void {
-    this.#updates.push(update);
+    this.#waiting.push(update);
     this.save();
   }
 
@@ -58,36 +63,59 @@ export class UnsavedEdits {
     if (!this.#isSaving) void this.#saveAll();
   }
 
+  /** Pushes the waiting edits within this call, because the connection may close right afterwards. */
+  flush(): void {
+    if (this.#isDue && this.#owner.isSynced) void this.#saveOnce();
+  }
+
   async #saveAll(): Promise<void> {
     const backoff = new Backoff(1_000, 10_000);
     this.#isSaving = true;
 
-    while (this.#isDue && this.#owner.isSynced) {
-      this.#isDue = false;
-      try {
-        await this.#saveOnce();
-        this.error = undefined;
-      } catch (cause) {
-        this.#fail(cause);
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS_MIN + backoff.nextDelayMs()));
-      }
-    }
+    // Edits that follow each other at once are stored together. Otherwise a deletion could be stored without the text that replaces it.
+    await undefined;
 
+    while (this.#isDue && this.#owner.isSynced) {
+      const isSaved = await this.#saveOnce();
+      if (!isSaved) await new Promise((resolve) => setTimeout(resolve, RETRY_MS_MIN + backoff.nextDelayMs()));
+    }
     this.#isSaving = false;
-    this.#changed();
   }
 
-  async #saveOnce(): Promise<void> {
-    const { state } = this.#channel;
-    if (this.#mustCompare && state !== undefined) this.#updates = missingIn(docOf(state), this.#owner.doc);
-    this.#mustCompare = false;
-    this.#changed();
+  /** Never rejects. */
+  async #saveOnce(): Promise<boolean> {
+    this.#isDue = false;
 
-    const count = this.#updates.length;
-    if (count === 0) return;
+    try {
+      const { state } = this.#channel;
+      if (this.#mustCompare && state !== undefined) this.#waiting = missingIn(docOf(state), this.#owner.doc);
+      this.#mustCompare = false;
 
-    await this.#channel.push(events.update, { update: toBase64(Y.mergeUpdates(this.#updates)) });
-    this.#updates.splice(0, count);
+      if (this.#waiting.length > 0) await this.#push(mergeAll(this.#waiting));
+      // The push before a `flush` may have failed meanwhile.
+      if (!this.#mustCompare) this.error = undefined;
+      return true;
+    } catch (cause) {
+      this.#fail(cause);
+      return false;
+    } finally {
+      this.#changed();
+    }
+  }
+
+  async #push(update: Uint8Array): Promise<void> {
+    this.#waiting = [];
+    this.#pushesUnderWay++;
+
+    try {
+      await this.#channel.push(events.update, { update: toBase64(update) });
+    } catch (cause) {
+      this.#waiting.unshift(update);
+      this.#isDue ||= mayPass(cause);
+      throw cause;
+    } finally {
+      this.#pushesUnderWay--;
+    }
   }
 
   #fail(cause: unknown): void {
@@ -96,9 +124,14 @@ export class UnsavedEdits {
 
     // The user may delete what was too large. The updates would still have it.
     this.#mustCompare = true;
-    this.#isDue ||= mayPass(cause);
-    this.#changed();
   }
+}
+
+function mergeAll(updates: Uint8Array[]): Uint8Array {
+  if (updates.length <= MERGED_AT_ONCE_MAX) return Y.mergeUpdates(updates);
+
+  const half = Math.floor(updates.length / 2);
+  return Y.mergeUpdates([mergeAll(updates.slice(0, half)), mergeAll(updates.slice(half))]);
 }
 
 /** The changes of `doc` that `stored` lacks. They pass through `stored`, which drops old deletions, and text that is kept only for undo. */

@@ -15,7 +15,7 @@ export class UserProject {
     onTestFinished(() => rmSync(this.folder, { recursive: true }));
 
     // Node needs neither the types nor the CommonJS copy, which are most of the files.
-    const filter = (path: string) => !/\.(map|ts)$|\/dist\/cjs$/.test(path);
+    const filter = (path: string) => !/\.(map|ts)$|\/dist\/cjs\/(?!package\.json|required-)/.test(path);
     for (const part of ["package.json", "dist"])
       cpSync(join(root, part), join(this.folder, "node_modules/simurgh", part), { recursive: true, filter });
     linkPackages(this.folder, packages);

@@ -1,0 +1,101 @@
+/** What happens to unsaved edits when a provider, its client or its page closes. */
+
+import { after } from "../../client/timer.js";
+import type { DocumentChannel } from "./document-channel.js";
+import type { UnsavedEdits } from "./unsaved-edits.js";
+
+/** How long `useClient` keeps its connection after the unmount, for the replies to the last edits. */
+const LAST_REPLIES_MS = 10_000;
+
+interface Page {
+  addEventListener?(type: "pagehide", listener: () => void): void;
+  removeEventListener?(type: "pagehide", listener: () => void): void;
+}
+const page: Page = globalThis as object; // Node has neither function.
+
+interface Waiter {
+  resolve(): void;
+  reject(error: Error): void;
+}
+
+/** Sends the last edits, tells the program whether they were stored, and warns about those that were not. */
+export class Closing {
+  readonly #channel: DocumentChannel;
+  readonly #edits: UnsavedEdits;
+  readonly #waiters: Waiter[] = [];
+  #hasWarned = false;
+
+  constructor(channel: DocumentChannel, edits: UnsavedEdits) {
+    this.#channel = channel;
+    this.#edits = edits;
+  }
+
+  /** Call it with the join. */
+  watch(): void {
+    this.#channel.socket().closingListeners.add(this.#onClientClosing);
+    page.addEventListener?.("pagehide", this.#flush);
+  }
+
+  /** Call it with the leave. */
+  unwatch(): void {
+    this.#channel.socket().closingListeners.delete(this.#onClientClosing);
+    page.removeEventListener?.("pagehide", this.#flush);
+  }
+
+  whenSaved(): Promise<void> {
+    queueMicrotask(() => this.review());
+    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+  }
+
+  /** Call it after each change. Not within `pause`: React's StrictMode resumes the client at once. */
+  review(): void {
+    if (this.#edits.isEmpty) {
+      this.#hasWarned = false;
+      for (const { resolve } of this.#waiters.splice(0)) resolve();
+      return;
+    }
+
+    const { status, isPaused } = this.#channel.socket();
+    const isClientClosed = status === "closed" || (isPaused && this.#channel.status !== "joined");
+    if (isClientClosed) this.warnOfLoss();
+
+    const hasGivenUp = isClientClosed || this.#channel.status === "closed" || !this.#edits.isPending;
+    if (!hasGivenUp) return;
+
+    const error =
+      this.#failure() ?? new Error(`${this.#channel.topic} was closed before its edits were stored`);
+    for (const { reject } of this.#waiters.splice(0)) reject(error);
+  }
+
+  /** Does nothing if all edits are stored. */
+  warnOfLoss(): void {
+    if (this.#edits.isEmpty || this.#hasWarned) return;
+    this.#hasWarned = true;
+
+    const cause =
+      this.#failure()?.message ??
+      "it was closed before they were confirmed; await provider.whenSaved() first";
+    console.warn(`simurgh: the last edits of ${this.#channel.topic} may be lost: ${cause}`);
+  }
+
+  #failure(): Error | undefined {
+    return this.#channel.error ?? this.#edits.error;
+  }
+
+  readonly #flush = (): void => this.#edits.flush();
+
+  readonly #onClientClosing = (): Promise<unknown> | undefined => {
+    this.#flush();
+    if (this.#edits.isEmpty) return undefined;
+
+    return new Promise<void>((resolve) => {
+      const cancel = after(LAST_REPLIES_MS, resolve);
+      const finish = (): void => {
+        cancel();
+        resolve();
+      };
+      // `review` has warned if this fails.
+      this.whenSaved().then(finish, finish);
+    });
+  };
+}

@@ -1,0 +1,108 @@
+/** Documents for code on the server, on any node and without a socket. */
+
+import * as Y from "yjs";
+import { failures } from "../rooms/failures.js";
+import type { RoomHandle } from "../rooms/room-types.js";
+import { SimurghError } from "../shared/errors.js";
+import { pause } from "../shared/pause.js";
+import { type Reply, requireSync } from "../shared/result.js";
+import { systemClock } from "../system/clock.js";
+import { checkUpdate } from "./check-update.js";
+import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
+import { actions, storeUpdate } from "./updates.js";
+
+/** As long as a client retries its push. */
+const RETRY_FOR_MS = 60_000;
+const RETRY_AFTER_MS = 1_000;
+
+/**
+ * A copy of the present document, or undefined if its room does not exist. Changes of the copy are not stored.
+ *
+ * @example
+ * ```ts
+ * import { readDocument } from "simurgh/yjs";
+ *
+ * const doc = await readDocument(endpoint.room("doc:minutes"));
+ * console.log(doc?.getText().toString());
+ * ```
+ */
+export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
+  const state = await room.state();
+  if (state === undefined) return undefined;
+  if (!isStoredDocument(state))
+    throw new TypeError("the room is no document: it needs a channel that uses withDocument");
+
+  return docOf(state);
+}
+
+/**
+ * Calls `change` once with a copy of the document, and resolves with its result when the changes are stored. They merge with edits that
+ * others make meanwhile. A room that does not exist is created, with `load`. Rejects with `room_unavailable`.
+ *
+ * @example
+ * ```ts
+ * import { editDocument } from "simurgh/yjs";
+ *
+ * await editDocument(endpoint.room("doc:minutes"), (doc) => {
+ *   doc.getMap("meta").set("isApproved", true);
+ * });
+ * ```
+ */
+export async function editDocument<Result>(
+  room: { state(): Promise<unknown>; call(...args: never[]): Promise<unknown> },
+  change: (doc: Y.Doc) => Result,
+): Promise<Result> {
+  const handle = room as RoomHandle; // The type of a document's room leaves its actions out.
+
+  requireOk(await retrying(() => handle.call(actions.open, {})));
+  const doc = await readDocument(room);
+  if (doc === undefined) throw failure(failures.notFound);
+
+  // One transaction makes one update, unless observers of the application edit, too.
+  const updates: Uint8Array[] = [];
+  doc.on("update", (update: Uint8Array) => updates.push(update));
+  const result = doc.transact(() => requireSync("the function given to editDocument", change(doc)));
+
+  const checked = checkUpdate(toBase64(Y.mergeUpdates(updates)));
+  if (checked === undefined) return result;
+
+  // Another room in this topic may have other content, on which the update could not build.
+  const only = "existing";
+  requireOk(
+    await storeUpdate(checked, (edit) => retrying(() => handle.call(actions.append, edit, { only }))),
+  );
+  return result;
+}
+
+/** Yjs ignores an update that it has already. The application could not retry: it would make a new update, and double the text. */
+async function retrying(call: () => Promise<Reply>): Promise<Reply> {
+  const untilMs = systemClock.monotonic() + RETRY_FOR_MS;
+  let mayHaveCommitted = false;
+
+  for (;;) {
+    const reply = await call();
+    if (reply.status === "ok") return reply;
+
+    mayHaveCommitted ||= isFailure(reply, failures.unavailable);
+    const isTemporary = isFailure(reply, failures.unavailable) || isFailure(reply, failures.busy);
+    if (!isTemporary || systemClock.monotonic() >= untilMs)
+      return mayHaveCommitted ? failures.unavailable : reply;
+
+    await pause(systemClock, RETRY_AFTER_MS);
+  }
+}
+
+/** By its reason, because the reply may have come from another node. */
+function isFailure({ response }: Reply, expected: Reply): boolean {
+  return Object(response).reason === Object(expected.response).reason;
+}
+
+function requireOk(reply: Reply): void {
+  if (reply.status !== "ok") throw failure(reply);
+}
+
+function failure(reply: Reply): SimurghError {
+  const { reason = reply.status } = Object(reply.response);
+  const hint = isFailure(reply, failures.unknownAction) ? "; it needs a channel that uses withDocument" : "";
+  return new SimurghError("room_unavailable", `editDocument failed: ${reason}${hint}`, { cause: reply });
+}
