@@ -98,6 +98,22 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
+  const documents = "--seeds 1 --engine postgres --workload documents --nodes 3";
+
+  test("finds no lost or doubled text in documents when a node freezes during its saves", async () => {
+    const { output } = await check(`${documents} --faults freeze-saver`);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
+  test("fails with the documents of release 0.5.0, whose provider loses its last edits", async () => {
+    const { code, output } = await check(`${documents} --faults none --release 0.5.0`);
+
+    expect(output).toMatch(/! lost at close .* a new tab has ""/);
+    expect(code).toBe(1);
+    removeLogs(output);
+  });
+
   test("fails with rooms in a split if the store does not check the version", async () => {
     const line =
       "--seeds 1 --engine mesh --workload rooms --store files --nodes 2 --faults split --no-version-check";

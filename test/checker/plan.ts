@@ -1,11 +1,15 @@
 import { Prng } from "../support/prng.js";
-import { releasesWithMembers, releasesWithStores } from "../support/releases/releases.js";
+import {
+  releasesWithDocuments,
+  releasesWithMembers,
+  releasesWithStores,
+} from "../support/releases/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy, deployBack } from "./faults/deploy.js";
 import { canary, rollback, upgrade } from "./faults/migration.js";
 import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/nodes.js";
-import { freezeOwner, split } from "./faults/rooms.js";
+import { freezeOwner, freezeSaver, split } from "./faults/rooms.js";
 import { failover, restartOf, storeOutage } from "./faults/services.js";
 import { slowStore, slowTakeover } from "./faults/slow-store.js";
 import { currentRelease } from "./releases.js";
@@ -16,6 +20,7 @@ import { postgresEngine } from "./setups/postgres-engine.js";
 import { redis } from "./setups/redis.js";
 import { postgresStore, stores } from "./setups/stores.js";
 import { chat } from "./workloads/chat.js";
+import { documents } from "./workloads/documents.js";
 import { lives } from "./workloads/lives.js";
 import { members } from "./workloads/members.js";
 import { migration } from "./workloads/migration.js";
@@ -37,6 +42,7 @@ export const workloads: readonly Workload[] = [
   lives,
   migration,
   members,
+  documents,
 ];
 
 export const faults: readonly Fault[] = [
@@ -57,6 +63,7 @@ export const faults: readonly Fault[] = [
   failover,
   cutDatabase,
   freezeOwner,
+  freezeSaver,
   split,
   wrongClock,
   jumpClock,
@@ -154,7 +161,8 @@ function chooseWorkload(seed: number, { workload, release, clientRelease }: Choi
   const haveAllMembers = areAllAmong(releasesWithMembers, chosen);
   const possible = workloads
     .filter(({ needsStore }) => haveAllRooms || !needsStore)
-    .filter(({ needsRecentRelease }) => haveAllMembers || !needsRecentRelease);
+    .filter(({ needsRecentRelease }) => haveAllMembers || !needsRecentRelease)
+    .filter((one) => one !== documents || areAllAmong(releasesWithDocuments, chosen));
 
   return workload ?? pickFrom(possible, new Prng(seed, "workload"));
 }

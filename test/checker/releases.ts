@@ -1,9 +1,10 @@
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
+import { codeBlocks } from "../support/manual/code-blocks.js";
 import { root } from "../support/package/installed-package.js";
 import { fixture } from "../support/program.js";
-import { moduleOf } from "../support/releases/releases.js";
+import { loadReleasedProvider, moduleOf } from "../support/releases/releases.js";
 
 /** The name of the release that the sources in `src` are. */
 export const currentRelease = "current";
@@ -33,6 +34,28 @@ function entriesOf(release: string): Plugin {
   };
 }
 
+/** The workload `documents` runs the very code that the manual shows. */
+const recipeOfDocuments: Plugin = {
+  name: "recipe of documents",
+  setup(bundler) {
+    bundler.onResolve({ filter: /documents\/recipe\.js$/ }, () => ({
+      path: "documents.ts",
+      namespace: "manual",
+    }));
+
+    bundler.onLoad({ filter: /.*/, namespace: "manual" }, ({ path }) => {
+      const block = codeBlocks("docs/recipes/yjs.md").find(({ text }) => text.startsWith(`// ${path}`));
+      if (block === undefined) throw new Error(`the recipe has no ${path}`);
+
+      return {
+        contents: `import { convert } from "./convert.js";\n${block.text}`,
+        loader: "ts",
+        resolveDir: join(root, "test/checker/node/documents"),
+      };
+    });
+  },
+};
+
 /**
  * Bundles the program of a node with a release and with the packages that it uses, so that a node starts with little CPU time.
  * Returns the path of the program.
@@ -49,7 +72,7 @@ export async function bundleNode(release: string, folder: string): Promise<strin
     format: "esm",
     // Bundled CommonJS packages load the modules of Node with `require`.
     banner: { js: 'const require = process.getBuiltinModule("node:module").createRequire(import.meta.url);' },
-    plugins: [entriesOf(release)],
+    plugins: [entriesOf(release), recipeOfDocuments],
     logLevel: "error",
   });
 
@@ -60,6 +83,14 @@ export async function bundleNode(release: string, folder: string): Promise<strin
 export function loadClient(release: string): Promise<ClientModule> {
   if (release === currentRelease) return import("../../src/client-node.js");
   return import(pathToFileURL(fixture(`release-clients/${release}.mjs`)).href);
+}
+
+export type ProviderModule = ClientModule & typeof import("../../src/yjs-client.js");
+
+/** Loads `simurgh/client` and `simurgh/yjs-client` of a release. */
+export async function loadProvider(release: string): Promise<ProviderModule> {
+  if (release !== currentRelease) return loadReleasedProvider(release);
+  return { ...(await loadClient(release)), ...(await import("../../src/yjs-client.js")) };
 }
 
 /** The SQL that installs the outbox of a release. */

@@ -32,6 +32,14 @@ export const freezeOwner: Fault = {
   },
 };
 
+/** A node returns only after another one has repeated its saves, and has saved newer text. */
+export const freezeSaver: Fault = {
+  name: "freeze-saver",
+  workloads: ["documents"],
+
+  inject: ({ cluster, random }) => cluster.pick().suspend(random.between(13_000, 15_000)),
+};
+
 /** The smaller half of the nodes loses the others, or the broker. All nodes still reach the store. */
 export const split: Fault = {
   name: "split",

@@ -17,6 +17,7 @@ const settings: NodeSettings = JSON.parse(process.argv[2] ?? "");
 
 const host: PartHost = {
   ...settings,
+  room: (topic) => endpoint.room(topic),
   callRoom: (topic, action, payload) => endpoint.room(topic).call(action, payload),
 };
 

@@ -1,4 +1,4 @@
-import type { AnyChannel, EndpointOptions, LogLevel, Reply } from "simurgh";
+import type { AnyChannel, EndpointOptions, LogLevel, Reply, RoomHandle } from "simurgh";
 
 /** The option `history`. No run reaches these limits, so they excuse nothing. */
 export const historyLimits = { messages: 5_000, ttlMs: 900_000 };
@@ -33,6 +33,7 @@ export interface NodeSettings extends NodeTraits {
 
 /** The node, as its parts see it. */
 export interface PartHost extends NodeSettings {
+  room(topic: string): RoomHandle;
   /** Calls an action of a room as the server. */
   callRoom(topic: string, action: string, payload: object): Promise<Reply>;
 }

@@ -1,0 +1,50 @@
+/** Yjs documents with the `load` and `save` of the manual, both slow, and a short `idleMs`. */
+
+import { setTimeout as pause } from "node:timers/promises";
+import { channel } from "simurgh";
+import { editDocument, withDocument } from "simurgh/yjs";
+import type * as Y from "yjs";
+import { IDLE_MS, type Recipe } from "../documents/settings.js";
+import type { NodePart, PartHost } from "../messages.js";
+
+/** The time before a save writes, in which its node can freeze. */
+const SAVE_MS = 2_000;
+
+interface Settings {
+  readonly url: string;
+  /** True: the recipe of 0.5.0, which overwrites what is stored. */
+  readonly overwrites: boolean;
+}
+
+export default async function documentsPart(
+  { url, overwrites }: Settings,
+  host: PartHost,
+): Promise<NodePart> {
+  process.env.DATABASE_URL = url;
+  const recipe: Recipe = await (overwrites
+    ? import("../documents/overwriting.js")
+    : import("../documents/recipe.js"));
+
+  async function save(topic: string, doc: Y.Doc): Promise<void> {
+    await pause(SAVE_MS);
+    await recipe.save(topic, doc);
+  }
+
+  const document = withDocument(
+    channel().join(() => ({ canWrite: true })),
+    { load: recipe.load, save, idleMs: IDLE_MS },
+  );
+
+  const server = channel()
+    .join(() => {})
+    .on("type", async (_ch, payload) => {
+      const { topic, word } = Object(payload);
+      // Release 0.5.0 lacks the function.
+      if (editDocument === undefined) return { isStored: false };
+
+      await editDocument(host.room(topic), (doc) => doc.getText().insert(0, word));
+      return { isStored: true };
+    });
+
+  return { channels: { "doc:*": document, server } };
+}

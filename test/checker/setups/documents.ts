@@ -1,0 +1,17 @@
+import { psql } from "../../support/postgres/postgres.js";
+import type { Setup } from "../scene.js";
+import { postgresOf } from "./postgres-server.js";
+
+/** The application's own table of documents. */
+export const documentsTable: Setup = {
+  name: "postgres",
+  role: "database",
+
+  async start(stage) {
+    const { url, nodeUrl, crash } = await postgresOf(stage);
+    await psql(url, "create table documents (topic text primary key, content bytea not null)");
+
+    const settings = { url: nodeUrl, overwrites: stage.plan.release === "0.5.0" };
+    return { url, partsFor: async () => ({ documents: settings }), restart: crash };
+  },
+};
