@@ -112,6 +112,22 @@ describe.skipIf(chromium.missing)("a Yjs document in editors on two nodes", () =
     },
   );
 
+  test("Tiptap's UniqueID gives ids for a writer, and adds nothing for a reader", async () => {
+    const document = { editor: "Tiptap with UniqueID", topic: "doc:ids" } as const;
+    const cy = await openReader(document);
+    const ada = await EditorTab.open(site, { ...document, name: "Ada", role: "writer" });
+
+    await ada.content.focus();
+    await ada.type("Hello");
+    await cy.expectLines("Hello[Ada]");
+    await cy.expectStatus("synced, saved");
+
+    const idAt = ({ content }: EditorTab) => content.locator("p").getAttribute("data-id");
+    expect([await idAt(cy)]).toEqual([expect.stringMatching(/^[\da-f-]{36}$/)]);
+    expect(await idAt(ada)).toBe(await idAt(cy));
+    expect([ada, cy].flatMap(({ problems }) => problems)).toEqual([]);
+  });
+
   test("Tiptap keeps text and carets through a killed node, an offline period, and the death of all nodes", async () => {
     const document = { editor: "Tiptap", topic: "doc:failures" } as const;
     const { ada, bob } = await openOnBothNodes(document);
