@@ -6,4 +6,5 @@ export type {
   ProviderEvents,
   ProviderListener,
   ProviderOptions,
+  YjsProvider,
 } from "./yjs/client/provider-types.js";

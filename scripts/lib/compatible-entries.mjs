@@ -40,21 +40,47 @@ export async function writeCommonJs() {
 }
 
 /**
- * `require("yjs")` and `import "yjs"` load two copies of Yjs, whose documents do not mix. So `require` gets entries that require Yjs too.
- * They share all other modules with the rest of the package.
+ * `require("yjs")` and `import "yjs"` load two copies of Yjs, whose documents do not mix, and a CommonJS program can use either. So each
+ * entry for Yjs gets a twin that requires it, and shares all other modules with the rest of the package.
  */
 async function writeRequiredYjs() {
-  await build({
-    entryPoints: ["dist/yjs.js", "dist/yjs-client.js"],
-    outdir: join("dist", "cjs"),
-    entryNames: "required-[name]",
-    bundle: true,
-    format: "cjs",
-    platform: "node",
-    packages: "external",
-    plugins: [onlyYjsModules],
-    logLevel: "error",
-  });
+  for (const name of ["yjs", "yjs-client"]) {
+    await build({
+      entryPoints: [`dist/${name}.js`],
+      outfile: `dist/cjs/required-${name}-twin.js`,
+      bundle: true,
+      format: "cjs",
+      platform: "node",
+      packages: "external",
+      plugins: [onlyYjsModules],
+      logLevel: "error",
+    });
+    writeFileSync(`dist/cjs/required-${name}.js`, chooserOf(name, await exportsOf(`dist/${name}.js`)));
+  }
+}
+
+/**
+ * The entry that `require` gets. It chooses at the first call, because the program may require Yjs after it.
+ *
+ * @param {string} name
+ * @param {readonly string[]} functions
+ */
+function chooserOf(name, functions) {
+  return `"use strict";
+let chosen;
+function choose() {
+  const isYjsRequired = require.cache[require.resolve("yjs")] !== undefined;
+  return (chosen ??= isYjsRequired ? require("./required-${name}-twin.js") : require("../${name}.js"));
+}
+Object.defineProperty(exports, "__esModule", { value: true });
+${functions.map((one) => `exports.${one} = function ${one}(...values) { return choose().${one}(...values); };`).join("\n")}
+`;
+}
+
+/** @param {string} path */
+async function exportsOf(path) {
+  const { metafile } = await build({ entryPoints: [path], format: "esm", metafile: true, write: false });
+  return Object.values(metafile.outputs).flatMap((output) => output.exports);
 }
 
 /** @type {import("esbuild").Plugin} */

@@ -45,13 +45,15 @@ export class Socket implements ConnectionOwner {
   readonly renewal = new TokenRenewal(this);
   /** Called before the application closes the connection, to push what they have held back. `pause` waits for the promises. */
   readonly closingListeners = new Set<() => Promise<unknown> | undefined>();
-  /** Whether `pause` has been called, and `resume` has not. */
+  /** Whether `pause` has closed the connection. */
   isPaused = false;
   readonly #topics = new Map<string, Topic>();
   /** The subscribers that were refused and have not left, with the names of their topics. */
   readonly #refused = new Map<Subscriber, string>();
   /** Ends what ties the socket to its page. Undefined until the first attempt to connect. */
   #detach: readonly Cancel[] | undefined;
+  /** What the latest `pause` waits for, unless `resume` has followed. */
+  #pauseWaits: object | undefined;
   #refs = 0;
 
   constructor(address: string | undefined, options: ConnectOptions) {
@@ -79,18 +81,20 @@ export class Socket implements ConnectionOwner {
     this.#setStatus("connecting");
   }
 
-  /** Closes the connection, and keeps the topics. Nothing connects again before `resume`. */
+  /** Closes the connection once the closing listeners are done, and keeps the topics. Nothing connects again before `resume`. */
   pause(): void {
-    this.isPaused = true;
-    for (const detach of this.#detach ?? []) detach();
-    this.#detach = undefined;
+    const waits = this.#announceClosing();
+    this.#pauseWaits = waits;
 
     const stop = (): void => {
-      if (!this.isPaused) return;
+      if (this.#pauseWaits !== waits) return;
+      this.isPaused = true;
+      for (const detach of this.#detach ?? []) detach();
+      this.#detach = undefined;
+
       this.connection.stop();
       this.#setStatus("connecting");
     };
-    const waits = this.#announceClosing();
     if (waits.length === 0) stop();
     else void Promise.all(waits).then(stop);
   }
@@ -100,6 +104,7 @@ export class Socket implements ConnectionOwner {
   }
 
   resume(): void {
+    this.#pauseWaits = undefined;
     this.isPaused = false;
     this.activate();
   }

@@ -58,12 +58,8 @@ export async function editDocument<Result>(
   const doc = await readDocument(room);
   if (doc === undefined) throw failure(failures.notFound);
 
-  // One transaction makes one update, unless observers of the application edit, too.
-  const updates: Uint8Array[] = [];
-  doc.on("update", (update: Uint8Array) => updates.push(update));
-  const result = doc.transact(() => requireSync("the function given to editDocument", change(doc)));
-
-  const checked = checkUpdate(toBase64(Y.mergeUpdates(updates)));
+  const { result, update } = record(doc, change);
+  const checked = checkUpdate(toBase64(update));
   if (checked === undefined) return result;
 
   // Another room in this topic may have other content, on which the update could not build.
@@ -72,6 +68,24 @@ export async function editDocument<Result>(
     await storeUpdate(checked, (edit) => retrying(() => handle.call(actions.append, edit, { only }))),
   );
   return result;
+}
+
+/** Throws for a change that its update would not contain. */
+function record<Result>(doc: Y.Doc, change: (doc: Y.Doc) => Result): { result: Result; update: Uint8Array } {
+  const hasGaps = (): boolean => doc.store.pendingStructs !== null || doc.store.pendingDs !== null;
+  const hadGaps = hasGaps();
+
+  // One transaction makes one update, unless observers of the application edit, too.
+  const updates: Uint8Array[] = [];
+  doc.on("update", (update: Uint8Array) => updates.push(update));
+  const result = doc.transact(() => requireSync("the function given to editDocument", change(doc)));
+
+  if (hasGaps() && !hadGaps)
+    throw new TypeError("editDocument cannot store an update that builds on edits which the document lacks");
+  if ([...doc.subdocs].some(({ store }) => store.clients.size > 0))
+    throw new TypeError("editDocument cannot store the content of a subdocument: give it a topic of its own");
+
+  return { result, update: Y.mergeUpdates(updates) };
 }
 
 /** Yjs ignores an update that it has already. The application could not retry: it would make a new update, and double the text. */

@@ -4,8 +4,9 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import type * as Y from "yjs";
 import { useClient } from "../../src/react.js";
-import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
+import { documentProvider, type YjsProvider } from "../../src/yjs-client.js";
 import { openReactPage } from "../support/browser/react-page.js";
+import { speedUpTime } from "../support/fast-time.js";
 import { until } from "../support/wait.js";
 import { catchWarnings, docWith, eventually, saved, start } from "./site.js";
 
@@ -43,6 +44,22 @@ describe("a job that closes at once", () => {
     client.disconnect();
 
     await eventually(site.storedText).toBe("last words");
+  });
+
+  it("keeps what was typed after a paste that is refused", async () => {
+    const site = await start({}, { bytesMax: 20_000 });
+    const { provider, text } = await site.synced("ada");
+    text.insert(0, "k".repeat(10_000));
+    await provider.whenSaved();
+
+    text.insert(0, "x".repeat(10_000));
+    for (let turn = 0; turn < 5; turn++) await undefined;
+    text.delete(0, 20_000);
+    text.insert(0, "keep me");
+    provider.destroy();
+
+    await provider.whenSaved();
+    expect(await site.storedText()).toBe("keep me");
   });
 
   it("is told if its edits could not be sent", async () => {
@@ -123,7 +140,7 @@ it("a page that is left sends what waits behind a push", async () => {
 
 describe("a React component with useClient", () => {
   async function mount(site: Awaited<ReturnType<typeof start>>, doc?: Y.Doc) {
-    const providers: DocumentProvider[] = [];
+    const providers: YjsProvider[] = [];
 
     function Editor() {
       const client = useClient(site.url, { transport: WebSocket, params: { name: "ada" } });
@@ -155,7 +172,23 @@ describe("a React component with useClient", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("warns if it unmounts while it is offline", async () => {
+  it("stores its last words if it unmounts during a reconnect", async () => {
+    const warnings = catchWarnings();
+    const site = await start();
+    const { page, provider } = await mount(site);
+    const comeBack = await site.takeOffline("ada", provider);
+
+    provider.doc.getText().insert(0, "offline");
+    await page.close();
+    comeBack();
+
+    await eventually(site.storedText).toBe("offline");
+    await eventually(() => site.endpoint.stats().connections).toBe(0);
+    expect(warnings).toEqual([]);
+  });
+
+  it("warns if it unmounts and stays offline", async () => {
+    speedUpTime(10);
     const warnings = catchWarnings();
     const site = await start();
     const { page, provider } = await mount(site);

@@ -70,6 +70,20 @@ describe("editDocument", () => {
     expect(await textAt(node)).toBe("");
   });
 
+  it("rejects a change that its update would not contain", async () => {
+    const node = await cluster().start(notes());
+    const other = docWith("first");
+    const before = Y.encodeStateVector(other);
+    other.getText().insert(5, " second");
+
+    await expect(
+      settled(editDocument(roomAt(node), (doc) => Y.applyUpdate(doc, Y.encodeStateAsUpdate(other, before)))),
+    ).rejects.toThrow("builds on edits which the document lacks");
+    await expect(
+      settled(editDocument(roomAt(node), (doc) => doc.getMap().set("page", docWith("text")))),
+    ).rejects.toThrow("subdocument");
+  });
+
   it("stores its change once, although the store fails for longer than a call waits", async () => {
     const node = await cluster().start(notes());
     let calls = 0;

@@ -41,17 +41,21 @@ describe("a provider", () => {
   });
 
   it.each([
-    ["ada", "id text"],
-    ["guest", "text"],
-  ])("saves what an extension adds when %s is synced, if that user may write", async (name, expected) => {
-    const site = await start({ load: () => docWith("text") });
-    const { provider, text } = site.open(name);
-    provider.once("synced", () => text.insert(0, "id "));
+    ["ada", "id text", undefined],
+    ["guest", "text", "read only"],
+  ])(
+    "saves what an extension adds when %s is synced, if that user may write",
+    async (name, expected, refusal) => {
+      const site = await start({ load: () => docWith("text") });
+      const { provider, text } = site.open(name);
+      provider.once("synced", () => text.insert(0, "id "));
 
-    await until(() => text.length > 4, "the extension has run");
-    await provider.whenSaved();
-    expect([await site.storedText(), provider.error]).toEqual([expected, undefined]);
-  });
+      await until(() => text.length > 4, "the extension has run");
+      expect(await provider.whenSaved().catch(({ reason }) => reason)).toBe(refusal);
+      expect(await site.storedText()).toBe(expected);
+      expect(provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
+    },
+  );
 
   it("cannot write once a rejoin is refused", async () => {
     const site = await start();

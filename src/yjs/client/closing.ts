@@ -4,8 +4,8 @@ import { after } from "../../client/timer.js";
 import type { DocumentChannel } from "./document-channel.js";
 import type { UnsavedEdits } from "./unsaved-edits.js";
 
-/** How long `useClient` keeps its connection after the unmount, for the replies to the last edits. */
-const LAST_REPLIES_MS = 10_000;
+/** How long `useClient` keeps trying to store the last edits after the unmount. */
+const LAST_EDITS_MS = 10_000;
 
 interface Page {
   addEventListener?(type: "pagehide", listener: () => void): void;
@@ -22,12 +22,19 @@ interface Waiter {
 export class Closing {
   readonly #channel: DocumentChannel;
   readonly #edits: UnsavedEdits;
+  readonly #changed: () => void;
   readonly #waiters: Waiter[] = [];
   #hasWarned = false;
 
-  constructor(channel: DocumentChannel, edits: UnsavedEdits) {
+  constructor(channel: DocumentChannel, edits: UnsavedEdits, changed: () => void) {
     this.#channel = channel;
     this.#edits = edits;
+    this.#changed = changed;
+  }
+
+  get isClientClosed(): boolean {
+    const { status, isPaused } = this.#channel.socket();
+    return status === "closed" || isPaused;
   }
 
   /** Call it with the join. */
@@ -47,7 +54,7 @@ export class Closing {
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
-  /** Call it after each change. Not within `pause`: React's StrictMode resumes the client at once. */
+  /** Call it after each change. */
   review(): void {
     if (this.#edits.isEmpty) {
       this.#hasWarned = false;
@@ -55,8 +62,7 @@ export class Closing {
       return;
     }
 
-    const { status, isPaused } = this.#channel.socket();
-    const isClientClosed = status === "closed" || (isPaused && this.#channel.status !== "joined");
+    const { isClientClosed } = this;
     if (isClientClosed) this.warnOfLoss();
 
     const hasGivenUp = isClientClosed || this.#channel.status === "closed" || !this.#edits.isPending;
@@ -89,12 +95,16 @@ export class Closing {
     if (this.#edits.isEmpty) return undefined;
 
     return new Promise<void>((resolve) => {
-      const cancel = after(LAST_REPLIES_MS, resolve);
+      const cancel = after(LAST_EDITS_MS, () => {
+        resolve();
+        // A channel that is offline already does not notice that its client closes.
+        after(0, this.#changed);
+      });
       const finish = (): void => {
         cancel();
         resolve();
       };
-      // `review` has warned if this fails.
+      // A failure is reported as the provider's `error`, or by a warning.
       this.whenSaved().then(finish, finish);
     });
   };

@@ -15,7 +15,7 @@ export class EventListeners {
   emit<Name extends keyof ProviderEvents>(event: Name, value: ProviderEvents[Name]): void {
     for (const [listener, isOnce] of [...this.#of(event)]) {
       if (isOnce) this.off(event, listener);
-      safely(() => listener(value as never)); // `DocumentProvider` gives each listener the type of its event.
+      safely(() => listener(value as never)); // `YjsProvider` gives each listener the type of its event.
     }
   }
 

@@ -16,14 +16,12 @@ export type ProviderListener<Name extends string> = (
   value: Name extends keyof ProviderEvents ? ProviderEvents[Name] : never,
 ) => void;
 
-/** A Yjs provider. Pass it, or its `doc` and `awareness`, to the binding of your editor. */
+/** The document and the status of a provider. {@link YjsProvider} has the rest. */
 export interface DocumentProvider {
   readonly doc: Y.Doc;
   readonly awareness: Awareness;
   /** Whether the provider is connected, and `doc` has the server's content. */
   readonly isSynced: boolean;
-  /** The same as `isSynced`, under the name that y-websocket has for it. */
-  readonly synced: boolean;
   /** Whether `doc` has edits that the server has not stored yet. */
   readonly hasUnsavedChanges: boolean;
   /** What the server's `join` has replied. It stays while the client is offline. False before the first join, and after a refusal. */
@@ -32,6 +30,14 @@ export interface DocumentProvider {
   readonly error: Error | undefined;
   /** Calls `listener` after each change of `isSynced`, `hasUnsavedChanges`, `canWrite` or `error`. Returns a function that removes it. */
   onStatus(listener: () => void): () => void;
+  /** Removes the page's caret, and stops following `doc`. The topic is left once the edits so far are saved or refused. */
+  destroy(): void;
+}
+
+/** What `documentProvider` returns. Pass it, or its `doc` and `awareness`, to the binding of your editor. */
+export interface YjsProvider extends DocumentProvider {
+  /** What the event `sync` has reported last. */
+  readonly synced: boolean;
   /** Adds a listener for one of the {@link ProviderEvents}. */
   on<Name extends string>(event: Name, listener: ProviderListener<Name>): void;
   /** The same for the next such event only. */
@@ -61,8 +67,6 @@ export interface DocumentProvider {
   connect(): void;
   /** Removes the page's caret, and leaves the topic once the edits so far are saved or refused. Later edits wait for `connect`. */
   disconnect(): void;
-  /** Like `disconnect`, but for good: the provider stops following `doc`. */
-  destroy(): void;
 }
 
 /** Options of `documentProvider`. */

@@ -11,7 +11,7 @@ import { OtherCarets, OwnCaret } from "./carets.js";
 import { Closing } from "./closing.js";
 import type { DocumentChannel } from "./document-channel.js";
 import { EventListeners } from "./event-listeners.js";
-import type { DocumentProvider, ProviderEvents, ProviderOptions } from "./provider-types.js";
+import type { ProviderEvents, ProviderOptions, YjsProvider } from "./provider-types.js";
 import { watchSubdocuments } from "./subdocuments.js";
 import { UnsavedEdits } from "./unsaved-edits.js";
 
@@ -27,7 +27,7 @@ export function documentProvider<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Topic,
   options: ProviderOptions<RejoinArguments<TypesAt<App, Topic>>[0]> = {},
-): DocumentProvider {
+): YjsProvider {
   const channel: unknown = client.channel(topic);
   // The provider checks the first state.
   return new Provider(channel as DocumentChannel, options);
@@ -35,6 +35,8 @@ export function documentProvider<App, Topic extends TopicOf<ChannelsOf<App>>>(
 
 /** `leaving`: the application has closed the provider, which is still saving its last edits. */
 type Membership = "joined" | "leaving" | "left";
+
+type Activity = "applying" | "emitting";
 
 /** What the listeners know. */
 interface Announced {
@@ -44,9 +46,10 @@ interface Announced {
   readonly values: readonly unknown[];
 }
 
-class Provider implements DocumentProvider {
+class Provider implements YjsProvider {
   readonly doc: Y.Doc;
   readonly awareness: Awareness;
+  synced = false;
   readonly #channel: DocumentChannel;
   readonly #params: unknown;
   readonly #edits: UnsavedEdits;
@@ -65,8 +68,10 @@ class Provider implements DocumentProvider {
   #syncedReply: object | undefined = undefined;
   #announced: Announced = { status: "disconnected", isSynced: false, values: [] };
   #isAnnouncementDue = false;
-  /** Whether edits of `doc` are now caused by the server's content, and not by the user. */
-  #isReceiving = false;
+  /** What the provider is doing that can cause edits of `doc`. */
+  #activity: Activity | undefined = undefined;
+  /** Whether a listener of a reader has edited. That may have been a script, which must not take its edit for stored. */
+  #hasSkippedEdit = false;
   #isDestroyed = false;
 
   constructor(channel: DocumentChannel, options: ProviderOptions<unknown>) {
@@ -77,7 +82,7 @@ class Provider implements DocumentProvider {
     this.#channel = channel;
     this.#params = params;
     this.#edits = new UnsavedEdits(this, channel, () => this.#changed());
-    this.#closing = new Closing(channel, this.#edits);
+    this.#closing = new Closing(channel, this.#edits, () => this.#changed());
     this.#ownCaret = new OwnCaret(this.awareness, channel);
     this.#otherCarets = new OtherCarets(this.awareness, channel);
     this.#stopWatchingSubdocuments = watchSubdocuments(doc, channel.topic);
@@ -100,10 +105,6 @@ class Provider implements DocumentProvider {
     return this.#channel.status === "joined" && this.#channel.reply === this.#syncedReply;
   }
 
-  get synced(): boolean {
-    return this.isSynced;
-  }
-
   get hasUnsavedChanges(): boolean {
     return !this.#edits.isEmpty;
   }
@@ -123,7 +124,11 @@ class Provider implements DocumentProvider {
   readonly on = this.#events.on;
   readonly once = this.#events.once;
   readonly off = this.#events.off;
-  readonly whenSaved = (): Promise<void> => this.#closing.whenSaved();
+
+  readonly whenSaved = (): Promise<void> =>
+    this.#hasSkippedEdit && !this.canWrite
+      ? Promise.reject(new ChannelError("document", "error", { reason: "read only" }))
+      : this.#closing.whenSaved();
 
   readonly connect = (): void => {
     const isJoining = this.#membership === "joined" && this.#channel.status !== "closed";
@@ -136,14 +141,7 @@ class Provider implements DocumentProvider {
     this.#channel.join(this.#params).catch(() => {});
   };
 
-  readonly disconnect = (): void => {
-    if (this.#membership !== "joined") return;
-    this.#membership = "leaving";
-
-    this.#edits.flush();
-    this.#ownCaret.stop();
-    this.#changed();
-  };
+  readonly disconnect = (): void => this.#disconnect();
 
   readonly destroy = (): void => {
     if (this.#isDestroyed) return;
@@ -154,16 +152,29 @@ class Provider implements DocumentProvider {
     this.#stopWatchingSubdocuments();
 
     if (this.#membership === "left") this.#closing.warnOfLoss();
-    else this.disconnect();
+    else this.#disconnect();
 
     this.#otherCarets.stop();
     if (this.#ownsAwareness) this.awareness.destroy();
   };
 
+  #disconnect(): void {
+    if (this.#membership !== "joined") return;
+    this.#membership = "leaving";
+
+    this.#edits.flush();
+    this.#ownCaret.stop();
+    this.#changed();
+  }
+
   readonly #onUpdate = (update: Uint8Array, origin: unknown): void => {
-    // Yjs tidies up the formatting after an update, and extensions add ids. A reader leaves it to the writers to save that.
-    const isOfReader = this.#isReceiving && !this.canWrite;
-    if (origin === this || isOfReader) return;
+    if (origin === this) return;
+
+    // Yjs tidies up the formatting after an update, and extensions add ids at the sync. A reader leaves it to the writers to save that.
+    if (this.#activity !== undefined && !this.canWrite) {
+      this.#hasSkippedEdit ||= this.#activity === "emitting";
+      return;
+    }
 
     this.#edits.add(update);
     this.#changed();
@@ -190,20 +201,21 @@ class Provider implements DocumentProvider {
     const updates = addedItems(this.#applied.updates, state.updates);
     this.#applied = state;
 
-    this.#receiving(() => applyUpdates(this.doc, { merged, updates }, this));
+    this.#during("applying", () => applyUpdates(this.doc, { merged, updates }, this));
   }
 
-  #receiving(work: () => void): void {
-    this.#isReceiving = true;
+  #during(activity: Activity, work: () => void): void {
+    this.#activity = activity;
     try {
       work();
     } finally {
-      this.#isReceiving = false;
+      this.#activity = undefined;
     }
   }
 
   #changed(): void {
-    const isFinished = this.#edits.isEmpty || !this.#edits.isPending || this.#channel.status === "closed";
+    const isClosed = this.#channel.status === "closed" || this.#closing.isClientClosed;
+    const isFinished = this.#edits.isEmpty || !this.#edits.isPending || isClosed;
     if (this.#membership === "leaving" && isFinished) this.#leave();
 
     // An edit arrives in the middle of the editor's update, during which a listener must not change the editor.
@@ -211,6 +223,7 @@ class Provider implements DocumentProvider {
     this.#isAnnouncementDue = true;
     queueMicrotask(() => {
       this.#isAnnouncementDue = false;
+      this.synced = this.isSynced;
       this.#closing.review();
       if (!this.#isDestroyed) this.#announce();
     });
@@ -237,7 +250,7 @@ class Provider implements DocumentProvider {
     if (status !== before.status) this.#events.emit("status", { status });
     if (isSynced === before.isSynced) return;
 
-    this.#receiving(() => {
+    this.#during("emitting", () => {
       this.#events.emit("sync", isSynced);
       if (isSynced) this.#events.emit("synced", { state: true });
     });

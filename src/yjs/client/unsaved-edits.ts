@@ -111,7 +111,8 @@ export class UnsavedEdits {
       await this.#channel.push(events.update, { update: toBase64(update) });
     } catch (cause) {
       this.#waiting.unshift(update);
-      this.#isDue ||= mayPass(cause);
+      // The push of a `flush` builds on this one. Together they may be acceptable, if the user has deleted what was too large.
+      this.#isDue ||= mayPass(cause) || this.#pushesUnderWay > 1;
       throw cause;
     } finally {
       this.#pushesUnderWay--;

@@ -1,9 +1,9 @@
 /** Yjs documents with the `load` and `save` of the manual, both slow, and a short `idleMs`. */
 
-import { setTimeout as pause } from "node:timers/promises";
 import { channel } from "simurgh";
 import { editDocument, withDocument } from "simurgh/yjs";
 import type * as Y from "yjs";
+import { lasting } from "../../../support/lasting.js";
 import { IDLE_MS, type Recipe } from "../documents/settings.js";
 import type { NodePart, PartHost } from "../messages.js";
 
@@ -26,7 +26,7 @@ export default async function documentsPart(
     : import("../documents/recipe.js"));
 
   async function save(topic: string, doc: Y.Doc): Promise<void> {
-    await pause(SAVE_MS);
+    await lasting(SAVE_MS);
     await recipe.save(topic, doc);
   }
 
