@@ -12,6 +12,9 @@ import { DocumentTab } from "./document-tab.js";
 /** The first fault meets saves that are under way. */
 const HEAD_START_MS = 4_000;
 
+/** A late save shows only in a document whose tabs are all on other nodes, because any further edit repairs it. So there must be many. */
+const WRITTEN_AT_ONCE = 16;
+
 /** A save that has lost its node twice waits for 20 s. */
 const LAST_SAVES_MS = 45_000;
 
@@ -26,7 +29,11 @@ export const documents: Workload = {
     const { clientRelease, deployFrom = clientRelease } = scene.plan;
     const users = new Users(scene, await Promise.all([clientRelease, deployFrom].map(loadProvider)));
 
-    const scripts = [...Array.from({ length: 6 }, () => users.write), users.read, users.replace];
+    const scripts = [
+      ...Array.from({ length: WRITTEN_AT_ONCE }, () => users.write),
+      users.read,
+      users.replace,
+    ];
     const lanes = Promise.allSettled(scripts.map((script) => users.repeat(script)));
     scene.atEnd(() => users.end());
     await lasting(HEAD_START_MS);
@@ -67,9 +74,9 @@ class Users {
     }
   }
 
-  /** Two tabs and the server insert words for a few seconds. */
+  /** One tab, or two and the server, insert words for a few seconds. */
   readonly write = async (story: DocumentStory): Promise<void> => {
-    const tabs = await this.#openTogether(story.topic, 2);
+    const tabs = await this.#openTogether(story.topic, this.#random.chance(0.3) ? 2 : 1);
     const untilMs = Date.now() + this.#random.between(3_000, 6_000);
 
     const typing = tabs.map(async (tab) => {

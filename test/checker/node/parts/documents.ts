@@ -8,7 +8,7 @@ import { IDLE_MS, type Recipe } from "../documents/settings.js";
 import type { NodePart, PartHost } from "../messages.js";
 
 /** The time before a save writes, in which its node can freeze. */
-const SAVE_MS = 2_000;
+const SAVE_MS = 3_000;
 
 interface Settings {
   readonly url: string;
