@@ -36,6 +36,11 @@ export function isTemporary(reply: ServerReply): boolean {
   }
 }
 
+/** Whether the server itself has refused, and not the application. Even if that is not temporary, a new token or a deploy can end it. */
+export function isFromServer({ code }: ServerReply): boolean {
+  return code !== undefined;
+}
+
 /** Whether a join may succeed once the client has left another topic. Earlier releases send no code with this refusal. */
 export function isOverChannelLimit({ response }: ServerReply): boolean {
   return Object(response).reason === "too many channels joined";

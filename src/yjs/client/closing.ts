@@ -65,7 +65,7 @@ export class Closing {
     const { isClientClosed } = this;
     if (isClientClosed) this.warnOfLoss();
 
-    const hasGivenUp = isClientClosed || this.#channel.status === "closed" || !this.#edits.isPending;
+    const hasGivenUp = isClientClosed || this.#channel.status === "closed" || this.#edits.isRefused;
     if (!hasGivenUp) return;
 
     const error =

@@ -1,7 +1,7 @@
 import * as Y from "yjs";
 import { Backoff } from "../../client/backoff.js";
 import { ChannelError } from "../../client/errors.js";
-import { isTemporary } from "../../client/refusals.js";
+import { isFromServer, isTemporary } from "../../client/refusals.js";
 import { docOf, events, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 
@@ -45,6 +45,13 @@ export class UnsavedEdits {
   /** False if all is saved, or if the server has refused the rest. */
   get isPending(): boolean {
     return this.#isDue || this.#pushesUnderWay > 0;
+  }
+
+  /** Whether waiting alone will not store the edits. They may still be retried, in case the user gets a token that allows them. */
+  get isRefused(): boolean {
+    const { error } = this;
+    const lasts = error instanceof ChannelError && isFromServer(error) && !isTemporary(error);
+    return lasts || !this.isPending;
   }
 
   add(update: Uint8Array): void {
@@ -144,7 +151,7 @@ function missingIn(stored: Y.Doc, doc: Y.Doc): Uint8Array[] {
   return updates;
 }
 
-/** A final refusal is about the update or the user. The push is tried again only after another edit or join. */
+/** Edits must not be lost, so only a refusal by the application waits for another edit or join. It is about the update or the user. */
 function mayPass(cause: unknown): boolean {
-  return cause instanceof ChannelError && (cause.status !== "error" || isTemporary(cause));
+  return cause instanceof ChannelError && (cause.status !== "error" || isFromServer(cause));
 }
