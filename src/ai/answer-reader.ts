@@ -15,7 +15,7 @@ const deltaFields: Readonly<Record<string, string>> = {
   "tool-input-delta": "inputTextDelta",
 };
 
-/** Stands for the reason of a `finish` that has none. Only a stream of the application sends that, and means that it is complete. */
+/** Marks a `finish` without a reason. Only hand-written streams send one, to say that they are complete. */
 const UNSTATED = "unstated";
 
 /** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */

@@ -230,7 +230,7 @@ export class NodeRooms implements Watched, RequestListener {
     );
     if (lost.length === 0) return;
 
-    this.context.logger.warn("stopped before timers or tasks were done, and the memory store loses them", {
+    this.context.logger.warn("unfinished timers or tasks are lost with the memory store", {
       count: lost.length,
       ...lost[0],
       fix: "use a store that keeps rooms, such as --store files or --store postgres",

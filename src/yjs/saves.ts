@@ -9,8 +9,8 @@ import type { DocumentOptions } from "./with-document.js";
 const SAVE_AFTER_MS = 2_000;
 
 /**
- * After this time, an edit starts the save anew: the earlier one may hang, or its task may have been given up, which takes longer. The
- * callback `givenUp` is left to the application.
+ * After this time, an edit starts a new save, because the previous one may have hung or been given up. `givenUp` would report the second
+ * case, but a channel has only one such callback, and the application may need it.
  */
 const SAVE_MS_MAX = 60_000;
 

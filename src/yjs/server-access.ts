@@ -30,7 +30,7 @@ export async function readDocument(room: { state(): Promise<unknown> }): Promise
   const state = await room.state();
   if (state === undefined) return undefined;
   if (!isStoredDocument(state))
-    throw new TypeError("the room is no document: it needs a channel that uses withDocument");
+    throw new TypeError("readDocument needs a room whose channel uses withDocument");
 
   return docOf(state);
 }

@@ -67,7 +67,7 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
   const nameOf = (file: string): string => relative(process.cwd(), file);
   const restarts = new Restarts((file) =>
     out(
-      `not restarting: ${nameOf(file)} changes in each start. If you have just edited it, save it again in a few seconds`,
+      `not restarting: ${nameOf(file)} changes on every start. If you have just edited it, save it again in a few seconds`,
     ),
   );
   const watchImport = importWatcher(root, (file) => restarts.fileWritten(file));

@@ -86,7 +86,7 @@ test.each(["before", "after"])("files that the program writes %s it listens caus
   const project = new UserProject({ "app.mjs": app('"old"'), "public/index.html": "" });
   const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
 
-  await program.line("not restarting: public/page.js changes in each start");
+  await program.line("not restarting: public/page.js changes on every start");
   await untilAnswer("old");
   await lasting(1_000);
   expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(4);
@@ -122,6 +122,6 @@ test("a module that the program generates and then imports causes no loop", asyn
   const project = new UserProject({ "app.mjs": generating + answering("text") });
   const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
 
-  await program.line("not restarting: routes.mjs changes in each start");
+  await program.line("not restarting: routes.mjs changes on every start");
   await untilAnswer("generated");
 });
