@@ -33,6 +33,8 @@ export async function firstFailure(
 export class Call {
   /** The push of the client. Undefined for other callbacks, such as `info`. */
   readonly message: Message | undefined;
+  /** See `pushIdOf`. */
+  readonly pushId: string | undefined;
   /** Whether the handler has called `socketRef`. */
   repliesLater = false;
   /** What the reply waits for. Undefined if it waits for nothing. */
@@ -40,14 +42,11 @@ export class Call {
   /** Undefined until it is needed. */
   pushKey: string | undefined = undefined;
   /** The actions that the handler has called, in order. Undefined before the first. */
-  actions: string[] | undefined = undefined;
+  actions: readonly string[] | undefined = undefined;
 
   constructor(message: Message | undefined) {
     this.message = message;
-  }
-
-  get pushId(): string | undefined {
-    return this.message === undefined ? undefined : pushIdOf(this.message.ref);
+    this.pushId = message && pushIdOf(message.ref);
   }
 
   /** Whether the push may have been handled before, or was made long ago. */

@@ -299,8 +299,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     if (isMessage && !this.#admitInOrder(item)) return undefined;
 
     const runner = this.isAction(item) ? this.#runner : undefined;
-    if (isMessage && runner !== undefined)
-      return countWaiting(this.session.mount, this.#runBatch(runner, item));
+    if (isMessage && runner !== undefined) return this.#runBatch(runner, item);
 
     if (isMessage) this.#runner?.releasePush(item);
 
@@ -410,8 +409,12 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   }
 
   async #runBatch(runner: ActionRunner, first: Message): Promise<void> {
+    const { counters } = this.session.mount;
     this.#call = new Call(undefined);
+
+    counters.callbacks_waiting++;
     const crash = await runner.runBatch(this, first);
+    counters.callbacks_waiting--;
 
     if (crash === undefined) this.#call = undefined;
     else this.#crash(crash.call, crash.cause);

@@ -10,7 +10,7 @@ const ACTIONS_MAX = 200;
 /** From this share of `inboxMax`, a running batch holds its client back. The rest is left for the server's own items. */
 const HOLD_BACK_FROM_SHARE = 0.9;
 
-type Results = Map<Call, MaybePromise<HandlerResult>>;
+type Results = { readonly call: Call; readonly result: MaybePromise<HandlerResult> }[];
 
 interface BatchedRoom {
   /** Resolves when no further push is worth waiting for. Returns undefined if the batch can start at once. */
@@ -47,17 +47,27 @@ export class ActionBatcher {
     // Even without a pause, the other messages of the same packet reach the mailbox meanwhile.
     await this.#room.waitForPushes();
 
-    const results: Results = new Map();
+    const results: Results = [];
     let crash: Crash | undefined;
     let answered: Promise<Reply | undefined> | undefined;
 
-    await pacer.run(() => {
+    const begin = (): void => {
       answered = this.#room.callInOrder(channel, () => {
         crash = this.#start(channel, first, results);
       });
-    });
+    };
+    if (pacer.isFree) pacer.count(begin);
+    else await pacer.later(begin);
 
-    crash = (await answerInOrder(channel, results)) ?? crash;
+    for (const { call, result } of results) {
+      try {
+        channel.answer(call, await result);
+      } catch (cause) {
+        crash = { call, cause };
+        break;
+      }
+    }
+
     const laterReply = await answered;
     if (laterReply !== undefined) refuseWaitingActions(channel, laterReply);
 
@@ -90,27 +100,16 @@ export class ActionBatcher {
 
       const call = new Call(push);
       try {
-        results.set(call, channel.callInBatch(call, push));
+        results.push({ call, result: channel.callInBatch(call, push) });
       } catch (cause) {
         return { call, cause };
       }
 
-      const takesMore = mailbox.length > 0 && results.size < ACTIONS_MAX && clock.monotonic() < untilMs;
+      const takesMore = mailbox.length > 0 && results.length < ACTIONS_MAX && clock.monotonic() < untilMs;
       push = takesMore ? mailbox.takeIf((item) => channel.isAction(item)) : undefined;
     }
     return undefined;
   }
-}
-
-async function answerInOrder(channel: BatchedChannel, results: Results): Promise<Crash | undefined> {
-  for (const [call, result] of results) {
-    try {
-      channel.answer(call, await result);
-    } catch (cause) {
-      return { call, cause };
-    }
-  }
-  return undefined;
 }
 
 function refuseWaitingActions(channel: BatchedChannel, reply: Reply): void {

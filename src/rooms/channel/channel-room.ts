@@ -284,9 +284,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #idOf({ call, pushKey }: AttachedChannel, name: string): string | undefined {
     if (call === undefined || pushKey === undefined) return undefined;
 
-    call.actions ??= [];
-    const earlierCalls = call.actions.filter((called) => called === name).length;
-    call.actions.push(name);
+    const earlierCalls = call.actions?.filter((called) => called === name).length ?? 0;
+    call.actions = call.actions?.concat(name) ?? [name];
     return idOfPushedCall(pushKey, name, earlierCalls);
   }
 }

@@ -134,7 +134,10 @@ export class ClientLimits {
   #keyOf(session: AttachedSession): ClientKey {
     if (session.userId !== undefined) return session.userId;
 
-    const key = this.#keys.get(session) ?? {};
+    const known = this.#keys.get(session);
+    if (known !== undefined) return known;
+
+    const key = {};
     this.#keys.set(session, key);
     return key;
   }

@@ -33,6 +33,8 @@ export class StatePayloads {
   #views: Views | undefined = undefined;
   #viewers: ReadonlyMap<string, Viewer> | undefined = undefined;
   #sharedWork: SharedWork | undefined = undefined;
+  /** The payload of `#knownDiff`, which most clients of most rooms get. */
+  #knownPayload: object | undefined = undefined;
 
   constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
     this.#definition = definition;
@@ -75,14 +77,21 @@ export class StatePayloads {
   sharedChanges(before: Json, after: Json): object | undefined {
     if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonContainers);
 
+    if (after === this.record.state && before === this.#knownDiff?.from) {
+      this.#knownPayload ??= this.#encodedChanges(before, after);
+      return this.#knownPayload;
+    }
+
     const byOldState = this.#shared().changes.get(after) ?? new Map<Json, object | undefined>();
     this.#shared().changes.set(after, byOldState);
 
-    if (!byOldState.has(before)) {
-      const payload = this.changes(before, after);
-      byOldState.set(before, payload && shared(payload));
-    }
+    if (!byOldState.has(before)) byOldState.set(before, this.#encodedChanges(before, after));
     return byOldState.get(before);
+  }
+
+  #encodedChanges(before: Json, after: Json): object | undefined {
+    const payload = this.changes(before, after);
+    return payload && shared(payload);
   }
 
   /** Undefined if the states are equal. */

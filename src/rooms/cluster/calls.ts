@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Cancel } from "../../shared/clock.js";
 import type { Reply } from "../../shared/result.js";
+import { TransitMap } from "../../shared/transit-map.js";
 import { fromStored } from "../commit/stored-reply.js";
 import { failures } from "../failures.js";
 import { type ActionCall, heapBytesOf, isRefusable, type Operation } from "../operations.js";
@@ -30,7 +31,7 @@ type Send = (operations: readonly Operation[], silence: Silence | undefined) => 
 /** Operations that travel in one message, also when they are sent again. So no writer gets one of them without those before it. */
 interface Group {
   /** The calls without a reply, in their order. */
-  readonly unanswered: Set<Call>;
+  readonly unanswered: Call[];
   readonly beganAtMs: number;
   /** How often a writer has not answered in time. */
   timeouts: number;
@@ -39,6 +40,7 @@ interface Group {
 
 interface Call {
   readonly operation: Operation;
+  readonly bytes: number;
   readonly group: Group;
   readonly reply: Promise<Reply>;
   readonly resolve: (reply: Reply) => void;
@@ -48,7 +50,7 @@ interface Call {
 export class Calls {
   readonly #send: Send;
   readonly #context: RoomContext;
-  readonly #calls = new Map<string, Call>();
+  readonly #calls = new TransitMap<string, Call>();
   /** `waitingMax` counts a group once, so that the groups of some clients do not get the actions of others refused. */
   #groupCount = 0;
   /** A moving average of the time until a reply. */
@@ -120,7 +122,7 @@ export class Calls {
     for (const group of new Set([...this.#calls.values()].map((call) => call.group))) {
       if (this.#send(operationsOf(group), undefined) !== failures.outdatedNode) continue;
 
-      for (const call of group.unanswered) this.#settle(call, failures.outdatedNode);
+      this.#fail(group, failures.outdatedNode);
     }
   }
 
@@ -139,7 +141,7 @@ export class Calls {
 
     for (const action of actions) {
       // A retried action may still wait in the group of an earlier connection. A new group could overtake that one.
-      const isWaiting = this.#calls.has(action.id) || fitting.has(action.id);
+      const isWaiting = this.#calls.get(action.id) !== undefined || fitting.has(action.id);
       bytes += Buffer.byteLength(action.payload) + Buffer.byteLength(action.assigns);
       if (isWaiting || fitting.size >= spare || bytes > GROUP_BYTES_MAX) break;
 
@@ -150,10 +152,10 @@ export class Calls {
 
   #beginGroup(writer: string): Group {
     const beganAtMs = this.#context.clock.monotonic();
-    const group: Group = { unanswered: new Set(), beganAtMs, timeouts: 0, cancelTimer: () => {} };
+    const group: Group = { unanswered: [], beganAtMs, timeouts: 0, cancelTimer: () => {} };
 
     this.#groupCount++;
-    this.#awaitReplies(group, writer);
+    this.#awaitReplies(group, writer, beganAtMs);
     return group;
   }
 
@@ -163,21 +165,21 @@ export class Calls {
       resolve = given;
     });
 
-    const call = { operation, group, reply, resolve };
+    const call = { operation, bytes: heapBytesOf(operation), group, reply, resolve };
     this.#calls.set(operation.id, call);
-    this.#hold(heapBytesOf(operation));
-    group.unanswered.add(call);
+    this.#hold(call.bytes);
+    group.unanswered.push(call);
     return reply;
   }
 
-  #awaitReplies(group: Group, writer: string): void {
+  #awaitReplies(group: Group, writer: string, nowMs: number): void {
     const { clock, options } = this.#context;
-    const leftMs = group.beganAtMs + options.timeoutMs - clock.monotonic();
+    const leftMs = group.beganAtMs + options.timeoutMs - nowMs;
     const takeoverMs = Math.min(Math.max(this.#replyMs * PATIENCE, TAKEOVER_MS_MIN), TAKEOVER_MS_MAX);
 
     group.cancelTimer =
       leftMs <= takeoverMs
-        ? clock.after(Math.max(leftMs, 0), () => this.#giveUp(group))
+        ? clock.after(Math.max(leftMs, 0), () => this.#fail(group, failures.unavailable))
         : clock.after(takeoverMs, () => this.#sendAgain(group, writer));
   }
 
@@ -187,20 +189,20 @@ export class Calls {
     const writer = this.#send(operationsOf(group), { node: silent, count: group.timeouts });
 
     // A refusal is no answer now, because the silent node may still commit the group.
-    this.#awaitReplies(group, typeof writer === "string" ? writer : silent);
+    this.#awaitReplies(group, typeof writer === "string" ? writer : silent, this.#context.clock.monotonic());
   }
 
-  #giveUp(group: Group): void {
-    for (const call of group.unanswered) this.#settle(call, failures.unavailable);
+  #fail(group: Group, reply: Reply): void {
+    for (const call of [...group.unanswered]) this.#settle(call, reply);
   }
 
   #settle(call: Call, reply: Reply): void {
-    const { operation, group } = call;
+    const { operation, bytes, group } = call;
     this.#calls.delete(operation.id);
-    this.#hold(-heapBytesOf(operation));
-    group.unanswered.delete(call);
+    this.#hold(-bytes);
+    group.unanswered.splice(group.unanswered.indexOf(call), 1);
     call.resolve(reply);
-    if (group.unanswered.size > 0) return;
+    if (group.unanswered.length > 0) return;
 
     group.cancelTimer();
     this.#groupCount--;
@@ -219,5 +221,5 @@ export class Calls {
 }
 
 function operationsOf({ unanswered }: Group): Operation[] {
-  return [...unanswered].map(({ operation }) => operation);
+  return unanswered.map(({ operation }) => operation);
 }

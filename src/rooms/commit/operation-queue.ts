@@ -1,3 +1,4 @@
+import { TransitMap } from "../../shared/transit-map.js";
 import { heapBytesOf, type Operation } from "../operations.js";
 import type { RoomContext } from "../room-context.js";
 
@@ -5,12 +6,13 @@ interface Queued {
   readonly operation: Operation;
   /** Monotonic. A retry keeps it, as it keeps its place. */
   readonly queuedAtMs: number;
+  readonly bytes: number;
 }
 
 /** The operations that wait for a commit on this node, the oldest first. One stays until a commit has its reply, whoever has made it. */
 export class OperationQueue {
   readonly #context: RoomContext;
-  readonly #byId = new Map<string, Queued>();
+  readonly #byId = new TransitMap<string, Queued>();
 
   constructor(context: RoomContext) {
     this.#context = context;
@@ -21,20 +23,18 @@ export class OperationQueue {
   }
 
   add(operation: Operation): void {
-    const { operation: waiting, queuedAtMs = this.#context.clock.monotonic() } =
-      this.#byId.get(operation.id) ?? {};
+    const { clock, memory } = this.#context;
+    const waiting = this.#byId.get(operation.id);
     // With the earlier deadline, the operation could expire before those that its client has sent after it.
-    if (waiting !== undefined && waiting.deadlineMs >= operation.deadlineMs) return;
+    if (waiting !== undefined && waiting.operation.deadlineMs >= operation.deadlineMs) return;
 
-    this.#context.memory.hold(heapBytesOf(operation) - (waiting === undefined ? 0 : heapBytesOf(waiting)));
-    this.#byId.set(operation.id, { operation, queuedAtMs });
+    const bytes = heapBytesOf(operation);
+    memory.hold(bytes - (waiting?.bytes ?? 0));
+    this.#byId.set(operation.id, { operation, queuedAtMs: waiting?.queuedAtMs ?? clock.monotonic(), bytes });
   }
 
   delete(id: string): void {
-    const waiting = this.#byId.get(id);
-    if (waiting === undefined) return;
-
-    this.#context.memory.hold(-heapBytesOf(waiting.operation));
+    this.#context.memory.hold(-(this.#byId.get(id)?.bytes ?? 0));
     this.#byId.delete(id);
   }
 
@@ -50,6 +50,6 @@ export class OperationQueue {
   }
 
   clear(): void {
-    for (const id of this.#byId.keys()) this.delete(id);
+    for (const { operation } of this.#byId.values()) this.delete(operation.id);
   }
 }

@@ -10,6 +10,7 @@ import { bytesOfMembers } from "../members/members.js";
 import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
+import { BuiltInGuard } from "../state/built-ins.js";
 import { CopyChoice } from "../state/copy-choice.js";
 import { namesOfUser } from "../state/inherited-names.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
@@ -117,6 +118,7 @@ export class WorkingCopy {
   readonly #base: RoomRecord | undefined;
   /** The broadcasts of earlier commits pile up while the history is unavailable. */
   readonly #isOutboxFull: boolean;
+  #guard = new BuiltInGuard();
   #lastThrown: unknown = undefined;
 
   constructor(
@@ -144,6 +146,11 @@ export class WorkingCopy {
       Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
     );
     this.#isOutboxFull = outbox.length > 0 && JSON.stringify(outbox).length > this.outputBytesMax;
+  }
+
+  /** Call it if other code may have run since the last callback. */
+  resume(): void {
+    this.#guard = new BuiltInGuard();
   }
 
   /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
@@ -210,10 +217,11 @@ export class WorkingCopy {
     const { binaryFields } = this.#context;
     const { result, change } = edit({
       state: before,
-      input: [topic, ...input, assigns, member === undefined ? "" : JSON.stringify(member)],
+      input: [topic, assigns, member === undefined ? "" : JSON.stringify(member)].concat(input),
       ownNames: () => namesOfUser(JSON.parse(assigns), member),
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       choice: CopyChoice.of(definition, name ?? kind),
+      guard: this.#guard,
       needsCopy,
       callback(state) {
         const room = new RoomChange(scene, state, binaryFields);

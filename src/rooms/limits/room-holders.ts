@@ -17,18 +17,25 @@ export class RoomHolders {
   take(topic: string, client: ClientKey): void {
     if (this.#holders.get(topic) === client) return;
 
-    this.release(topic);
+    this.#removeFromHolder(topic);
     this.#holders.set(topic, client);
-    this.#topics.set(client, (this.#topics.get(client) ?? new Set<string>()).add(topic));
+
+    const topics = this.#topics.get(client);
+    if (topics === undefined) this.#topics.set(client, new Set([topic]));
+    else topics.add(topic);
   }
 
   release(topic: string): void {
+    this.#removeFromHolder(topic);
+    this.#holders.delete(topic);
+  }
+
+  #removeFromHolder(topic: string): void {
     const holder = this.#holders.get(topic);
     if (holder === undefined) return;
 
     const topics = this.#topics.get(holder);
-    this.#holders.delete(topic);
-    topics?.delete(topic);
-    if (topics?.size === 0) this.#topics.delete(holder);
+    if (topics?.size === 1) this.#topics.delete(holder);
+    else topics?.delete(topic);
   }
 }

@@ -18,8 +18,17 @@ export function chooseRun<Run extends RunFacts>(
   namesInCall: readonly string[],
   runHiding: (names: readonly string[]) => Run,
 ): Run {
-  const hiding = onceForEachSet(runHiding);
+  // Nearly all calls end here.
+  const first = namesInCall.length === 0 ? runHiding([]) : undefined;
+  if (first !== undefined && first.outcome !== "type error" && first.addedNames.length === 0) return first;
 
+  return chooseAmongTrials(namesInCall, onceForEachSet(runHiding, first));
+}
+
+function chooseAmongTrials<Run extends RunFacts>(
+  namesInCall: readonly string[],
+  hiding: (names: readonly string[]) => Run,
+): Run {
   /** The run that hides only the names which some trials have added as keys, if it adds one too. */
   const confirm = (trials: readonly Run[]): Run | undefined => {
     const names = INHERITED_NAMES.filter((name) => trials.some((trial) => trial.addedNames.includes(name)));
@@ -58,9 +67,12 @@ function trialsOf<Run extends RunFacts>(
   return hasThrown ? names.map((name) => hiding([name])) : [together];
 }
 
-/** The names MUST be in the order of `INHERITED_NAMES`. */
-function onceForEachSet<Run>(runHiding: (names: readonly string[]) => Run): typeof runHiding {
-  const runs = new Map<string, Run>();
+/** The names MUST be in the order of `INHERITED_NAMES`. `plain` is the run without names, if it has happened already. */
+function onceForEachSet<Run>(
+  runHiding: (names: readonly string[]) => Run,
+  plain: Run | undefined,
+): typeof runHiding {
+  const runs = new Map([["", plain]]);
 
   return (names) => {
     const key = names.join();

@@ -27,9 +27,10 @@ export function isInheritedName(key: string): boolean {
 
 /** The inherited names that occur anywhere in these texts. */
 export function namesInTexts(texts: readonly string[]): string[] {
-  const matching = texts.filter((text) => ANY_NAME.test(text)).map((text) => text.toLowerCase());
-  if (matching.length === 0) return [];
+  const hasName = (text: string): boolean => ANY_NAME.test(text);
+  if (!texts.some(hasName)) return [];
 
+  const matching = texts.filter(hasName).map((text) => text.toLowerCase());
   return INHERITED_NAMES.filter((name) => matching.some((text) => text.includes(name.toLowerCase())));
 }
 

@@ -4,7 +4,7 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { RoomRecord } from "../record.js";
-import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+import { BuiltInGuard, withCloneableDrafts } from "./built-ins.js";
 import { chooseRun, type RunFacts } from "./choose-run.js";
 import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
@@ -42,6 +42,8 @@ export interface EditRequest<Result> {
   /** Maximum keys of each object of the next state. */
   readonly keysMax: number;
   readonly choice: CopyChoice;
+  /** Default: a new one for each run. */
+  readonly guard?: BuiltInGuard;
   /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
   callback(state: unknown): Edit<Result, unknown>;
@@ -66,6 +68,7 @@ export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
   const chosen = chooseRun(namesInCall.filter(isOther), (names) => {
     const hidden = [...ownNames, ...names];
     const done = run(request, hidden, prefersCopy && hidden.length === 0);
+    if (done.addedNames.length === 0) return done;
 
     // No assignment makes `__proto__` a key of a plain object. Unless it was hidden, that key is a copied one.
     const isAssigned = (name: string): boolean => name !== "__proto__" || names.includes(name);
@@ -84,9 +87,10 @@ function run<Result>(
 ): Run<Result> {
   const drafts = new Drafts(new HiddenNames(hidden));
   const finalizer = new Finalizer(drafts, request.keysMax);
+  const { guard = new BuiltInGuard() } = request;
 
   try {
-    const edited = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
+    const edited = guard.protect(() => (usesCopy ? onCopy : onDraft)(request, drafts));
     const change = edited.change && { state: finalize(edited.change.state, request.state, finalizer) };
     const hasChanges = change !== undefined && (change.state !== request.state || edited.hasEffects);
 
