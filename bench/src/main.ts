@@ -9,6 +9,7 @@ import { benchCore } from "./core.js";
 import { benchCursors } from "./cursors.js";
 import { writeFigures } from "./figures.js";
 import { benchFleet } from "./fleet.js";
+import { benchGrowth } from "./growth.js";
 import { benchJoins } from "./joins.js";
 import { benchLatency } from "./latency.js";
 import { benchLoad } from "./load.js";
@@ -87,6 +88,10 @@ const benches: Readonly<
   rooms: {
     what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, diffs, guarded, lists, a store, a number of rooms",
     run: benchRooms,
+  },
+  growth: {
+    what: "the cost of a reconnect, of a small change in PostgreSQL's log, and of quiet rooms; needs DATABASE_URL; arguments: reconnects, wal, quiet",
+    run: benchGrowth,
   },
   saturation: {
     what: "how soon nodes with turns of 25 ms admit clients; arguments: none, haproxy, embedded, burst, flood, kill",

@@ -1,8 +1,15 @@
-import { type RoomDiffPayload, type RoomStatePayload, roomEvents } from "../channels/protocol/room.js";
+import {
+  type KnownBlocks,
+  type RoomDiffPayload,
+  type RoomPiecesPayload,
+  type RoomStatePayload,
+  roomEvents,
+} from "../channels/protocol/room.js";
 import { applyChanges } from "../rooms/state/changes.js";
 import { keepEqualContainers } from "../rooms/state/equal-containers.js";
 import { deepFreeze } from "../rooms/state/plain-json.js";
 import type { Json } from "../shared/json.js";
+import { type KnownState, knownStateOf } from "./known-state.js";
 import { OptimisticChanges, type Updater } from "./optimistic.js";
 import type { PushObserver } from "./pushes.js";
 import type { ServerFeatures } from "./server-features.js";
@@ -36,6 +43,10 @@ export class TopicRoom {
   #latest: ServerState | undefined;
   /** The ref of the join that `#latest` belongs to. */
   #joinRef: string | null | undefined;
+  /** What the latest join has named, until its state arrives. */
+  #known: KnownState | undefined;
+  /** Whether the next state must be a whole one, because pieces have not added up. */
+  #needsWhole = false;
   #changes = new OptimisticChanges();
   /** What the application sees: the server's state with the optimistic changes. */
   #shown: Json | undefined;
@@ -60,6 +71,22 @@ export class TopicRoom {
   get state(): Json | undefined {
     this.#rebase();
     return this.#shown;
+  }
+
+  /** Call it for each join. Undefined if the join needs the whole state. */
+  blocksForJoin(): KnownBlocks | undefined {
+    this.#known = this.#needsWhole ? undefined : knownStateOf(this.#latest?.state ?? null);
+    return this.#known?.blocks;
+  }
+
+  /** The `room_state` that these pieces stand for. Undefined if they do not add up: the topic must then join again. */
+  complete(payload: RoomPiecesPayload): RoomStatePayload | undefined {
+    const state = this.#known?.complete(payload);
+    if (state !== undefined) return { ...payload, state };
+
+    this.#needsWhole = true;
+    this.#owesGap ||= !payload.recovered;
+    return undefined;
   }
 
   /** Returns false if the event belongs to the application. In a channel without state, it can have the same name. */
@@ -91,6 +118,8 @@ export class TopicRoom {
     const topic = this.#topic;
     const isFirstOfJoin = this.#joinRef !== topic.joinRef;
     this.#joinRef = topic.joinRef;
+    this.#known = undefined;
+    this.#needsWhole = false;
     if (isFirstOfJoin && topic.isAccepted) topic.requestDiffs();
 
     const before = this.#latest;

@@ -144,6 +144,12 @@ export class Socket implements ConnectionOwner {
     this.connection.send(frame);
   }
 
+  /** The limit for each join if all topics join at once. */
+  get joinBytesMax(): number {
+    const { frame_bytes, bytes_burst = frame_bytes } = this.pushes.rate.limits;
+    return Math.min(frame_bytes, bytes_burst / this.#topics.size);
+  }
+
   findTopic(name: string): Topic | undefined {
     return this.#topics.get(name);
   }

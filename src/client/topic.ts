@@ -3,6 +3,7 @@ import {
   REJOIN_PARAM,
   REJOIN_PUSHES_MAX,
   ROOM_ENDED_CLOSE,
+  type RoomPiecesPayload,
   type RoomRejoin,
   roomEvents,
 } from "../channels/protocol/room.js";
@@ -25,6 +26,9 @@ const firstJoinTimeoutMs = 16_000;
 const joinTimeoutMsMax = 64_000;
 /** Minimum milliseconds until such a join is retried. If the connection is dead, that is noticed first. */
 const afterTimeoutMs = 7_000;
+
+/** A join names blocks only if it has fewer characters than this share of its limit. A character has up to three bytes. */
+const blocksShareMax = 1 / 4;
 
 const roomEnded: ServerReply = { status: "error", response: { reason: "room ended" }, code: "room_ended" };
 
@@ -204,7 +208,7 @@ export class Topic implements PushTopic {
     const joinRef = this.#socket.createRef();
     let frame: Frame;
     try {
-      frame = encode([joinRef, joinRef, this.name, phx.join], JSON.stringify(this.#joinParams()));
+      frame = encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload());
     } catch (cause) {
       this.#retry({ status: "error", response: { reason: `the params failed: ${cause}` } });
       return;
@@ -224,15 +228,19 @@ export class Topic implements PushTopic {
     this.#socket.send(frame);
   }
 
-  #joinParams(): Params {
+  #joinPayload(): string {
     const params = this.makeParams() ?? {};
-    const since = this.#history.beginJoin(params, this.#hasBeenJoined);
+    const since = sinceParam(
+      this.#history.beginJoin(params, this.#hasBeenJoined),
+      this.#hasHistory,
+      this.#socket,
+    );
+    const payloadWith = (rejoin: RoomRejoin | undefined): string =>
+      JSON.stringify({ ...params, since, [REJOIN_PARAM]: rejoin });
 
-    return {
-      ...params,
-      since: sinceParam(since, this.#hasHistory, this.#socket),
-      [REJOIN_PARAM]: this.#rejoinParam(),
-    };
+    const rejoin = this.#rejoinParam();
+    const withBlocks = payloadWith(rejoin && { ...rejoin, blocks: this.room.blocksForJoin() });
+    return withBlocks.length < this.#socket.joinBytesMax * blocksShareMax ? withBlocks : payloadWith(rejoin);
   }
 
   #rejoinParam(): RoomRejoin | undefined {
@@ -284,6 +292,14 @@ export class Topic implements PushTopic {
       this.#roomJoinRef = joinRef;
       return;
     }
+
+    if (joinRef && event === roomEvents.pieces) {
+      const state = this.room.complete(payload as RoomPiecesPayload); // As servers send it.
+      if (state === undefined) this.#channelCrashed();
+      else this.receive([joinRef, null, this.name, roomEvents.state, state]);
+      return;
+    }
+
     if (this.#state.kind === "loading") {
       this.#receiveWhileLoading(this.#state, message);
       return;

@@ -2,7 +2,8 @@
 
 import { show } from "../figures.js";
 import { figure, median, medianRatio, table } from "../stats.js";
-import { RELEASE, releaseEntry } from "./actions/release.js";
+import { OTHER_VERSION } from "../versions.js";
+import { GATE_RELEASE, LAST_RELEASE, releaseEntry } from "./actions/release.js";
 import { type Server, withServers } from "./actions/server.js";
 import { simurghServer } from "./actions/simurgh-server.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
@@ -23,7 +24,7 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
 
   await withStore(storeName, async (store) => {
     for (const workload of workloads) {
-      const servers = bothVersions(store);
+      const servers = bothVersions(store, OTHER_VERSION?.entry ?? releaseEntry(LAST_RELEASE));
       if (workerd !== undefined) servers.push(workerdServer(workerd));
 
       const [own = [], released = [], durable] = await measureRates(workload, servers);
@@ -37,7 +38,8 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
   show(table([...titles, "workerd", "ratio to workerd"], workerdRows));
 
   // The manual does not compare versions of Simurgh, so this table is only printed.
-  console.log(table([...titles, RELEASE, `ratio to ${RELEASE}`], releaseRows));
+  const other = OTHER_VERSION?.name ?? LAST_RELEASE;
+  console.log(table([...titles, other, `ratio to ${other}`], releaseRows));
 }
 
 function comparisonCells(own: number[], other: number[] | undefined): string[] {
@@ -53,7 +55,10 @@ export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[
 
     for (const workload of [BOARD, UNDER_WAY]) {
       const shortened = { ...workload, warmUpMs: GUARDED_WARM_UP_MS };
-      const [own = [], released = []] = await measureRates(shortened, bothVersions(store));
+      const [own = [], released = []] = await measureRates(
+        shortened,
+        bothVersions(store, releaseEntry(GATE_RELEASE)),
+      );
       results.push({ workload, ratio: medianRatio(own, released) });
     }
     return results;
@@ -62,11 +67,11 @@ export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[
 
 export async function benchGuarded(): Promise<void> {
   const rows = (await measureGuarded()).map(({ workload, ratio }) => [workload.title, `x${figure(ratio)}`]);
-  show(table(["actions per CPU second, store: files", `ratio to ${RELEASE}`], rows));
+  show(table(["actions per CPU second, store: files", `ratio to ${GATE_RELEASE}`], rows));
 }
 
-function bothVersions(store: BenchStore): Server[] {
-  return [simurghServer("simurgh", store, 1), simurghServer(releaseEntry(), store, 1)];
+function bothVersions(store: BenchStore, otherEntry: string): Server[] {
+  return [simurghServer("simurgh", store, 1), simurghServer(otherEntry, store, 1)];
 }
 
 /** For each server, the actions per CPU second of each round. */

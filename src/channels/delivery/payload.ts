@@ -48,8 +48,8 @@ export function toObjectJson(value: unknown): string {
 const sharedTexts = new WeakMap<object, string>();
 
 /** Encodes a payload once for all clients that receive it. It MUST NOT be changed afterwards. */
-export function shared(payload: object): object {
-  sharedTexts.set(payload, toJson(payload));
+export function shared(payload: object, json = toJson(payload)): object {
+  sharedTexts.set(payload, json);
   return payload;
 }
 

@@ -5,7 +5,9 @@ import type { Json } from "../../shared/json.js";
 export const roomEvents = {
   /** The whole state: after each join, and after each change for clients that take no diffs. */
   state: "room_state",
-  /** The changes since the last event of either kind. */
+  /** Takes the place of the first `room_state` of a join that has named the blocks of an earlier state. */
+  pieces: "phx_room_pieces",
+  /** The changes since the last state or diff. */
   diff: "room_diff",
   /** A client pushes this after a join to get `room_diff` from then on. */
   wantDiffs: "phx_room_diffs",
@@ -38,6 +40,25 @@ export type RoomRejoin = {
   readonly pushes?: readonly (readonly [ref: string, event: string])[];
   /** True: if the room has ended, the client wants the next one. */
   readonly anew?: boolean;
+  /** Those of its last state. Nodes of 0.5 ignore them. */
+  readonly blocks?: KnownBlocks | undefined;
+};
+
+/** The JSON of a client's state in UTF-8, cut into blocks. See `rooms/state/blocks.ts`. */
+export type KnownBlocks = {
+  /** The bytes of each block. */
+  readonly size: number;
+  /** The sum and hash of each block, separated by commas. */
+  readonly hashes: string;
+};
+
+/** The JSON of a state, for a client that has some of its blocks. */
+export type StatePieces = {
+  /** Each is text, or a range of bytes in the client's JSON. */
+  readonly pieces: readonly (string | readonly [from: number, to: number])[];
+  /** `checksum` is the hash of the whole JSON with this seed. */
+  readonly seed: number;
+  readonly checksum: number;
 };
 
 /** The payload of `room_state`. */
@@ -50,6 +71,9 @@ export type RoomStatePayload = {
   /** False: this client may have missed broadcasts of the room or got one twice, or the store has lost changes. */
   readonly recovered: boolean;
 };
+
+/** The payload of `phx_room_pieces`. */
+export type RoomPiecesPayload = Omit<RoomStatePayload, "state"> & StatePieces;
 
 /** The payload of `room_diff`. */
 export type RoomDiffPayload = {

@@ -75,6 +75,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   onJoined(channel: AttachedChannel): void {
     const { room, epoch } = this.#entry;
     const member = this.#entry.memberOf(channel);
+    const blocks = this.#entry.takeBlocks();
 
     if (room === undefined || channel.session.ended) {
       // The join has not waited for `enter`, which might have refused it. So the client's pushes must not run.
@@ -92,7 +93,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
     channel.session.watchLag();
     this.#client = new ChannelClient(channel, member, record.epoch, () => this.#rooms.hasNewerPeer(room));
     // If the history has lost messages, the client may get a broadcast twice.
-    room.clients.add(this.#client, channel.attachment(HistoryAccess)?.hasGap === true);
+    room.clients.add(this.#client, channel.attachment(HistoryAccess)?.hasGap === true, blocks);
   }
 
   consume(channel: AttachedChannel, { event, ref }: Message): boolean {

@@ -1,9 +1,19 @@
 import type { Payload } from "../../channels/delivery/broadcast.js";
-import { REJOIN_PARAM, REJOIN_PUSHES_MAX, type RoomRejoin } from "../../channels/protocol/room.js";
+import {
+  type KnownBlocks,
+  REJOIN_PARAM,
+  REJOIN_PUSHES_MAX,
+  type RoomRejoin,
+} from "../../channels/protocol/room.js";
 import { isRecord } from "../../shared/json.js";
 
 /** The epoch becomes a part of a key in the store. */
 const EPOCH = /^[a-z0-9.-]{1,100}$/;
+
+/** These allow the blocks of a state of up to 100 MB. */
+const BLOCK_BYTES_MIN = 128;
+const BLOCK_BYTES_MAX = 32_000;
+const HASHES_LENGTH_MAX = 64_000;
 
 interface TakenRejoin {
   /** Undefined: the client was in no room of this topic, or does not say. */
@@ -22,12 +32,20 @@ export function takeRejoin(given: Payload): TakenRejoin {
 function readRejoin(param: unknown): TakenRejoin["rejoin"] {
   if (!isRecord(param)) return "invalid";
 
-  const { epoch, pushes = [], anew = false } = param;
+  const { epoch, pushes = [], anew = false, blocks } = param;
   if (epoch === undefined || epoch === null) return undefined;
 
   if (typeof epoch !== "string" || !EPOCH.test(epoch) || typeof anew !== "boolean") return "invalid";
   if (!Array.isArray(pushes) || pushes.length > REJOIN_PUSHES_MAX || !pushes.every(isPush)) return "invalid";
-  return { epoch, pushes, anew };
+  return { epoch, pushes, anew, blocks: readBlocks(blocks) };
+}
+
+/** Blocks only save bytes, so the join goes on without those that this node cannot use. */
+function readBlocks(blocks: unknown): KnownBlocks | undefined {
+  const { size, hashes } = Object(blocks);
+  const isSize = Number.isInteger(size) && size >= BLOCK_BYTES_MIN && size <= BLOCK_BYTES_MAX;
+  const isUsable = isSize && typeof hashes === "string" && hashes.length <= HASHES_LENGTH_MAX;
+  return isUsable ? { size, hashes } : undefined;
 }
 
 function isPush(push: unknown): push is [ref: string, event: string] {

@@ -3,7 +3,7 @@ import { pushIdOf } from "../../channels/call.js";
 import { pushKeyOf } from "../../channels/client-identity.js";
 import type { Payload } from "../../channels/delivery/broadcast.js";
 import { Refusal } from "../../channels/delivery/refusal.js";
-import { REJOIN_PARAM, type RoomRejoin, roomEvents } from "../../channels/protocol/room.js";
+import { type KnownBlocks, REJOIN_PARAM, type RoomRejoin, roomEvents } from "../../channels/protocol/room.js";
 import type { Cancel } from "../../shared/clock.js";
 import { OK, Reply } from "../../shared/result.js";
 import { SingleFlight } from "../../shared/single-flight.js";
@@ -30,7 +30,7 @@ const ROOM_CHANGED = new Refusal("room changed", { retry_after_ms: 1 });
 /** No room has this epoch, so an action with it never runs. */
 const NO_EPOCH = "";
 
-type Rejoin = Omit<RoomRejoin, "pushes">;
+type Rejoin = Omit<RoomRejoin, "pushes" | "blocks">;
 type UnansweredPushes = NonNullable<RoomRejoin["pushes"]>;
 
 /** What has become of the room that a client was in before this join. */
@@ -48,6 +48,8 @@ export class RoomEntry {
   #outcome: RejoinOutcome = { kind: "none" };
   /** Empty from `prepare` on: the client chooses their size, and this object lives as long as the channel. */
   #unanswered: UnansweredPushes = [];
+  /** Undefined after `takeBlocks`, for the same reason. */
+  #blocks: KnownBlocks | undefined = undefined;
   #unfollow: Cancel | undefined = undefined;
   #member: string | undefined = undefined;
   #releaseMember: Cancel | undefined = undefined;
@@ -79,8 +81,16 @@ export class RoomEntry {
     } else if (rejoin !== undefined) {
       this.#outcome = { kind: "alive", rejoin: { epoch: rejoin.epoch, anew: rejoin.anew } };
       this.#unanswered = rejoin.pushes;
+      this.#blocks = rejoin.blocks;
     }
     return params;
+  }
+
+  /** What the client has of an earlier state. */
+  takeBlocks(): KnownBlocks | undefined {
+    const blocks = this.#blocks;
+    this.#blocks = undefined;
+    return blocks;
   }
 
   /** A call in `join` can begin the room. Several calls share one check, and keep their order. */

@@ -1,4 +1,4 @@
-import { roomEvents } from "../../channels/protocol/room.js";
+import { type KnownBlocks, roomEvents } from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Cancel } from "../../shared/clock.js";
 import type { Json } from "../../shared/json.js";
@@ -44,6 +44,8 @@ interface Shown {
   sent: { readonly state: Json; readonly epoch: string } | undefined;
   /** Whether the next state must tell the client that it has missed something. */
   hasGap: boolean;
+  /** Those of a state from before its join. Undefined after the first state. */
+  blocks: KnownBlocks | undefined;
 }
 
 /** The clients of one node in a room, and the state that each of them has. */
@@ -122,8 +124,8 @@ export class Clients {
     await this.#pacer.reserve(sizeOf(this.#payloads?.record.state ?? null).jsonBytes / BYTES_PER_MS);
   }
 
-  add(client: Client, hasGap: boolean): void {
-    const shown: Shown = { sent: undefined, hasGap };
+  add(client: Client, hasGap: boolean, blocks?: KnownBlocks): void {
+    const shown: Shown = { sent: undefined, hasGap, blocks };
     this.#clients.set(client, shown);
     this.#update(client, shown);
   }
@@ -253,11 +255,17 @@ export class Clients {
 
   #send(client: Client, shown: Shown, payloads: StatePayloads): void {
     const { epoch } = payloads.record;
-    const { sent, hasGap } = shown;
+    const { sent, hasGap, blocks } = shown;
     const state = viewOf(payloads, client);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
+    shown.blocks = undefined;
+
+    if (blocks !== undefined) {
+      client.send(...payloads.forReturning(state, !hasGap, blocks, this.#context.random));
+      return;
+    }
 
     if (sent !== undefined && sent.epoch !== epoch) {
       const isNewInstance = !isSameInstance(payloads.record, sent.epoch);

@@ -1,13 +1,21 @@
 import { shared } from "../../channels/delivery/payload.js";
-import type { RoomDiffPayload, RoomStatePayload } from "../../channels/protocol/room.js";
+import {
+  type KnownBlocks,
+  type RoomDiffPayload,
+  type RoomPiecesPayload,
+  type RoomStatePayload,
+  roomEvents,
+} from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
+import type { Random } from "../../shared/random.js";
 import { visibleOf } from "../members/members.js";
 import type { RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
 import { type CommonContainers, diff } from "../state/diff.js";
 import { migratedStateOf } from "../state/state.js";
+import { StateText } from "./state-text.js";
 import { isConstant } from "./view-json.js";
 import { Views } from "./views.js";
 
@@ -17,9 +25,16 @@ export interface KnownDiff {
   readonly changes: readonly Change[];
 }
 
+/** What a client gets when it has returned to the room. */
+type FirstMessage = readonly [event: string, payload: object];
+
 interface SharedWork {
-  /** By the state that the clients see. */
+  /** Both by the state that the clients see. */
   readonly wholes: Map<Json, object>;
+  readonly returns: Map<
+    Json,
+    { readonly text: StateText; readonly request: string; readonly message: FirstMessage }
+  >;
   /** By the state that the clients see, then by the one that they had before. */
   readonly changes: Map<Json, Map<Json, object | undefined>>;
   readonly commonContainers: CommonContainers;
@@ -45,6 +60,7 @@ export class StatePayloads {
   #shared(): SharedWork {
     this.#sharedWork ??= {
       wholes: new Map(),
+      returns: new Map(),
       changes: new Map(),
       commonContainers: { has: isConstant, compared: new Map() },
     };
@@ -71,6 +87,34 @@ export class StatePayloads {
     const whole = this.#shared().wholes.get(state) ?? shared(payload);
     this.#shared().wholes.set(state, whole);
     return whole;
+  }
+
+  /** The first state of a client that has these blocks of an earlier one. */
+  forReturning(state: Json, recovered: boolean, blocks: KnownBlocks, random: Random): FirstMessage {
+    if (!this.#views?.isShared(state))
+      return this.#firstMessage(new StateText(state), recovered, blocks, random);
+
+    // Clients that have lost their node together have the same blocks.
+    const request = `${recovered} ${blocks.size} ${blocks.hashes}`;
+    const last = this.#shared().returns.get(state);
+    if (last?.request === request) return last.message;
+
+    const text = last?.text ?? new StateText(state);
+    const message = this.#firstMessage(text, recovered, blocks, random);
+    this.#shared().returns.set(state, { text, request, message });
+    return message;
+  }
+
+  #firstMessage(text: StateText, recovered: boolean, blocks: KnownBlocks, random: Random): FirstMessage {
+    const { revision: version, epoch } = this.record;
+    const head = { version, epoch, recovered };
+
+    const pieces = text.piecesFor(blocks, random);
+    if (pieces !== undefined)
+      return [roomEvents.pieces, shared({ ...pieces, ...head } satisfies RoomPiecesPayload)];
+
+    // The text stands in for the payload, so that the state is not encoded again.
+    return [roomEvents.state, shared({}, `{"state":${text},${JSON.stringify(head).slice(1)}`)];
   }
 
   /** Like `changes`, for one of several clients. */

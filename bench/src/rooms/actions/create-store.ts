@@ -10,7 +10,8 @@ export async function createStore(
   const simurgh: typeof import("simurgh") = await import(entry);
 
   // The bundle of a release has all entries in one module.
-  const entryOf = (name: string) => (entry === "simurgh" ? `simurgh/${name}` : entry);
+  const entryOf = (name: string) =>
+    entry === "simurgh" ? `simurgh/${name}` : entry.replace(/dist\/index\.js$/, `dist/${name}.js`);
 
   switch (storeName) {
     case "postgres": {

@@ -1,0 +1,162 @@
+import { createHash } from "node:crypto";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
+import * as simurgh from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
+import { loadRelease, type ReleaseWithStores, releasesWithMembers } from "../support/releases/releases.js";
+import { until } from "../support/wait.js";
+
+const noise = (seed: unknown) => createHash("sha256").update(String(seed)).digest("base64url");
+const cardsOf = (count: number, seed = "") =>
+  Array.from({ length: count }, (_, id) => ({
+    id,
+    x: 0,
+    text: `${noise(seed + id)} "🙂" ${noise(id + seed)}`,
+  }));
+
+function createApp({ channel, socket }: Pick<typeof simurgh, "channel" | "socket"> = simurgh) {
+  const params: unknown[] = [];
+  const access = { seesSecret: false };
+
+  const board = channel<object, { seesSecret: boolean }>()
+    .state((topic) => ({ cards: cardsOf(Number(topic.split(":")[1])), secret: cardsOf(200, "secret") }))
+    .join((ch, given) => {
+      params.push(given);
+      ch.assigns.seesSecret = access.seesSecret;
+    })
+    .view((state, { seesSecret }) => ({ cards: state.cards, secret: seesSecret ? state.secret : [] }))
+    .action("move", z.object({ id: z.number() }), ({ state }, { id }) => {
+      const card = state.cards[id];
+      if (card) card.x += 100;
+    })
+    .action("rewrite", ({ state }) => {
+      state.cards = cardsOf(state.cards.length, "other");
+    });
+
+  const app = socket({ connect: () => ({ seesSecret: false }) }).channel("board:*", board);
+  return { app, params, access };
+}
+
+type App = ReturnType<typeof createApp>["app"];
+
+const bytesOf = (frames: readonly string[]) => Buffer.byteLength(frames.join(""));
+
+describe("a client that returns to a room", () => {
+  const start = useEndpoints();
+
+  async function open({ cards = 900, rewrite = undefined as Rewrite | undefined, mount = {} } = {}) {
+    const { app, access } = createApp();
+    const { port, endpoint } = await start({ sockets: { "/socket": { socket: app, ...mount } } });
+    const topic = `board:${cards}` as const;
+    const room = endpoint.room(topic);
+    const { client, up, down, cut } = tappedClient<App>(port, rewrite);
+    const board = client.channel(topic);
+    await board.join();
+
+    /** Loses the connection, and all that `meanwhile` changes. Resolves with the frames of the return. */
+    async function comeBack(meanwhile: () => unknown = () => {}) {
+      down.hold();
+      await meanwhile();
+      const [sent, received] = [up.frames.length, down.frames.length];
+      const diffRequests = up.count("phx_room_diffs");
+      cut();
+
+      await until(() => up.count("phx_room_diffs") > diffRequests, "the client has its state again");
+      return { sent: up.frames.slice(sent), received: down.frames.slice(received) };
+    }
+
+    const expectCardsOfServer = async () =>
+      expect(JSON.stringify(board.state?.cards)).toBe(JSON.stringify(Object(await room.state()).cards));
+    return { board, room, access, up, down, comeBack, expectCardsOfServer };
+  }
+
+  it("gets only what it lacks, keeps its unchanged objects, and follows the room again", async () => {
+    const { board, room, comeBack, expectCardsOfServer } = await open();
+    const before = board.state;
+
+    const { sent, received } = await comeBack(() => room.call("move", { id: 450 }));
+
+    await expectCardsOfServer();
+    expect(board.state?.cards[449]).toBe(before?.cards[449]);
+    expect(bytesOf([...sent, ...received])).toBeLessThan(0.05 * JSON.stringify(before).length);
+
+    await board.push("move", { id: 3 });
+    await expectCardsOfServer();
+  });
+
+  it("gets the whole state, at little extra cost, if everything has changed", async () => {
+    const { board, room, comeBack, expectCardsOfServer } = await open();
+
+    const { sent, received } = await comeBack(() => room.call("rewrite"));
+
+    await expectCardsOfServer();
+    expect(bytesOf([...sent, ...received])).toBeLessThan(1.03 * bytesOf([JSON.stringify(board.state)]));
+  });
+
+  it("sees its present view, and gets nothing else", async () => {
+    const { board, access, comeBack } = await open();
+    const [{ text = "" } = {}] = cardsOf(1, "secret");
+
+    access.seesSecret = true;
+    await comeBack();
+    expect(board.state?.secret).toEqual(cardsOf(200, "secret"));
+
+    access.seesSecret = false;
+    const { received } = await comeBack();
+    expect(board.state?.secret).toEqual([]);
+    expect(received.join()).toContain("phx_room_pieces");
+    expect(received.join()).not.toContain(text.slice(0, 20));
+  });
+
+  it("joins again for the whole state if the pieces do not add up, and never shows them", async () => {
+    const rewrite: Rewrite = (frame) =>
+      frame.includes("phx_room_pieces") ? frame.replace('\\"x\\":100', '\\"x\\":999') : frame;
+    const { board, room, down, comeBack, expectCardsOfServer } = await open({ rewrite });
+    const shown: unknown[] = [];
+    board.onState(({ cards }) => shown.push(cards[450]?.x));
+
+    await comeBack(() => room.call("move", { id: 450 }));
+
+    await expectCardsOfServer();
+    expect(down.count('\\"x\\":999')).toBe(1);
+    expect(shown).not.toContain(999);
+    expect(board.status).toBe("joined");
+  });
+
+  it.each([
+    ["a small state", { cards: 20 }],
+    ["a low frame limit", { mount: { websocket: { frameBytesMax: 1_000 } } }],
+    ["a low byte rate", { mount: { limits: { bytesPerS: 1_000, bytesBurstMax: 1_000 } } }],
+  ])("names no blocks with %s", async (_, options) => {
+    const { room, comeBack, expectCardsOfServer } = await open(options);
+
+    const { sent } = await comeBack(() => room.call("move", { id: 10 }));
+
+    await expectCardsOfServer();
+    expect(sent.join()).not.toContain("blocks");
+  });
+
+  it.each(releasesWithMembers)(
+    "gets the whole state from release %s, whose join sees no hashes",
+    async (version) => {
+      const release = await loadRelease<ReleaseWithStores>(version);
+      const { app, params } = createApp(release);
+      const endpoint = release.createEndpoint({ sockets: { "/socket": app }, logger: silentLogger });
+      onTestFinished(() => endpoint.stop());
+      const { client, up, down, cut } = tappedClient<App>(
+        (await endpoint.listen({ port: 0, host: "127.0.0.1" })).port,
+      );
+      const board = client.channel("board:900");
+      await board.join();
+
+      cut();
+      await until(() => down.count('"room_state"') === 2, "the client has its state again");
+
+      expect(up.count('"hashes"')).toBe(1);
+      expect(params).toEqual([{}, {}]);
+      expect(board.state?.cards).toEqual(cardsOf(900));
+    },
+  );
+});
