@@ -9,10 +9,14 @@ import { ROOM_LEASE_MS } from "./jobs/attempts.js";
 import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, staggeredAtMs } from "./jobs/due-work.js";
 import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
+import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
 
 /** How long a room that nothing uses stays open on this node. */
 const UNUSED_MS = 10_000;
+
+/** The longest time for which a quiet room skips its ticks. */
+const QUIET_MS_MAX = 60_000;
 
 /** A room with this many recent replies has a standby, because another node could not read them quickly. */
 const STANDBY_FROM_REPLIES = 10_000;
@@ -32,6 +36,8 @@ export class RoomMaintenance {
   checkedAtMs: number;
   /** Actions and other operations that any node has committed since the room was opened here. */
   operations = 0;
+  /** Until this time of the wall clock, a tick would find nothing to do. Each use and each commit resets it. */
+  quietUntilMs = 0;
 
   readonly #host: RoomHost;
   readonly #alarm: Alarm;
@@ -52,6 +58,7 @@ export class RoomMaintenance {
       for (const { replies, repeated } of commits)
         this.operations += replies.length - (repeated?.length ?? 0);
       this.checkedAtMs = clock.monotonic();
+      this.quietUntilMs = 0;
       this.memberConnections?.follow(record);
       if (record?.status !== "open") this.#keepForClients();
       if (host.isStopping()) this.#tellSuccessors();
@@ -91,6 +98,7 @@ export class RoomMaintenance {
 
   markUsed(): void {
     this.#usedAtMs = this.#host.context.clock.monotonic();
+    this.quietUntilMs = 0;
   }
 
   /** Keeps the room open, and its commits coming, until the returned function is called. */
@@ -121,10 +129,7 @@ export class RoomMaintenance {
     const { record, definition } = this.room;
     if (record?.status !== "open") return undefined;
 
-    // A room from before `idleMs` was set has no end yet, and gets one with this commit.
-    const expiresAtMs =
-      record.expiresAtMs ?? (definition.idleMs === undefined ? Number.POSITIVE_INFINITY : 0);
-    const leftMs = expiresAtMs - clock.now();
+    const leftMs = this.#endAtMsOf(record) - clock.now();
     if (leftMs >= (definition.idleMs ?? 0) || record.members.length > 0) return undefined;
 
     const using = this.use();
@@ -163,6 +168,35 @@ export class RoomMaintenance {
     this.#keepForClients();
     this.#keepStandby();
     this.#setAlarm();
+    this.quietUntilMs = this.#isQuiet ? this.#nextWorkAtMs() : 0;
+  }
+
+  /** Whether only the passing of time can give a tick work. The times of tasks also depend on other processes. */
+  get #isQuiet(): boolean {
+    const { clients, record, definition, tasks, hasUnsentOutput } = this.room;
+    if (!clients.isFollowed || this.#holdsEnd || this.isBusy) return false;
+    if (hasUnsentOutput || clients.areBehind || this.memberConnections?.hasRetries) return false;
+    if (tasks.size > 0 || this.room.countReplies() >= STANDBY_FROM_REPLIES) return false;
+
+    if (record?.status !== "open") return clients.size === 0;
+    return !record.jobs.some(({ name }) => definition.tasks.has(name));
+  }
+
+  /** When a tick must forget replies, set the alarm, or postpone the idle end. */
+  #nextWorkAtMs(): number {
+    const { record, definition, repliesExpireInMs } = this.room;
+    const latestMs = this.#host.context.clock.now() + Math.min(repliesExpireInMs, QUIET_MS_MAX);
+    if (record === undefined) return latestMs;
+
+    const alarmAtMs = (dueAtOf(record) ?? Number.POSITIVE_INFINITY) - LOOK_AHEAD_MS;
+    const postponeAtMs =
+      record.members.length > 0 ? latestMs : this.#endAtMsOf(record) - (definition.idleMs ?? 0);
+    return Math.min(latestMs, alarmAtMs, postponeAtMs);
+  }
+
+  /** A room from before `idleMs` was set has no end yet, and gets one with its next commit. */
+  #endAtMsOf({ expiresAtMs }: RoomRecord): number {
+    return expiresAtMs ?? (this.room.definition.idleMs === undefined ? Number.POSITIVE_INFINITY : 0);
   }
 
   close(): void {

@@ -88,6 +88,7 @@ export class NodeRooms implements Watched, RequestListener {
   readonly #cancels: Cancel[] = [];
   /** The rooms that were busy at the last tick, plus those that were opened since. */
   #busyRooms = 0;
+  #isTickingRooms = false;
 
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
@@ -300,7 +301,7 @@ export class NodeRooms implements Watched, RequestListener {
 
   stats(): Required<RoomStats> {
     let tasks = 0;
-    for (const { room } of this.#rooms.values()) tasks += room.tasks.size;
+    for (const { room } of this.#activeRooms()) tasks += room.tasks.size;
 
     return { ...this.context.counters, open: this.#rooms.size, tasks_running: tasks };
   }
@@ -308,7 +309,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** The work that is due and has not begun. */
   dueWorkStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
     return {
-      tasks_waiting: this.#dueWorkMonitor?.countWaitingTasks(this.#rooms.values()) ?? 0,
+      tasks_waiting: this.#dueWorkMonitor?.countWaitingTasks(this.#activeRooms()) ?? 0,
       overdue_seconds: Math.round(this.#dueWorkMonitor?.overdueMs ?? 0) / 1_000,
     };
   }
@@ -445,20 +446,8 @@ export class NodeRooms implements Watched, RequestListener {
   #tick(host: RoomHost, watch: StoreWatch, lostProcesses: LostProcesses): void {
     const { roomsWithMembers, leases, peers, storeHealth, uptime } = host;
     if (peers.haveReadyNode) uptime.markServing();
-    this.#busyRooms = 0;
     this.expiredCalls.now();
-
-    for (const [topic, maintenance] of this.#rooms) {
-      if (maintenance.isUnused) {
-        maintenance.close();
-        this.#rooms.delete(topic);
-        this.clientLimits.roomClosed(topic);
-        continue;
-      }
-
-      maintenance.tick();
-      if (maintenance.room.isBusy) this.#busyRooms++;
-    }
+    this.#tickRooms();
 
     const { memory, taskBudget } = this.context;
     memory.forgetExpired();
@@ -472,6 +461,44 @@ export class NodeRooms implements Watched, RequestListener {
     void keepClusterLease(host);
     lostProcesses.tick();
     void watch.round();
+  }
+
+  /** With many rooms that are not quiet, it takes pauses, and the ticks meanwhile leave the rooms out. */
+  #tickRooms(): void {
+    if (this.#isTickingRooms) return;
+
+    const { clock, restMs } = this.context;
+    // A room learns of a rest only from its tick.
+    const nowMs = restMs() > 0 ? Number.POSITIVE_INFINITY : clock.now();
+
+    this.#busyRooms = 0;
+    this.#tickEach(this.#activeRooms(nowMs));
+  }
+
+  /** The rooms that are not quiet at this time. A room with tasks never is. */
+  *#activeRooms(nowMs = this.context.clock.now()): Generator<RoomMaintenance> {
+    for (const maintenance of this.#rooms.values()) if (maintenance.quietUntilMs <= nowMs) yield maintenance;
+  }
+
+  #tickEach(rooms: Iterator<RoomMaintenance>): void {
+    const { pacer } = this.context;
+    this.#isTickingRooms = !pacer.forOneSlice(rooms, (room) => this.#tickRoom(room));
+
+    if (this.#isTickingRooms) void pacer.later(() => this.#tickEach(rooms));
+  }
+
+  #tickRoom(maintenance: RoomMaintenance): void {
+    const { room } = maintenance;
+
+    if (maintenance.isUnused) {
+      maintenance.close();
+      this.#rooms.delete(room.topic);
+      this.clientLimits.roomClosed(room.topic);
+      return;
+    }
+
+    maintenance.tick();
+    if (room.isBusy) this.#busyRooms++;
   }
 
   // For the requests of other nodes.

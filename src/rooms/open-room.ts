@@ -281,6 +281,10 @@ export class OpenRoom {
     return replies.size;
   }
 
+  get repliesExpireInMs(): number {
+    return this.#committer.replies.expireInMs;
+  }
+
   /** What a node must have to write this room. */
   requirements(capabilities?: readonly string[]): Requirements {
     const stateVersion = this.record?.status === "open" ? this.record.stateVersion : 0;

@@ -90,6 +90,11 @@ export class Clients {
     return this.#clients.size;
   }
 
+  /** Whether some clients lack the newest state. */
+  get areBehind(): boolean {
+    return this.#behind.size > 0;
+  }
+
   /** The record whose state a client gets if it joins now. */
   get record(): RoomRecord | undefined {
     return this.#payloads?.record;

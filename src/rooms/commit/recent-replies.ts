@@ -70,6 +70,12 @@ export class RecentReplies {
     return this.#bytes;
   }
 
+  /** Milliseconds until the oldest reply expires. `Infinity` without any. */
+  get expireInMs(): number {
+    const addedAtMs = this.#commits.peek()?.addedAtMs ?? Number.POSITIVE_INFINITY;
+    return addedAtMs + LOG_MS - this.#context.clock.monotonic();
+  }
+
   get(id: string): StoredReply | undefined {
     const text = this.#byId.get(id)?.text;
     if (text === undefined) return undefined;

@@ -153,13 +153,14 @@ export class StoreWatch {
   #mayRest(): boolean {
     const { clock } = this.#context;
 
-    // Open rooms have the commits since the last round.
-    for (const { room } of this.#node.openRooms()) this.#noteDueTime(room.record && dueAtOf(room.record));
-
     const nowMs = clock.monotonic();
     const isTimeToRest = nowMs >= this.#restFromMs && nowMs < this.#restUntilMs;
     const isConnected = this.#pubsub.healthy && this.#health.upSinceMs !== undefined;
-    return isTimeToRest && isConnected && this.#firstDueAtMs > horizonMsOf(this.#context);
+    if (!isTimeToRest || !isConnected) return false;
+
+    // Open rooms have the commits since the last round.
+    for (const { room } of this.#node.openRooms()) this.#noteDueTime(room.record && dueAtOf(room.record));
+    return this.#firstDueAtMs > horizonMsOf(this.#context);
   }
 
   #noteDueTime(dueAtMs: number | undefined): void {
@@ -229,15 +230,29 @@ export class StoreWatch {
   }
 
   async #compareQuietRooms(): Promise<void> {
-    const quietSinceMs = this.#context.clock.monotonic() - QUIET_MS;
-    const quiet = [...this.#node.openRooms()].filter(
-      (room) => room.isWatched && room.checkedAtMs <= quietSinceMs,
-    );
+    const quiet = longestQuiet(this.#node.openRooms(), this.#context.clock.monotonic() - QUIET_MS);
     if (quiet.length === 0) return;
     if (quiet.length > COMPARED_MAX) this.#wake();
 
-    const rooms = quiet.sort((a, b) => a.checkedAtMs - b.checkedAtMs).slice(0, COMPARED_MAX);
+    const rooms = quiet.slice(0, COMPARED_MAX);
     const tags = await this.#store.tags(rooms.map(({ room }) => room.topic));
     for (const [index, room] of rooms.entries()) room.compareTag(tags[index]);
   }
+}
+
+/** The watched rooms that were last checked by this time, the longest quiet first. Of many, it keeps only a few more than a round needs. */
+function longestQuiet(rooms: Iterable<RoomMaintenance>, checkedByMs: number): RoomMaintenance[] {
+  const byAge = (a: RoomMaintenance, b: RoomMaintenance): number => a.checkedAtMs - b.checkedAtMs;
+  const quiet: RoomMaintenance[] = [];
+  let newestKeptMs = Number.POSITIVE_INFINITY;
+
+  for (const room of rooms) {
+    const { checkedAtMs } = room;
+    if (checkedAtMs > checkedByMs || checkedAtMs >= newestKeptMs || !room.isWatched) continue;
+
+    if (quiet.push(room) < 2 * COMPARED_MAX) continue;
+    quiet.sort(byAge).splice(COMPARED_MAX + 1);
+    newestKeptMs = quiet.at(-1)?.checkedAtMs ?? newestKeptMs;
+  }
+  return quiet.sort(byAge);
 }

@@ -50,6 +50,11 @@ export class MemberConnections {
     return this.#requests.size > 0;
   }
 
+  /** Whether `tick` has work. */
+  get hasRetries(): boolean {
+    return this.#unsettled.size > 0;
+  }
+
   /** Counts a channel of a member until the returned function is called, once. */
   hold(member: string): Cancel {
     this.#channels.set(member, (this.#channels.get(member) ?? 0) + 1);
