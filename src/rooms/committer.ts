@@ -15,7 +15,7 @@ import { hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
 import type { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state/state.js";
-import { inStoreFormat, isLarge } from "./storage/record-format.js";
+import { dropsSnapshots, inStoreFormat, isLarge } from "./storage/record-format.js";
 import type { RoomStorage } from "./storage/room-storage.js";
 import type { WritePolicy } from "./write-policy.js";
 
@@ -244,12 +244,12 @@ export class Committer {
   /** Resolves with undefined if `base` is no longer the record in the store. */
   async #compareAndSwap(base: RoomRecord | undefined, proposal: Proposal): Promise<Written | undefined> {
     const { policy, storage } = this.#parts;
-    const { context, endedRooms, leases } = this.#host;
+    const { context, endedRooms, leases, store } = this.#host;
 
     if (proposal.hasLeases) await leases.hold();
     if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.#room.topic, base);
 
-    const mayUseChanges = base?.status === "open" && isLarge(proposal.record);
+    const mayUseChanges = base?.status === "open" && isLarge(proposal.record, store);
     const record = mayUseChanges ? await inStoreFormat(base, proposal, storage, this.#host) : proposal.record;
 
     const entry = await policy.watch(storage.write(base, record, proposal.commit));
@@ -269,7 +269,7 @@ export class Committer {
     { record, entry }: Written,
   ): Promise<void> {
     const { historySender, messenger, policy, replica, storage } = this.#parts;
-    const { context, peers, pubsub } = this.#host;
+    const { context, peers, pubsub, store } = this.#host;
     const { counters, memory, pacer } = context;
     const { commit, changes } = proposal;
 
@@ -291,7 +291,7 @@ export class Committer {
       policy.withdrawClaim();
       historySender.send(record.outbox);
     });
-    if (base !== undefined && isLarge(base) && !isLarge(record)) await storage.removeSnapshots(record);
+    if (base !== undefined && dropsSnapshots(base, record, store)) await storage.removeSnapshots(record);
   }
 
   /** Notes the replies of new commits, whichever node has written them. */

@@ -1,5 +1,5 @@
 import { channel, error } from "simurgh";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { turn } from "../support/channels/node.js";
 import { stateAt } from "../support/rooms/room-calls.js";
@@ -60,6 +60,29 @@ describe("consecutive actions of one client", () => {
     expect(answered).toEqual(range(1, 20));
     expect(node.writes - writes).toBe(1);
     expect(ada.order.slice(-21)).toEqual(["room_state", ...answered.map(() => "phx_reply")]);
+  });
+
+  it("do not suffer if one of them changes a built-in object, or a polyfill is loaded between two commits", async () => {
+    const dealer = list.action("deal", (room) => {
+      Object(room.state.items.constructor).from = "a card";
+    });
+    const node = await cluster().start(dealer);
+    const ada = await node.join("room:1");
+    const { writes } = node;
+    const { from } = Array;
+
+    const replies = await settled(Promise.all([add(ada, [1]), ada.push("deal"), add(ada, [2])]));
+    expect(replies.flat().map(({ response }) => response.count ?? response.reason)).toEqual([
+      1,
+      "action crashed",
+      2,
+    ]);
+    expect([node.writes - writes, Array.from]).toEqual([1, from]);
+
+    const polyfill = vi.spyOn(Array, "of");
+    onTestFinished(() => polyfill.mockRestore());
+    expect(countsOf(await settled(add(ada, [3])))).toEqual([3]);
+    expect(Array.of).toBe(polyfill);
   });
 
   it("come to share one commit if each follows a reply", async () => {

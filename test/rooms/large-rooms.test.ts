@@ -157,6 +157,41 @@ describe("a small room", () => {
   });
 });
 
+describe("a room of a few kilobytes, in a store outside of the process", () => {
+  async function open(cards: number) {
+    const node = await cluster().start(boards, { store: storeWith({ isNew: true }) });
+    await act(node, "resize", cards);
+    return node;
+  }
+
+  it.each([
+    [2, 1],
+    [5, 2],
+  ])("of %i KB stores a small change in format %i", async (cards, format) => {
+    const node = await open(cards);
+    await act(node, "count", 1);
+
+    expect(await stored()).toMatchObject({ format });
+  });
+
+  it("takes no snapshots that would each serve only a few commits", async () => {
+    const node = await open(10);
+
+    for (let n = 0; n < 5; n++) await act(node, "edit", n);
+    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
+  });
+
+  it("keeps no snapshot with old data after a commit that rewrites it", async () => {
+    const node = await open(5);
+    await act(node, "count", 1);
+    expect(await stored()).toEqual({ format: 2, snapshots: 1 });
+
+    await act(node, "repaint", 1);
+    await pass(50);
+    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
+  });
+});
+
 describe("a large room", () => {
   const ACTIONS = 100;
 

@@ -16,7 +16,6 @@ import { namesOfUser } from "../state/inherited-names.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
-import { SMALL_STATE_BYTES } from "../storage/snapshots.js";
 import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
 import { historyIdOf } from "./history-id.js";
 import { type Effects, hasEffects, RoomChange } from "./room-change.js";
@@ -30,6 +29,9 @@ const JOB_BYTES = 200;
 
 /** Maximum bytes of a room's errors and failed jobs together. */
 const FAILURES_BYTES_MAX = 256_000;
+
+/** A state, an output or the members of a room can grow to this size even if the node is short of memory. */
+const MODEST_BYTES_MAX = 16_000;
 
 /** A state fits into a record twice if it takes up to this share of it. */
 export const COPIED_STATE_SHARE = 0.25;
@@ -262,7 +264,7 @@ export class WorkingCopy {
       return this.refuse(failures.outputTooLarge, "rooms.stateBytesMax", this.outputBytesMax);
 
     // The size of an output is unknown when its action is admitted, and the log keeps it for minutes.
-    if (outputBytes > SMALL_STATE_BYTES && !this.#next.limits.hasMemoryToGrow) {
+    if (outputBytes > MODEST_BYTES_MAX && !this.#next.limits.hasMemoryToGrow) {
       this.#context.memory.reportRefusal();
       return failures.busy;
     }
@@ -322,8 +324,8 @@ export class WorkingCopy {
       return failures.storeFull;
     }
 
-    const growsLargeState = hasGrown && bytes > SMALL_STATE_BYTES;
-    const growsCrowd = addsMember && bytesOfMembers(this.members.values()) > SMALL_STATE_BYTES;
+    const growsLargeState = hasGrown && bytes > MODEST_BYTES_MAX;
+    const growsCrowd = addsMember && bytesOfMembers(this.members.values()) > MODEST_BYTES_MAX;
     if ((growsLargeState || growsCrowd) && !hasMemoryToGrow) {
       this.#context.memory.reportRefusal();
       return failures.busy;

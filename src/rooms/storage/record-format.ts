@@ -2,12 +2,27 @@ import type { Proposal } from "../commit/next-commit.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { sizeOf } from "../state/state-size.js";
+import type { RoomStore } from "../store.js";
 import type { RoomStorage } from "./room-storage.js";
-import { SMALL_STATE_BYTES } from "./snapshots.js";
 import { FORMAT_AGE_MS_MAX } from "./store-format.js";
 
-export function isLarge({ status, state }: RoomRecord): boolean {
-  return status === "open" && sizeOf(state).jsonBytes > SMALL_STATE_BYTES;
+/**
+ * A state of up to this size stays in its record. Above it, snapshots cost a store on disk or a server no more CPU time, and far fewer
+ * written bytes. A store in this process gains nothing from that, and keeps its snapshots in memory.
+ */
+const SMALL_STATE_BYTES = { outside: 2_500, inProcess: 16_000 };
+
+export function isLarge({ status, state }: RoomRecord, { heapBytes }: RoomStore): boolean {
+  const smallBytes = heapBytes === undefined ? SMALL_STATE_BYTES.outside : SMALL_STATE_BYTES.inProcess;
+  return status === "open" && sizeOf(state).jsonBytes > smallBytes;
+}
+
+/** Whether a room's snapshots are of no use after a commit. They can have data that the application has deleted. */
+export function dropsSnapshots(base: RoomRecord, record: RoomRecord, store: RoomStore): boolean {
+  if (base.derivation !== undefined) return record.derivation === undefined;
+
+  // A writer may have stored a snapshot, and died before its record.
+  return isLarge(base, store) && !isLarge(record, store);
 }
 
 /** The next record of a large room: in format 2 if the store allows that and it is cheaper, and otherwise as it is. */

@@ -22,6 +22,7 @@ import {
   derive,
   isSnapshotDue,
   isSnapshotOf,
+  isSnapshotWorthwhile,
   isTooLong,
   nextSlotTag,
   SLOTS,
@@ -105,6 +106,8 @@ export class RoomStorage {
     const continued = base.derivation && derive(base, base.derivation.snapshot, changes);
     if (continued !== undefined && !isSnapshotDue(continued, record.version, stateBytes))
       return { ...record, derivation: continued };
+
+    if (!isSnapshotWorthwhile(length, stateBytes)) return record;
 
     const snapshot = await this.#storeSnapshot(base);
     return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, changes) };

@@ -6,11 +6,10 @@
 import type { Derivation, RoomRecord, Slot, SnapshotName } from "../record.js";
 import type { Change } from "../state/changes.js";
 
-/** A state of up to this size stays in its record, where it costs less than snapshots would. */
-export const SMALL_STATE_BYTES = 16_000;
-
 /** The requests for one snapshot cost about as much as writing this many bytes. */
 const SNAPSHOT_REQUESTS_BYTES = 32_000;
+
+const BYTES_PER_CHARACTER_MAX = 3;
 
 export const SLOTS: readonly Slot[] = [0, 1];
 
@@ -36,9 +35,19 @@ export function isSnapshotDue(
   return writtenBytes > stateBytes + SNAPSHOT_REQUESTS_BYTES || isTooLong(length, stateBytes);
 }
 
-/** Changes of this length could have more bytes than the state, because a character has up to three. */
+/**
+ * Whether a new snapshot would save bytes if all commits had changes of this length. It serves until the changes are too long, and each
+ * commit writes half of that on average.
+ */
+export function isSnapshotWorthwhile(length: number, stateBytes: number): boolean {
+  const lengthMax = stateBytes / BYTES_PER_CHARACTER_MAX;
+  const commits = lengthMax / length;
+  return (stateBytes + SNAPSHOT_REQUESTS_BYTES) / commits + lengthMax / 2 < stateBytes;
+}
+
+/** Changes of this length could have more bytes than the state. */
 export function isTooLong(length: number, stateBytes: number): boolean {
-  return length * 3 > stateBytes;
+  return length * BYTES_PER_CHARACTER_MAX > stateBytes;
 }
 
 /**

@@ -54,6 +54,19 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     expect(nodes.map(({ countLines }) => countLines("could not serialize"))).toEqual([0, 0]);
   });
 
+  it("compresses records if the server has lz4", async () => {
+    const { url, client } = await newDatabase();
+    const user = await startUser((await startNotesNode(postgresStore({ url }))).port);
+    await user.write("a note ".repeat(1_000));
+
+    const { rows } =
+      await client.query(`select max(length(record)) as length, max(pg_column_size(record)) as stored,
+      exists (select from pg_settings where 'lz4' = any (enumvals)) as has_lz4 from simurgh.rooms`);
+    const [{ length, stored, has_lz4 }] = rows;
+    expect(length).toBeGreaterThan(7_000);
+    expect(stored < length / 4).toBe(has_lz4);
+  });
+
   it("leaves no statement waiting at the server while its tables are locked", async () => {
     const { url, client } = await newDatabase();
     // The default would need a longer lock.

@@ -111,8 +111,12 @@ function roomTables(schema: string): string {
     due_at_ms bigint
   ) with (fillfactor = 70, ${vacuumOften});
 
-  -- A record is replaced too soon for its compression to pay.
-  alter table ${schema}.rooms alter column record set storage external;
+  -- A record is replaced too soon for the default compression to pay. lz4 is fast enough, and needs PostgreSQL 14.
+  if exists (select from pg_settings where name = 'default_toast_compression' and 'lz4' = any (enumvals)) then
+    execute 'alter table ${schema}.rooms alter column record set compression lz4';
+  else
+    alter table ${schema}.rooms alter column record set storage external;
+  end if;
 
   -- The commits of the last minutes.
   create table ${schema}.room_log (
