@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { ChangeCause } from "../checker/node/ledger-events.js";
-import { pagesAfter } from "../checker/node/ledger-pages.js";
+import { digestOf, excerptOf, pagesAfter } from "../checker/node/ledger-pages.js";
 import {
   type Action,
+  judgeExcerpts,
   judgePages,
   judgeRooms,
   type Push,
@@ -133,6 +134,16 @@ describe("the judge of pages", () => {
 
   it("notices a wrong change, although later ones have rewritten its page", () => {
     expect(kindsFor(pagesAfter(topic, causes.with(3, ["push", "another"])))).toEqual(["corrupted"]);
+  });
+
+  it.each([
+    [7, []],
+    [6, ["corrupted"]],
+  ])("compares a client's state after 7 changes with the pages after %i", (changes, kinds) => {
+    const excerptDigest = digestOf(excerptOf(pagesAfter(topic, causes.slice(0, changes))));
+    const view = { client: "Ada", topic, seen: [{ ...state(7), excerptDigest }] };
+
+    expect(judgeExcerpts({ topic, causes, pages: [] }, [view]).map(({ kind }) => kind)).toEqual(kinds);
   });
 
   it("notices missing pages", () => {

@@ -31,6 +31,27 @@ export function pagesAfter(topic: string, causes: readonly ChangeCause[]): strin
   return pages;
 }
 
-function digestOf(value: unknown): string {
+const PREFACE = Array.from({ length: 120 }, (_, index) => digestOf(index));
+
+/** What clients see of the pages: 21 KB, of which each change turns one. A client that returns gets it in pieces. */
+export function excerptOf(pages: readonly string[]): string[] {
+  return pages.length === 0
+    ? []
+    : [...PREFACE, ...pages.filter((_, index) => index % PAGES_PER_CHANGE === 0)];
+}
+
+/** The digest of the excerpt after each number of these changes, from 0. */
+export function excerptDigests(topic: string, causes: readonly ChangeCause[]): string[] {
+  const pages = firstPages(topic);
+  const digests = [digestOf(excerptOf(pages))];
+
+  for (const [index, cause] of causes.entries()) {
+    turnPages(pages, index + 1, cause);
+    digests.push(digestOf(excerptOf(pages)));
+  }
+  return digests;
+}
+
+export function digestOf(value: unknown): string {
   return createHash("sha512").update(JSON.stringify(value)).digest("hex");
 }

@@ -3,7 +3,7 @@
 import type { PushResult } from "../clients/user.js";
 import type { Excuse } from "../journal.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../node/ledger-events.js";
-import { pagesAfter } from "../node/ledger-pages.js";
+import { excerptDigests, pagesAfter } from "../node/ledger-pages.js";
 import type { Violation } from "../scene.js";
 
 /** The nodes agree on the time only within some milliseconds. */
@@ -32,7 +32,7 @@ export interface Push {
 /** `gap`: the room has warned the client. `history lost`: the history has. */
 export type Seen = { readonly atMs: number } & (
   | { readonly type: "joined" | "gap" | "history lost" }
-  | { readonly type: "state"; readonly state: { readonly count: number } }
+  | { readonly type: "state"; readonly state: { readonly count: number }; readonly excerptDigest?: string }
   | ({ readonly type: "changed" | "noted" } & Change)
 );
 
@@ -101,6 +101,19 @@ export function judgePages({ topic, causes, pages }: Audit, atMs: number): Viola
 
   const text = `${topic}: has ${pages.length} of ${expected.length} pages, and ${wrong} do not match its changes`;
   return [{ kind: "corrupted", text, atMs }];
+}
+
+/** Each state that a client has got must show the pages as they were after its number of changes. */
+export function judgeExcerpts({ topic, causes }: Audit, views: readonly RoomView[]): Violation[] {
+  const expected = excerptDigests(topic, causes);
+
+  return views.flatMap(({ client, topic: seenTopic, seen }) => {
+    const isWrong = (one: Seen) => one.type === "state" && one.excerptDigest !== expected[one.state.count];
+    const wrong = seenTopic === topic ? seen.find(isWrong) : undefined;
+    return wrong
+      ? [{ kind: "corrupted", text: `${client} has seen wrong pages of ${topic}`, atMs: wrong.atMs }]
+      : [];
+  });
 }
 
 /** The numbers of the changes that have this cause. */

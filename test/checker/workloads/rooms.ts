@@ -5,11 +5,13 @@ import { phoenixUser } from "../clients/phoenix.js";
 import { simurghUser } from "../clients/simurgh.js";
 import { catchUpMs, type Room, type User } from "../clients/user.js";
 import type { Change } from "../node/ledger-events.js";
+import { digestOf } from "../node/ledger-pages.js";
 import { loadClient } from "../releases.js";
 import type { Judgement, Scene, Workload } from "../scene.js";
 import {
   type Action,
   type Audit,
+  judgeExcerpts,
   judgePages,
   judgeRooms,
   type Push,
@@ -133,7 +135,11 @@ function takeSeat(client: string, user: User, topic: string): Seat {
   const room = user.join(topic, "", {
     events: ["changed", "noted", "history", "room_gap"],
     onJoin: () => view.seen.push({ type: "joined", atMs: Date.now() }),
-    onState: (state) => view.seen.push({ type: "state", state: Object(state), atMs: Date.now() }),
+
+    onState(given) {
+      const { excerpt, ...state } = Object(given);
+      view.seen.push({ type: "state", state, excerptDigest: digestOf(excerpt), atMs: Date.now() });
+    },
 
     onEvent(event, payload) {
       const atMs = Date.now();
@@ -172,6 +178,7 @@ async function judgeWhenSettled(
       ...judgeRooms(evidence),
       ...scene.journal.slowPeriods.flatMap((period) => judgeSlowPeriod(evidence, period)),
       ...audits.flatMap((one) => judgePages(one, evidence.endedAtMs)),
+      ...audits.flatMap((one) => judgeExcerpts(one, evidence.views)),
     ];
     const summary = summaryOf(evidence);
 

@@ -2,7 +2,7 @@ import { channel, error, type Room, type Task } from "simurgh";
 import { z } from "zod";
 import { lasting } from "../../../support/lasting.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../ledger-events.js";
-import { firstPages, turnPages } from "../ledger-pages.js";
+import { excerptOf, firstPages, turnPages } from "../ledger-pages.js";
 import type { NodePart } from "../messages.js";
 
 const TASK_STEP_MS = 400;
@@ -37,13 +37,13 @@ async function work({ key, attempt, update }: Task<Ledger, Events>, stepMs: numb
   }
 }
 
-/** Rooms that list all their changes. Clients see only their number, until they ask for the list. */
+/** Rooms that list all their changes. Clients see only their number and an excerpt of the pages, until they ask for the list. */
 export default function ledgerPart(): NodePart {
   const ledger = channel<Events>()
     .history("noted")
     .state((topic): Ledger => ({ causes: [], pages: firstPages(topic) }))
     .join(() => {})
-    .view(({ causes }) => ({ count: causes.length }))
+    .view(({ causes, pages }) => ({ count: causes.length, excerpt: excerptOf(pages) }))
     .action("add", push, (room, { id }) => record(room, ["push", id]))
     .on("relay", push, (ch, payload) => ch.call("add", payload))
     .action("refuse", push, (room, { id }) => {
