@@ -412,6 +412,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     const { counters } = this.session.mount;
     this.#call = new Call(undefined);
 
+    // As `countWaiting` does, without its promise: a batch never rejects.
     counters.callbacks_waiting++;
     const crash = await runner.runBatch(this, first);
     counters.callbacks_waiting--;

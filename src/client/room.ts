@@ -68,6 +68,11 @@ export class TopicRoom {
     return this.#latest !== undefined;
   }
 
+  /** If pieces do not add up, the join is repeated. Until that is decided, no push may be sent. */
+  get mayGetPieces(): boolean {
+    return this.#known !== undefined;
+  }
+
   get state(): Json | undefined {
     this.#rebase();
     return this.#shown;

@@ -295,7 +295,7 @@ export class Topic implements PushTopic {
 
     if (joinRef && event === roomEvents.pieces) {
       const state = this.room.complete(payload as RoomPiecesPayload); // As servers send it.
-      if (state === undefined) this.#channelCrashed();
+      if (state === undefined) this.sendJoin();
       else this.receive([joinRef, null, this.name, roomEvents.state, state]);
       return;
     }
@@ -406,7 +406,7 @@ export class Topic implements PushTopic {
     // A channel that this join has replaced sends no more replies. Its pushes are retried now, so that no later one overtakes them.
     if (this.room.epoch) this.#socket.pushes.repliesLost(this);
 
-    const needsState = this.#calls.size > 0 || !this.room.hasState;
+    const needsState = this.#calls.size > 0 || !this.room.hasState || this.room.mayGetPieces;
     if (needsState && this.#roomJoinRef === this.joinRef) this.#enter({ kind: "loading", reply, early: [] });
     else this.#joined(reply);
   }

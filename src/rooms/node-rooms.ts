@@ -482,9 +482,13 @@ export class NodeRooms implements Watched, RequestListener {
 
   #tickEach(rooms: Iterator<RoomMaintenance>): void {
     const { pacer } = this.context;
-    this.#isTickingRooms = !pacer.forOneSlice(rooms, (room) => this.#tickRoom(room));
+    if (pacer.forOneSlice(rooms, (room) => this.#tickRoom(room))) return;
 
-    if (this.#isTickingRooms) void pacer.later(() => this.#tickEach(rooms));
+    this.#isTickingRooms = true;
+    void pacer.later(() => {
+      this.#isTickingRooms = false;
+      this.#tickEach(rooms);
+    });
   }
 
   #tickRoom(maintenance: RoomMaintenance): void {

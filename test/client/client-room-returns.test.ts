@@ -125,6 +125,21 @@ describe("a client that returns to a room", () => {
     expect(board.status).toBe("joined");
   });
 
+  it("sends no push before it knows that the pieces add up", async () => {
+    const rewrite: Rewrite = (frame) => frame.replace(/"checksum":\d+/, '"checksum":0');
+    const { board, up, comeBack } = await open({ rewrite });
+    let moved: Promise<unknown> | undefined;
+
+    // The first attempt commits, and its reply is lost.
+    await comeBack(() => {
+      moved = board.push("move", { id: 1 }).then(() => board.state?.cards[1]?.x);
+      return until(() => up.count('"move"') === 1, "the push is sent");
+    });
+
+    expect(await moved).toBe(100);
+    expect([up.count("phx_join"), up.count('"hashes"'), up.count('"move",{')]).toEqual([3, 1, 2]);
+  });
+
   it.each([
     ["a small state", { cards: 20 }],
     ["a low frame limit", { mount: { websocket: { frameBytesMax: 1_000 } } }],

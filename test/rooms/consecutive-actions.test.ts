@@ -62,27 +62,27 @@ describe("consecutive actions of one client", () => {
     expect(ada.order.slice(-21)).toEqual(["room_state", ...answered.map(() => "phx_reply")]);
   });
 
-  it("do not suffer if one of them changes a built-in object, or a polyfill is loaded between two commits", async () => {
-    const dealer = list.action("deal", (room) => {
-      Object(room.state.items.constructor).from = "a card";
-    });
+  it("go on if one of them changes a built-in object, and keep a polyfill that a schema has loaded", async () => {
+    const { from, of } = Array;
+    const polyfill = of.bind(Array);
+    onTestFinished(() => void Object.assign(Array, { of }));
+
+    const loading = z.object({}).refine(() => Object.assign(Array, { of: polyfill }));
+    const dealer = list
+      .action("load", loading, () => {})
+      .action("deal", (room) => {
+        Object(room.state.items.constructor).from = "a card";
+      });
     const node = await cluster().start(dealer);
     const ada = await node.join("room:1");
     const { writes } = node;
-    const { from } = Array;
 
-    const replies = await settled(Promise.all([add(ada, [1]), ada.push("deal"), add(ada, [2])]));
-    expect(replies.flat().map(({ response }) => response.count ?? response.reason)).toEqual([
-      1,
-      "action crashed",
-      2,
-    ]);
-    expect([node.writes - writes, Array.from]).toEqual([1, from]);
+    const replies = await settled(
+      Promise.all([add(ada, [1]), ada.push("load"), ada.push("deal"), add(ada, [2])]),
+    );
 
-    const polyfill = vi.spyOn(Array, "of");
-    onTestFinished(() => polyfill.mockRestore());
-    expect(countsOf(await settled(add(ada, [3])))).toEqual([3]);
-    expect(Array.of).toBe(polyfill);
+    expect(replies.flat().map(({ status }) => status)).toEqual(["ok", "ok", "error", "ok"]);
+    expect([node.writes - writes, Array.from, Array.of]).toEqual([1, from, polyfill]);
   });
 
   it("come to share one commit if each follows a reply", async () => {

@@ -181,6 +181,21 @@ describe("a room of a few kilobytes, in a store outside of the process", () => {
     expect(await stored()).toEqual({ format: 1, snapshots: 0 });
   });
 
+  it("takes no snapshots while small and large changes take turns, and one after some small ones", async () => {
+    const node = await open(5);
+    await act(node, "repaint", 0);
+    const formats = [];
+
+    for (let n = 1; n <= 20; n++) {
+      await act(node, n % 2 === 0 ? "repaint" : "count", n);
+      formats.push((await stored()).format);
+    }
+    expect(new Set(formats)).toEqual(new Set([1]));
+
+    for (let n = 0; n < 7; n++) await act(node, "count", n);
+    expect(await stored()).toEqual({ format: 2, snapshots: 1 });
+  });
+
   it("keeps no snapshot with old data after a commit that rewrites it", async () => {
     const node = await open(5);
     await act(node, "count", 1);

@@ -1,7 +1,11 @@
+import fc from "fast-check";
 import { channel } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { longestQuiet } from "../../src/rooms/jobs/store-watch.js";
 import { RoomMaintenance } from "../../src/rooms/maintenance.js";
-import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { SLICE_MS } from "../../src/shared/pacer.js";
+import { pass, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { rounds } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -67,21 +71,55 @@ describe("a quiet room", () => {
     expect(node.endpoint.stats().rooms?.open).toBe(0);
   });
 
-  it("finds a lost notice within a second for each 500 quiet rooms", async () => {
-    const [writer, reader] = await cluster().startThree(counter());
-    const topics = Array.from({ length: 1_000 }, (_, index) => `room:${index}`);
-    for (const topic of topics) reader.endpoint.subscribe(topic, () => {});
-    await pass(100);
-    const clients = [];
-    for (const index of [0, 499, 999]) clients.push(await reader.join(`room:${index}`));
-    await pass(2_000);
+  it("gets its ticks although those of other rooms need a pause", async () => {
+    const node = await cluster().start(counter());
+    const clients = [await node.join("room:1"), await node.join("room:2"), await node.join("room:3")];
 
-    cluster().split([reader]);
-    await settled(
-      Promise.all([0, 499, 999].map((index) => writer.endpoint.room(`room:${index}`).call("add"))),
+    // Each tick seems to take a whole slice.
+    const now = performance.now.bind(performance);
+    const tick = vi.spyOn(RoomMaintenance.prototype, "tick");
+    const clock = vi
+      .spyOn(performance, "now")
+      .mockImplementation(() => now() + tick.mock.calls.length * SLICE_MS);
+    onTestFinished(() => {
+      tick.mockRestore();
+      clock.mockRestore();
+    });
+
+    for (const client of clients) client.terminate();
+    for (let second = 0; second < 12; second++) await pass(1_000);
+
+    expect(node.endpoint.stats().rooms?.open).toBe(0);
+  });
+
+  it("retries to report a member's disconnect after an outage", async () => {
+    const node = await cluster().start(
+      counter().leave({ afterMs: 1_000 }, (room) => void room.state.count++),
     );
-    await pass(2_500);
+    const [ada, bob] = [await node.join("room:1", "Ada"), await node.join("room:1", "Bob")];
 
-    expect(clients.map(({ state }) => Object(state).count)).toEqual([1, 1, 1]);
+    node.storeAccess = "fails";
+    bob.terminate();
+    await pass(20_000);
+    node.storeAccess = "ok";
+    await pass(10_000);
+
+    expect(ada.state).toMatchObject({ count: 1 });
+  });
+});
+
+describe("the search for lost notices", () => {
+  it("picks the watched rooms that were checked longest ago, and tells if there are more", () => {
+    const room = fc.record({ checkedAtMs: fc.nat(3_000), isWatched: fc.boolean() });
+
+    fc.assert(
+      fc.property(fc.array(room, { maxLength: 3_000, size: "max" }), (rooms) => {
+        const quiet = rooms.filter(({ isWatched, checkedAtMs }) => isWatched && checkedAtMs <= 2_500);
+        const expected = quiet.sort((a, b) => a.checkedAtMs - b.checkedAtMs).slice(0, 251);
+
+        expect(longestQuiet(rooms, 2_500).slice(0, 251)).toEqual(expected);
+      }),
+      { numRuns: rounds(100) },
+    );
   });
 });

@@ -80,19 +80,22 @@ class BlockSearch {
     let polynomial = 0;
     let limit = Math.min(from + size + this.#budget, text.length);
 
-    // `sum` is what `sumOf` gives for the bytes from `start` up to `end`.
     for (let end = from + 1; end <= limit; end++) {
       const start = end - size;
       const leaving = start > from ? Math.imul(text[start - 1] ?? 0, this.#oldestWeight) : 0;
       polynomial = Math.imul(polynomial + (text[end - 1] ?? 0) - leaving, GOLDEN_RATIO);
 
+      // What `sumOf` gives for the bytes from `start` up to `end`.
       const sum = polynomial >>> SUM_SHIFT;
       if (start < from || !index.hasSum(sum)) continue;
 
       const block = index.find(sum, this.#hashAt(start));
-      this.#budget -= block === undefined ? size : start - from;
-      if (block !== undefined) return { start, block };
+      if (block !== undefined) {
+        this.#budget -= start - from;
+        return { start, block };
+      }
 
+      this.#budget -= size;
       limit = Math.min(from + size + this.#budget, text.length);
     }
     return undefined;

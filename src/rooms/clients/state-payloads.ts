@@ -28,13 +28,17 @@ export interface KnownDiff {
 /** What a client gets when it has returned to the room. */
 type FirstMessage = readonly [event: string, payload: object];
 
+interface Return {
+  readonly text: StateText;
+  readonly request: string;
+  readonly message: FirstMessage;
+}
+
 interface SharedWork {
-  /** Both by the state that the clients see. */
+  /** By the state that the clients see. */
   readonly wholes: Map<Json, object>;
-  readonly returns: Map<
-    Json,
-    { readonly text: StateText; readonly request: string; readonly message: FirstMessage }
-  >;
+  /** Likewise. Weak, because clients return within seconds, and a quiet room keeps its state for hours. */
+  readonly lastReturns: Map<Json, WeakRef<Return>>;
   /** By the state that the clients see, then by the one that they had before. */
   readonly changes: Map<Json, Map<Json, object | undefined>>;
   readonly commonContainers: CommonContainers;
@@ -60,7 +64,7 @@ export class StatePayloads {
   #shared(): SharedWork {
     this.#sharedWork ??= {
       wholes: new Map(),
-      returns: new Map(),
+      lastReturns: new Map(),
       changes: new Map(),
       commonContainers: { has: isConstant, compared: new Map() },
     };
@@ -96,12 +100,12 @@ export class StatePayloads {
 
     // Clients that have lost their node together have the same blocks.
     const request = `${recovered} ${blocks.size} ${blocks.hashes}`;
-    const last = this.#shared().returns.get(state);
+    const last = this.#shared().lastReturns.get(state)?.deref();
     if (last?.request === request) return last.message;
 
     const text = last?.text ?? new StateText(state);
     const message = this.#firstMessage(text, recovered, blocks, random);
-    this.#shared().returns.set(state, { text, request, message });
+    this.#shared().lastReturns.set(state, new WeakRef({ text, request, message }));
     return message;
   }
 

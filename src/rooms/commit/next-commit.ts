@@ -226,7 +226,6 @@ export class NextCommit {
 
   /** Both arguments tell how things are now, perhaps after a pause. Returns undefined if there is nothing to write. */
   finish(storeEpoch: string, freeTasks: number): Proposal | undefined {
-    this.#room.resume();
     this.#jobs.releaseOutdatedTasks(this.#base?.stateVersion);
     this.#jobs.leaseTasks(freeTasks);
     this.#steps += this.#jobs.steps;
@@ -371,12 +370,7 @@ export class NextCommit {
     // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
     const needsPause =
       payload.length >= LARGE_FROM_LENGTH && this.#room.status === "open" && this.#isSliceOver();
-    if (!needsPause) return change();
-
-    return this.#context.pacer.later(() => {
-      this.#room.resume();
-      return change();
-    });
+    return needsPause ? this.#context.pacer.later(change) : change();
   }
 
   /** After a slow callback, the node pauses before it measures the new state. */

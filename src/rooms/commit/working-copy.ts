@@ -10,7 +10,6 @@ import { bytesOfMembers } from "../members/members.js";
 import type { FailedJob, HistoryBroadcast, Job, RoomBroadcast, RoomMember, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
-import { BuiltInGuard } from "../state/built-ins.js";
 import { CopyChoice } from "../state/copy-choice.js";
 import { namesOfUser } from "../state/inherited-names.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
@@ -120,7 +119,6 @@ export class WorkingCopy {
   readonly #base: RoomRecord | undefined;
   /** The broadcasts of earlier commits pile up while the history is unavailable. */
   readonly #isOutboxFull: boolean;
-  #guard = new BuiltInGuard();
   #lastThrown: unknown = undefined;
 
   constructor(
@@ -148,11 +146,6 @@ export class WorkingCopy {
       Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
     );
     this.#isOutboxFull = outbox.length > 0 && JSON.stringify(outbox).length > this.outputBytesMax;
-  }
-
-  /** Call it if other code may have run since the last callback. */
-  resume(): void {
-    this.#guard = new BuiltInGuard();
   }
 
   /** Runs a callback, and applies its change unless it refuses, throws or exceeds a limit. Returns its reply, as plain JSON. */
@@ -223,7 +216,6 @@ export class WorkingCopy {
       ownNames: () => namesOfUser(JSON.parse(assigns), member),
       keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
       choice: CopyChoice.of(definition, name ?? kind),
-      guard: this.#guard,
       needsCopy,
       callback(state) {
         const room = new RoomChange(scene, state, binaryFields);

@@ -241,9 +241,12 @@ export class StoreWatch {
 }
 
 /** The watched rooms that were last checked by this time, the longest quiet first. Of many, it keeps only a few more than a round needs. */
-function longestQuiet(rooms: Iterable<RoomMaintenance>, checkedByMs: number): RoomMaintenance[] {
-  const byAge = (a: RoomMaintenance, b: RoomMaintenance): number => a.checkedAtMs - b.checkedAtMs;
-  const quiet: RoomMaintenance[] = [];
+export function longestQuiet<Room extends Pick<RoomMaintenance, "checkedAtMs" | "isWatched">>(
+  rooms: Iterable<Room>,
+  checkedByMs: number,
+): Room[] {
+  const byAge = (a: Room, b: Room): number => a.checkedAtMs - b.checkedAtMs;
+  const quiet: Room[] = [];
   let newestKeptMs = Number.POSITIVE_INFINITY;
 
   for (const room of rooms) {

@@ -88,47 +88,29 @@ const methods = builtIns.flatMap((object) =>
 /** Taken now, because the callback may replace it. */
 const { defineProperty } = Reflect;
 
-/** What the built-in objects have, in the order of `builtIns` and `methods`. */
-interface Inventory {
-  readonly keys: readonly (readonly string[])[];
-  readonly methods: readonly unknown[];
-}
-
 /**
- * Protects the built-in objects from callbacks that run right after one another. Each callback leaves them as it has found them, so one
- * inventory serves all. After a pause, take a new guard: the application may have loaded a polyfill meanwhile.
+ * Calls `work`. If it changes a property of a built-in object through an inherited name, takes that back and throws a TypeError:
+ * `cards[name] ??= {}; cards[name].top = card`.
  */
-export class BuiltInGuard {
-  /** Undefined before the first callback. */
-  #before: Inventory | undefined = undefined;
+export function protectingPrototypes<Result>(work: () => Result): Result {
+  const keysBefore = builtIns.map((object) => Object.keys(object));
+  const methodsBefore = methods.map(({ object, key }) => object[key]);
+  let result: Result;
+  let changed: string | undefined;
 
-  /**
-   * Calls `work`. If it changes a property of a built-in object through an inherited name, takes that back and throws a TypeError:
-   * `cards[name] ??= {}; cards[name].top = card`.
-   */
-  protect<Result>(work: () => Result): Result {
-    this.#before ??= {
-      keys: builtIns.map((object) => Object.keys(object)),
-      methods: methods.map(({ object, key }) => object[key]),
-    };
-
-    let result: Result;
-    let changed: string | undefined;
-
-    try {
-      result = work();
-    } finally {
-      // The methods first, because the second step calls some.
-      const replaced = restoreMethods(this.#before.methods);
-      changed = removeNewKeys(this.#before.keys) ?? replaced;
-    }
-
-    if (changed === undefined) return result;
-    throw new TypeError(
-      `the callback has set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
-        "make the new object with Object.create(null)",
-    );
+  try {
+    result = work();
+  } finally {
+    // The methods first, because the second step calls some.
+    const replaced = restoreMethods(methodsBefore);
+    changed = removeNewKeys(keysBefore) ?? replaced;
   }
+
+  if (changed === undefined) return result;
+  throw new TypeError(
+    `the callback has set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
+      "make the new object with Object.create(null)",
+  );
 }
 
 /** Returns one of the restored keys. It calls no method of a list, because any of them may be missing. */

@@ -4,7 +4,7 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { RoomRecord } from "../record.js";
-import { BuiltInGuard, withCloneableDrafts } from "./built-ins.js";
+import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 import { chooseRun, type RunFacts } from "./choose-run.js";
 import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
@@ -42,8 +42,6 @@ export interface EditRequest<Result> {
   /** Maximum keys of each object of the next state. */
   readonly keysMax: number;
   readonly choice: CopyChoice;
-  /** Default: a new one for each run. */
-  readonly guard?: BuiltInGuard;
   /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
   callback(state: unknown): Edit<Result, unknown>;
@@ -87,10 +85,9 @@ function run<Result>(
 ): Run<Result> {
   const drafts = new Drafts(new HiddenNames(hidden));
   const finalizer = new Finalizer(drafts, request.keysMax);
-  const { guard = new BuiltInGuard() } = request;
 
   try {
-    const edited = guard.protect(() => (usesCopy ? onCopy : onDraft)(request, drafts));
+    const edited = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
     const change = edited.change && { state: finalize(edited.change.state, request.state, finalizer) };
     const hasChanges = change !== undefined && (change.state !== request.state || edited.hasEffects);
 

@@ -26,6 +26,7 @@ import {
   isTooLong,
   nextSlotTag,
   SLOTS,
+  SNAPSHOT_REQUESTS_BYTES,
   slotVersionOf,
 } from "./snapshots.js";
 import { SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
@@ -38,7 +39,7 @@ export interface Reading {
 }
 
 /**
- * The keys of one room in the store: its record, its log, and the two slots for snapshots. It remembers nothing.
+ * The keys of one room in the store: its record, its log, and the two slots for snapshots. It remembers none of their content.
  *
  * One rule keeps snapshots safe from writers that pause or die. A record can begin to name a snapshot only if that is the state of the
  * record right before it. So whoever has seen what is in a slot, and *then* a current record that neither names it nor is its source,
@@ -48,6 +49,8 @@ export class RoomStorage {
   readonly #store: RoomStore;
   readonly #topic: string;
   readonly #context: Pick<RoomContext, "ids" | "pacer">;
+  /** The bytes of whole states that small changes have written since the last large one. */
+  #wastedBytes = Number.POSITIVE_INFINITY;
 
   constructor(store: RoomStore, topic: string, context: Pick<RoomContext, "ids" | "pacer">) {
     this.#store = store;
@@ -101,13 +104,15 @@ export class RoomStorage {
   async asChanges(base: RoomRecord, record: RoomRecord, changes: readonly Change[]): Promise<RoomRecord> {
     const stateBytes = sizeOf(record.state).jsonBytes;
     const length = await this.#context.pacer.run(() => JSON.stringify(changes).length);
-    if (isTooLong(length, stateBytes)) return record;
 
-    const continued = base.derivation && derive(base, base.derivation.snapshot, changes);
+    const mayContinue = base.derivation !== undefined && !isTooLong(length, stateBytes);
+    const continued = mayContinue ? derive(base, base.derivation.snapshot, changes) : undefined;
     if (continued !== undefined && !isSnapshotDue(continued, record.version, stateBytes))
       return { ...record, derivation: continued };
 
-    if (!isSnapshotWorthwhile(length, stateBytes)) return record;
+    // If large and small changes take turns, each snapshot would be dropped by the next commit.
+    this.#wastedBytes = isSnapshotWorthwhile(length, stateBytes) ? this.#wastedBytes + stateBytes : 0;
+    if (this.#wastedBytes < SNAPSHOT_REQUESTS_BYTES) return record;
 
     const snapshot = await this.#storeSnapshot(base);
     return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, changes) };

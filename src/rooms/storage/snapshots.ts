@@ -7,7 +7,7 @@ import type { Derivation, RoomRecord, Slot, SnapshotName } from "../record.js";
 import type { Change } from "../state/changes.js";
 
 /** The requests for one snapshot cost about as much as writing this many bytes. */
-const SNAPSHOT_REQUESTS_BYTES = 32_000;
+export const SNAPSHOT_REQUESTS_BYTES = 32_000;
 
 const BYTES_PER_CHARACTER_MAX = 3;
 
