@@ -136,6 +136,8 @@ export interface AttachedSession extends SocketInfo {
   readonly userId: string | undefined;
   /** The name that `simurgh/client` sends, the same for all connections of one client. Undefined for other clients. */
   readonly clientName: string | undefined;
+  /** Whether the client has asked for the changes of all its rooms. Asking after a join would cost it whole states for a round trip. */
+  readonly takesDiffs: boolean;
   /** Whether the connection is closed. Messages that arrived before may still be handled. */
   readonly ended: boolean;
   readonly writer: SessionWriter;

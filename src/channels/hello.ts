@@ -1,5 +1,4 @@
 import { webSocketDefaults } from "../options/option-groups.js";
-import { isRecord } from "../shared/json.js";
 import { OK, Reply } from "../shared/result.js";
 import type { SessionAttachment } from "./attachment.js";
 import type { SessionHost } from "./host.js";
@@ -19,6 +18,7 @@ interface Greeter {
   readonly mount: Pick<SessionHost, "websocket" | "limits">;
   readonly writer: { sendsCodes: boolean };
   clientName: string | undefined;
+  takesDiffs: boolean;
 }
 
 /**
@@ -30,10 +30,11 @@ export function answerHeartbeat(
   payload: unknown,
   attachments: readonly SessionAttachment[],
 ): Reply {
-  const name = isRecord(payload) ? payload.client : undefined;
+  const { client: name, diffs } = Object(payload);
   if (session.vsn !== "2.0.0" || typeof name !== "string" || !NAME.test(name)) return OK;
 
   session.clientName = name;
+  session.takesDiffs = diffs === true;
   session.writer.sendsCodes = true;
 
   const { websocket, limits } = session.mount;

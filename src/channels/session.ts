@@ -57,6 +57,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   readonly mount: SessionHost;
   readonly writer: SessionWriter<JoinedChannel>;
   clientName: string | undefined = undefined;
+  takesDiffs = false;
   ended = false;
   activeAtMs: number;
 

@@ -28,7 +28,7 @@ interface RoomTopic {
   readonly joinRef: string | null;
   readonly features: ServerFeatures;
   readonly subscribers: ReadonlySet<Subscriber>;
-  /** Asks the server for changes instead of whole states, until the next join. */
+  /** Asks for changes instead of whole states, until the next join. Servers before 0.6 send none without it. */
   requestDiffs(): void;
 }
 

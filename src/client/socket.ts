@@ -209,7 +209,7 @@ export class Socket implements ConnectionOwner {
   opened(): void {
     this.features = featuresOf({});
     this.isGreeted = false;
-    this.send(JSON.stringify([null, helloRef, phx.topic, phx.heartbeat, { client: this.name }]));
+    this.send(JSON.stringify([null, helloRef, phx.topic, phx.heartbeat, { client: this.name, diffs: true }]));
 
     for (const topic of [...this.#topics.values()]) topic.sendJoin();
   }

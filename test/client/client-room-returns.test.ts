@@ -69,7 +69,7 @@ describe("a client that returns to a room", () => {
 
     const expectCardsOfServer = async () =>
       expect(JSON.stringify(board.state?.cards)).toBe(JSON.stringify(Object(await room.state()).cards));
-    return { board, room, access, up, down, comeBack, expectCardsOfServer };
+    return { board, room, access, up, down, cut, comeBack, expectCardsOfServer };
   }
 
   it("gets only what it lacks, keeps its unchanged objects, and follows the room again", async () => {
@@ -84,6 +84,21 @@ describe("a client that returns to a room", () => {
 
     await board.push("move", { id: 3 });
     await expectCardsOfServer();
+  });
+
+  it("gets changes, not states, from its first state on", async () => {
+    const { board, room, up, down, cut, expectCardsOfServer } = await open();
+
+    // On a slow link, the room changes before the client's next message arrives.
+    await until(() => up.count("phx_room_diffs") === 1, "the client has asked for changes");
+    cut();
+    up.hold("phx_room_diffs");
+    await until(() => up.count("phx_room_diffs") === 2, "the client has its state again");
+    await room.call("move", { id: 1 });
+    await until(() => board.state?.cards[1]?.x === 100, "the client has the change");
+
+    await expectCardsOfServer();
+    expect(down.count('"room_state"')).toBe(1);
   });
 
   it("gets the whole state, at little extra cost, if everything has changed", async () => {

@@ -13,7 +13,7 @@ import type { Client, Dismissal } from "../clients/clients.js";
 /** A joined channel, as its room sees it. */
 export class ChannelClient implements Client {
   readonly member: string | undefined;
-  takesDiffs = false;
+  takesDiffs: boolean;
   /** The channel's calls run only in the room with this epoch. */
   epoch: string;
   readonly #channel: AttachedChannel;
@@ -26,6 +26,7 @@ export class ChannelClient implements Client {
     hasNewerPeer: () => boolean,
   ) {
     this.member = member;
+    this.takesDiffs = channel.session.takesDiffs;
     this.#channel = channel;
     this.epoch = epoch;
     this.#hasNewerPeer = hasNewerPeer;
