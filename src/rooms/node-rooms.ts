@@ -314,6 +314,11 @@ export class NodeRooms implements Watched, RequestListener {
     };
   }
 
+  /** A room with tasks is never quiet. */
+  *#activeRooms(): Generator<RoomMaintenance> {
+    for (const maintenance of this.#rooms.values()) if (maintenance.quietUntilMs === 0) yield maintenance;
+  }
+
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
   open(topic: string): RoomMaintenance | Reply {
     const host = this.#host;
@@ -463,26 +468,23 @@ export class NodeRooms implements Watched, RequestListener {
     void watch.round();
   }
 
-  /** With many rooms that are not quiet, it takes pauses, and the ticks meanwhile leave the rooms out. */
+  /** With many rooms, it takes pauses, and the ticks meanwhile leave the rooms out. */
   #tickRooms(): void {
     if (this.#isTickingRooms) return;
 
-    const { clock, restMs } = this.context;
-    // A room learns of a rest only from its tick.
-    const nowMs = restMs() > 0 ? Number.POSITIVE_INFINITY : clock.now();
-
     this.#busyRooms = 0;
-    this.#tickEach(this.#activeRooms(nowMs));
-  }
-
-  /** The rooms that are not quiet at this time. A room with tasks never is. */
-  *#activeRooms(nowMs = this.context.clock.now()): Generator<RoomMaintenance> {
-    for (const maintenance of this.#rooms.values()) if (maintenance.quietUntilMs <= nowMs) yield maintenance;
+    this.#tickEach(this.#rooms.values());
   }
 
   #tickEach(rooms: Iterator<RoomMaintenance>): void {
-    const { pacer } = this.context;
-    if (pacer.forOneSlice(rooms, (room) => this.#tickRoom(room))) return;
+    const { clock, pacer, restMs } = this.context;
+    // A room learns of a rest only from its tick.
+    const nowMs = restMs() > 0 ? Number.POSITIVE_INFINITY : clock.now();
+
+    const isDone = pacer.forOneSlice(rooms, (room) => {
+      if (room.quietUntilMs <= nowMs) this.#tickRoom(room);
+    });
+    if (isDone) return;
 
     this.#isTickingRooms = true;
     void pacer.later(() => {

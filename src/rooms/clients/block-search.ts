@@ -1,5 +1,5 @@
 import type { KnownBlocks } from "../../channels/protocol/room.js";
-import { GOLDEN_RATIO, HASH_RANGE, hashOf, SUM_SHIFT } from "../state/blocks.js";
+import { HASH_RANGE, hashOf, SUM_FACTOR, SUM_SHIFT } from "../state/blocks.js";
 
 /**
  * Searching a text costs several times as much as sending it. So the search gives up when it has passed more unknown bytes than this many
@@ -43,7 +43,7 @@ class BlockSearch {
     this.#size = size;
     this.#blocks = hashes.split(",").map((digits) => Number.parseInt(digits, 36));
     this.#budget = size * UNKNOWN_BLOCKS_MAX;
-    for (let step = 0; step < size; step++) this.#oldestWeight = Math.imul(this.#oldestWeight, GOLDEN_RATIO);
+    for (let step = 0; step < size; step++) this.#oldestWeight = Math.imul(this.#oldestWeight, SUM_FACTOR);
   }
 
   run(): Match[] | undefined {
@@ -83,7 +83,7 @@ class BlockSearch {
     for (let end = from + 1; end <= limit; end++) {
       const start = end - size;
       const leaving = start > from ? Math.imul(text[start - 1] ?? 0, this.#oldestWeight) : 0;
-      polynomial = Math.imul(polynomial + (text[end - 1] ?? 0) - leaving, GOLDEN_RATIO);
+      polynomial = Math.imul(polynomial + (text[end - 1] ?? 0) - leaving, SUM_FACTOR);
 
       // What `sumOf` gives for the bytes from `start` up to `end`.
       const sum = polynomial >>> SUM_SHIFT;
