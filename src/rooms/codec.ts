@@ -102,8 +102,9 @@ export function decodeHead(stored: Encoded<RoomHead>): RoomHead {
 export function stringifyRecord(record: RoomRecord): string {
   if (record.derivation === undefined) return JSON.stringify(encode(record));
 
-  const { snapshot, changes } = record.derivation;
-  return JSON.stringify({ ...encode(headOf(record)), format: CHANGES_FORMAT, snapshot, changes });
+  const { snapshot, changesJson } = record.derivation;
+  const head = JSON.stringify({ ...encode(headOf(record)), format: CHANGES_FORMAT, snapshot });
+  return `${head.slice(0, -1)},"changes":${changesJson}}`;
 }
 
 /** Reads an entry of the log. Throws like `decodeRecord`. */

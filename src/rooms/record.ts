@@ -110,9 +110,8 @@ export interface ChangesRecord extends Omit<RoomHead, "format"> {
 export interface Derivation {
   readonly snapshot: SnapshotName;
   readonly snapshotState: Json;
-  readonly changes: readonly Change[];
-  /** The length of the changes as JSON. */
-  readonly length: number;
+  /** The list of changes, which each commit writes again. */
+  readonly changesJson: string;
 }
 
 export interface JobsAndMembers {

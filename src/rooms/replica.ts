@@ -134,7 +134,7 @@ export class Replica {
     }
 
     const state = applyChanges(base?.state ?? null, changes);
-    const derivation = base && snapshot && derive(base, snapshot, changes);
+    const derivation = base && snapshot && derive(base, snapshot, JSON.stringify(changes));
     const record = Object.assign(
       decodeHead(head),
       derivation === undefined ? { state } : { state, derivation },

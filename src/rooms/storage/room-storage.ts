@@ -103,19 +103,19 @@ export class RoomStorage {
   /** Returns `record` in format 2 if that is cheaper, and stores a snapshot for it if one is due. */
   async asChanges(base: RoomRecord, record: RoomRecord, changes: readonly Change[]): Promise<RoomRecord> {
     const stateBytes = sizeOf(record.state).jsonBytes;
-    const length = await this.#context.pacer.run(() => JSON.stringify(changes).length);
+    const json = await this.#context.pacer.run(() => JSON.stringify(changes));
 
-    const mayContinue = base.derivation !== undefined && !isTooLong(length, stateBytes);
-    const continued = mayContinue ? derive(base, base.derivation.snapshot, changes) : undefined;
+    const mayContinue = base.derivation !== undefined && !isTooLong(json.length, stateBytes);
+    const continued = mayContinue ? derive(base, base.derivation.snapshot, json) : undefined;
     if (continued !== undefined && !isSnapshotDue(continued, record.version, stateBytes))
       return { ...record, derivation: continued };
 
     // If large and small changes take turns, each snapshot would be dropped by the next commit.
-    this.#wastedBytes = isSnapshotWorthwhile(length, stateBytes) ? this.#wastedBytes + stateBytes : 0;
+    this.#wastedBytes = isSnapshotWorthwhile(json.length, stateBytes) ? this.#wastedBytes + stateBytes : 0;
     if (this.#wastedBytes < SNAPSHOT_REQUESTS_BYTES) return record;
 
     const snapshot = await this.#storeSnapshot(base);
-    return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, changes) };
+    return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, json) };
   }
 
   /** Resolves with the entry in the log, or with undefined if `base` is no longer the current record. */
@@ -161,7 +161,7 @@ export class RoomStorage {
     if (snapshotState === undefined) return undefined;
 
     const state = await this.#context.pacer.run(() => applyChanges(snapshotState, changes));
-    const derivation = { snapshot, snapshotState, changes, length: JSON.stringify(changes).length };
+    const derivation = { snapshot, snapshotState, changesJson: JSON.stringify(changes) };
     return { ...head, format: ROOM_FORMAT, state, derivation };
   }
 

@@ -4,7 +4,6 @@
  */
 
 import type { Derivation, RoomRecord, Slot, SnapshotName } from "../record.js";
-import type { Change } from "../state/changes.js";
 
 /** The requests for one snapshot cost about as much as writing this many bytes. */
 export const SNAPSHOT_REQUESTS_BYTES = 32_000;
@@ -14,20 +13,22 @@ const BYTES_PER_CHARACTER_MAX = 3;
 export const SLOTS: readonly Slot[] = [0, 1];
 
 /** The derivation after one more commit. A snapshot that `base` does not name yet has the state of `base`. */
-export function derive(base: RoomRecord, snapshot: SnapshotName, added: readonly Change[]): Derivation {
-  // A copy, because an appended text is a slice of its whole text, and would keep that in memory.
-  const text = JSON.stringify(added);
-  const changes: readonly Change[] = JSON.parse(text);
-
+export function derive(base: RoomRecord, snapshot: SnapshotName, addedJson: string): Derivation {
   const before = base.derivation;
   if (before?.snapshot.tag !== snapshot.tag)
-    return { snapshot, snapshotState: base.state, changes, length: text.length };
-  return { ...before, changes: before.changes.concat(changes), length: before.length + text.length };
+    return { snapshot, snapshotState: base.state, changesJson: addedJson };
+
+  return { ...before, changesJson: joinLists(before.changesJson, addedJson) };
+}
+
+function joinLists(firstJson: string, secondJson: string): string {
+  if (firstJson === "[]") return secondJson;
+  return secondJson === "[]" ? firstJson : `${firstJson.slice(0, -1)},${secondJson.slice(1)}`;
 }
 
 /** Each commit writes all changes since the snapshot again. A new snapshot is due when that has cost as much as a snapshot does. */
 export function isSnapshotDue(
-  { snapshot, length }: Derivation,
+  { snapshot, changesJson: { length } }: Derivation,
   version: number,
   stateBytes: number,
 ): boolean {
