@@ -28,6 +28,6 @@ export function hashOf(bytes: Uint8Array, seed = 1): number {
 }
 
 function mix(hash: number): number {
-  // A literal, because a bundler turns a constant into a variable, which slows the hash down by half.
+  // A literal, because the bundler turns a constant into a variable, and the hash would then take half as long again.
   return Math.imul(hash ^ (hash >>> 15), 0x9e3779b1);
 }
