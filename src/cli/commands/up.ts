@@ -31,7 +31,14 @@ import {
 } from "../options.js";
 import { storeFolder } from "../store.js";
 import { endWithNpm } from "../support/npm-parent.js";
-import { browserUrl, freePorts, isLoopback, listenAddresses, loopback } from "../support/ports.js";
+import {
+  browserUrl,
+  freePorts,
+  isLoopback,
+  listenAddresses,
+  loopback,
+  reservePort,
+} from "../support/ports.js";
 import { createPrinter, type Printer } from "../support/printer.js";
 import { stopSignals } from "../support/stop-signals.js";
 import { logUnhandled } from "../support/unhandled-errors.js";
@@ -128,6 +135,8 @@ async function up(app: string, options: UpOptions): Promise<void> {
   appPath(release);
   const policy = options.autoscale && (await loadPolicy(options.policy, options.autoscale));
   const [port = options.port] = options.port === 0 ? await freePorts(1) : [];
+  // The load balancer listens only after the nodes do.
+  reservePort(port);
 
   let handle: ControlHandler = async () => {
     throw refused("the fleet is starting");

@@ -50,17 +50,32 @@ export const loopback = "127.0.0.1";
 const [lowest, end] = [10_240, 32_768];
 const triesMax = 200;
 
-/** Chooses free ports. Another program can take one before it is used. */
+/** Ports that a part of this fleet may be about to listen on, the oldest first. */
+const reserved = new Set<number>();
+const reservedMax = 1_000;
+
+/** Keeps `freePorts` from choosing a port that is still free, but has a purpose. */
+export function reservePort(port: number): void {
+  reserved.add(port);
+
+  const [oldest = port] = reserved;
+  if (reserved.size > reservedMax) reserved.delete(oldest);
+}
+
+/** Chooses free ports, and reserves them. Another program can take one before it is used. */
 export async function freePorts(count: number): Promise<number[]> {
-  const ports = new Set<number>();
-  for (let tries = 0; ports.size < count; tries++) {
+  const ports: number[] = [];
+  for (let tries = 0; ports.length < count; tries++) {
     const port = randomInt(lowest, end);
+    if (reserved.has(port)) continue;
+
+    reservePort(port);
     const fault = await tryBind({ host: loopback, port });
-    if (fault === undefined) ports.add(port);
+    if (fault === undefined) ports.push(port);
     else if (tries > triesMax)
       throw new SimurghError("fleet_start_failed", `no free port on ${loopback}: ${fault}`);
   }
-  return [...ports];
+  return ports;
 }
 
 /** Listens for a moment. Resolves with the code of the error if that fails. */
