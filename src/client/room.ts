@@ -68,7 +68,7 @@ export class TopicRoom {
     return this.#latest !== undefined;
   }
 
-  /** If pieces do not add up, the join is repeated. Until that is decided, no push may be sent. */
+  /** If the pieces fail their checksum, the join is repeated, so pushes must wait for the state. */
   get mayGetPieces(): boolean {
     return this.#known !== undefined;
   }

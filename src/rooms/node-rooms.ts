@@ -468,7 +468,7 @@ export class NodeRooms implements Watched, RequestListener {
     void watch.round();
   }
 
-  /** With many rooms, it takes pauses, and the ticks meanwhile leave the rooms out. */
+  /** A pass over many rooms yields to the event loop. Until it has finished, later ticks start no new pass. */
   #tickRooms(): void {
     if (this.#isTickingRooms) return;
 

@@ -54,7 +54,7 @@ const triesMax = 200;
 const reserved = new Set<number>();
 const reservedMax = 1_000;
 
-/** Keeps `freePorts` from choosing a port that is still free, but has a purpose. */
+/** Keeps `freePorts` from choosing a port that the fleet is about to use. */
 export function reservePort(port: number): void {
   reserved.add(port);
 

@@ -37,7 +37,7 @@ interface Return {
 interface SharedWork {
   /** By the state that the clients see. */
   readonly wholes: Map<Json, object>;
-  /** Likewise. Weak, because clients return within seconds, and a quiet room keeps its state for hours. */
+  /** Also by state. Held weakly, because clients return within seconds, and a quiet room keeps its state for hours. */
   readonly lastReturns: Map<Json, WeakRef<Return>>;
   /** By the state that the clients see, then by the one that they had before. */
   readonly changes: Map<Json, Map<Json, object | undefined>>;

@@ -240,7 +240,7 @@ export class StoreWatch {
   }
 }
 
-/** The watched rooms that were last checked by this time, the longest quiet first. Of many, it keeps only a few more than a round needs. */
+/** The watched rooms that have not been checked since this time, oldest check first. A long list is cut off after what one round needs. */
 export function longestQuiet<Room extends Pick<RoomMaintenance, "checkedAtMs" | "isWatched">>(
   rooms: Iterable<Room>,
   checkedByMs: number,

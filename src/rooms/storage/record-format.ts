@@ -7,8 +7,8 @@ import type { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX } from "./store-format.js";
 
 /**
- * A state of up to this size stays in its record. Above it, snapshots cost a store on disk or a server no more CPU time, and far fewer
- * written bytes. A store in this process gains nothing from that, and keeps its snapshots in memory.
+ * A state of up to this size stays in its record. Above it, snapshots write far fewer bytes for about the same CPU time. The limit is
+ * higher for a store in this process, where writes are free and snapshots take memory.
  */
 const SMALL_STATE_BYTES = { outside: 2_500, inProcess: 16_000 };
 
