@@ -175,7 +175,7 @@ export class RoomMaintenance {
   get #isQuiet(): boolean {
     const { clients, record, definition, tasks, hasUnsentOutput } = this.room;
     if (!clients.isFollowed || this.#holdsEnd || this.isBusy) return false;
-    if (hasUnsentOutput || clients.areBehind || this.memberConnections?.hasRetries) return false;
+    if (hasUnsentOutput || clients.areBehind) return false;
     if (tasks.size > 0 || this.room.countReplies() >= STANDBY_FROM_REPLIES) return false;
 
     if (record?.status !== "open") return clients.size === 0;

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { longestQuiet } from "../../src/rooms/jobs/store-watch.js";
 import { RoomMaintenance } from "../../src/rooms/maintenance.js";
 import { SLICE_MS } from "../../src/shared/pacer.js";
-import { pass, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { rounds } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
@@ -109,6 +109,19 @@ describe("a quiet room", () => {
 });
 
 describe("the search for lost notices", () => {
+  it("reaches each of more rooms than one round compares", async () => {
+    const node = await cluster().start(counter());
+    const topics = Array.from({ length: 300 }, (_, index) => `room:${index}`);
+    const clients = await Promise.all(topics.map((topic) => node.connect(topic)));
+    await settled(Promise.all(clients.map((client) => client.push("phx_join", {}))));
+
+    for (const topic of topics) await cluster().loseRoom(topic);
+    await pass(2_500);
+
+    const hasNewState = ({ order }) => order.filter((event) => event === "room_state").length === 2;
+    expect(clients.filter(hasNewState)).toHaveLength(300);
+  });
+
   it("picks the watched rooms that were checked longest ago, and tells if there are more", () => {
     const room = fc.record({ checkedAtMs: fc.nat(3_000), isWatched: fc.boolean() });
 

@@ -1,5 +1,6 @@
 /** A node with the rooms of `growth`. Arguments: the version's module, the store's name, its URL, and a place in it. */
 
+import { randomBytes } from "node:crypto";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import * as Y from "yjs";
@@ -32,6 +33,12 @@ function move(cards: Card[], id: number, x: number): void {
   if (card !== undefined) card.x = x;
 }
 
+/** A few cards, and 200 KB that no compression can shorten. */
+const noise = channel()
+  .state((topic) => ({ cards: cardsOf(topic), noise: randomBytes(150_000).toString("base64") }))
+  .join(admit)
+  .action("act", (room, payload) => move(room.state.cards, numberAt(payload, "id"), numberAt(payload, "x")));
+
 const timers = board()
   .timer("expire", admit)
   .action("set", (room, payload) => room.after(HOUR_MS, "expire", `question ${numberAt(payload, "id")}`));
@@ -55,6 +62,7 @@ const app = socket({ connect: () => ({ name: `Guest ${connections++}` }) })
     board().view(({ cards }, { name }) => ({ cards, me: name })),
   )
   .channel("members:*", board().enter(admit))
+  .channel("noise:*", noise)
   .channel("timers:*", timers)
   .channel("quiet:*", quiet)
   .channel(

@@ -17,6 +17,7 @@ const ROOMS = [
   ["a state of 17 KB", "board:175"],
   ["a state of 100 KB", "board:1030"],
   ["a state of 200 KB", "board:2050"],
+  ["200 KB of random text", "noise:10"],
   [`1 KB, and ${CROWD} members`, "members:10"],
   [`1 KB, and ${CROWD} timers`, "timers:10"],
 ] as const;

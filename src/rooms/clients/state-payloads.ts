@@ -118,7 +118,7 @@ export class StatePayloads {
       return [roomEvents.pieces, shared({ ...pieces, ...head } satisfies RoomPiecesPayload)];
 
     // The text stands in for the payload, so that the state is not encoded again.
-    return [roomEvents.state, shared({}, `{"state":${text},${JSON.stringify(head).slice(1)}`)];
+    return [roomEvents.state, shared({}, `{"state":${text.json},${JSON.stringify(head).slice(1)}`)];
   }
 
   /** Like `changes`, for one of several clients. */

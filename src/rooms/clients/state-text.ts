@@ -8,16 +8,14 @@ import { findMatches } from "./block-search.js";
 
 /** A state as JSON text, for clients that return to its room. */
 export class StateText {
+  readonly json: string;
   readonly #bytes: Buffer;
   /** The seed is chosen after the state is fixed, so nobody can write a state that passes for another. */
   #check: Pick<StatePieces, "seed" | "checksum"> | undefined = undefined;
 
   constructor(state: Json) {
-    this.#bytes = Buffer.from(toJson(state));
-  }
-
-  toString(): string {
-    return this.#bytes.toString();
+    this.json = toJson(state);
+    this.#bytes = Buffer.from(this.json);
   }
 
   /** The text for a client that has these blocks. Undefined if it needs the whole text. */

@@ -50,11 +50,6 @@ export class MemberConnections {
     return this.#requests.size > 0;
   }
 
-  /** Whether `tick` has work. */
-  get hasRetries(): boolean {
-    return this.#unsettled.size > 0;
-  }
-
   /** Counts a channel of a member until the returned function is called, once. */
   hold(member: string): Cancel {
     this.#channels.set(member, (this.#channels.get(member) ?? 0) + 1);
@@ -88,7 +83,7 @@ export class MemberConnections {
     if (record !== undefined && record.epoch !== this.#checkedEpoch) void this.#checkOtherProcesses(record);
   }
 
-  /** Retries the operations that have failed. */
+  /** Retries the operations that have failed. That keeps the room busy, so it gets the next tick too. */
   tick(): void {
     for (const member of this.#unsettled) if (!this.#requests.has(member)) this.#report(member);
   }
