@@ -39,7 +39,11 @@ function withMessages(_key: string, part: unknown): unknown {
 /** JSON text of an object. Throws `payload_not_object` for all other values, and for objects such as a Date. */
 export function toObjectJson(value: unknown): string {
   if (typeof value === "object" && value !== null) {
-    const text = sharedTexts.get(value) ?? toJson(value);
+    // A look at a shared text would copy it, if it is a concatenation.
+    const sharedText = sharedTexts.get(value);
+    if (sharedText !== undefined) return sharedText;
+
+    const text = toJson(value);
     if (text.startsWith("{")) return text;
   }
   throw new SimurghError("payload_not_object", "push and broadcast take a JSON object or a Uint8Array");
@@ -47,7 +51,7 @@ export function toObjectJson(value: unknown): string {
 
 const sharedTexts = new WeakMap<object, string>();
 
-/** Encodes a payload once for all clients that receive it. It MUST NOT be changed afterwards. */
+/** Encodes a plain object once for all clients that receive it. It MUST NOT be changed afterwards. */
 export function shared(payload: object, json = toJson(payload)): object {
   sharedTexts.set(payload, json);
   return payload;
