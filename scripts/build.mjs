@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { writeBundle } from "./lib/bundle.mjs";
 import { writeCommonJs, writeRootEntries } from "./lib/compatible-entries.mjs";
 import { buildAndStamp, consumers, demoFolder, scopeOf } from "./lib/freshness.mjs";
-import { run } from "./lib/run.mjs";
+import { run, scriptOf } from "./lib/run.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
@@ -49,7 +49,7 @@ const projects = { all: ["."], package: ["src", ...consumers("package")], demo: 
 
 await buildAndStamp(scope, async () => {
   prune();
-  await step(join("node_modules", ".bin", "tsc"), ["-b", ...projects]);
+  await step(process.execPath, [scriptOf("typescript", "tsc"), "-b", ...projects]);
   await runScript(join("src", "dashboard", "web", "build.mjs"));
   await writeBundle();
   if (scope !== "demo") {

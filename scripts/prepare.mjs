@@ -7,7 +7,7 @@
  * - `--package`: only what this package and `npm run create` need. npm, pnpm and Yarn call this when they pack the package,
  *   also to install it from a git address.
  */
-import { existsSync, readFileSync, symlinkSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
@@ -90,7 +90,11 @@ async function install() {
     ...command,
     ...(purpose === "tools" || hasTools() ? withTools() : ["--workspaces=false"]),
   );
-  if (!existsSync(ownLink)) symlinkSync("..", ownLink);
+  if (existsSync(ownLink)) return;
+
+  // On Windows, only a junction needs no administrator. It has an absolute path, so it is broken after the clone has moved.
+  rmSync(ownLink, { force: true });
+  symlinkSync("..", ownLink, "junction");
 }
 
 if (isAfterInstallation()) process.exit();

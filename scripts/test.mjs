@@ -16,7 +16,7 @@ import { condaPackage } from "./lib/conda-package.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
 import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
 import { basicLayers, foldersOf, layers } from "./lib/layers.mjs";
-import { run } from "./lib/run.mjs";
+import { run, scriptOf } from "./lib/run.mjs";
 import { findProgram } from "./lib/servers.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
 
@@ -47,7 +47,6 @@ const vitestLimitMs = 30 * 60_000;
 /** How often a running stage prints its progress. */
 const progressMs = 10_000;
 
-const bin = (/** @type {string} */ name) => join("node_modules", ".bin", name);
 const readIfExists = (/** @type {string} */ path) => (existsSync(path) ? readFileSync(path, "utf8") : "");
 const progressFileOf = (/** @type {string} */ name) => join(scratch, `${name}.progress`);
 const isInProcess = (/** @type {import("./lib/layers.mjs").Layer} */ { workers }) => workers === undefined;
@@ -166,11 +165,19 @@ function vitestStage(name, args, { echo = false } = {}) {
       "--reporter=json",
       `--outputFile.json=${results}`,
     ];
-    const { code, output } = await run(bin("vitest"), ["run", ...reporters, ...args], {
-      env: { ...env, SIMURGH_PROGRESS: progressFileOf(name), ...(!echo && { SIMURGH_REPORT: measurements }) },
-      limitMs: vitestLimitMs,
-      echo,
-    });
+    const { code, output } = await run(
+      process.execPath,
+      [scriptOf("vitest", "vitest"), "run", ...reporters, ...args],
+      {
+        env: {
+          ...env,
+          SIMURGH_PROGRESS: progressFileOf(name),
+          ...(!echo && { SIMURGH_REPORT: measurements }),
+        },
+        limitMs: vitestLimitMs,
+        echo,
+      },
+    );
 
     const report = readReport(results, env);
     totals.passed += report.passed;
@@ -215,12 +222,18 @@ function buildStage() {
 
 function lintStage() {
   // Biome would create a folder in the cache of the user.
-  return commandStage("lint", bin("biome"), ["check", "."], { XDG_CACHE_HOME: scratch });
+  return commandStage("lint", process.execPath, [scriptOf("@biomejs/biome", "biome"), "check", "."], {
+    XDG_CACHE_HOME: scratch,
+  });
 }
 
 /** The build has checked what it has built. Many tests import packages that only `test:all` installs. */
 function typesStage() {
-  return commandStage("types", bin("tsc"), ["-p", isAll ? "test" : "test/types"]);
+  return commandStage("types", process.execPath, [
+    scriptOf("typescript", "tsc"),
+    "-p",
+    isAll ? "test" : "test/types",
+  ]);
 }
 
 async function runBasic() {
@@ -252,6 +265,12 @@ async function runSelection(given) {
 }
 
 async function runStages() {
+  if (isAll && process.platform === "win32") {
+    console.log("npm run test:all needs Linux: run it in WSL");
+    totals.failed++;
+    return;
+  }
+
   if (!(await packagesStage())) return;
   if (selection.length > 0) return runSelection(selection);
 

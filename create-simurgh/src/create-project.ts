@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execSync } from "node:child_process";
 import {
   copyFileSync,
   cpSync,
@@ -64,10 +64,9 @@ function packClone(folder: string): string | undefined {
   const manifest = join(clone, "package.json");
   if (!existsSync(manifest) || JSON.parse(readFileSync(manifest, "utf8")).name !== "simurgh")
     return undefined;
-  // On Windows, npm is a script of the shell.
-  const shell = process.platform === "win32";
-  const options = { cwd: clone, encoding: "utf8", shell, stdio: "pipe" } as const;
-  const output = execFileSync("npm", ["pack", "--json", "--pack-destination", folder], options);
+  // On Windows, npm needs a shell. In a variable, the folder needs no quotes for that.
+  const env = { ...process.env, npm_config_pack_destination: folder };
+  const output = execSync("npm pack --json", { cwd: clone, env, encoding: "utf8", stdio: "pipe" });
   return JSON.parse(output)[0].filename;
 }
 

@@ -33,9 +33,10 @@ function main(): void {
     throw new Error("name one folder for the project, such as: npm create simurgh my-app");
   }
   const folder = createProject(name, values.react);
+  const way = relative("", folder) || ".";
   console.log(`Created ${folder}. Next:
 
-  cd ${relative("", folder) || "."}
+  cd ${way.includes(" ") ? `"${way}"` : way}
   npm install
   npm run dev`);
 }

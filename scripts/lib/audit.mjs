@@ -9,9 +9,8 @@ import { run } from "./run.mjs";
  * @returns {Promise<{ ok: boolean, output: string, skipped?: string }>} `skipped`: why there is no result
  */
 export async function auditPackages(env = process.env) {
-  const npm = process.platform === "win32" ? "npm.cmd" : "npm";
   const args = ["audit", "--omit=dev", "--omit=peer", "--json", "--loglevel=silent", "--fetch-timeout=30000"];
-  const { code, output } = await run(npm, args, { env });
+  const { code, output } = await run("npm", args, { env });
   const report = parse(output);
   if (report?.vulnerabilities !== undefined) {
     /** @type {Finding[]} */

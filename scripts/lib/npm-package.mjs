@@ -15,9 +15,8 @@ export async function npmPackage(name, version) {
   mkdirSync(folder, { recursive: true });
   const manifest = join(folder, "package.json");
   if (!existsSync(manifest)) writeFileSync(manifest, "{}\n");
-  const npm = process.platform === "win32" ? "npm.cmd" : "npm";
   const options = ["--prefix", folder, "--no-audit", "--no-fund", "--ignore-scripts", "--loglevel=error"];
-  const { code, output } = await run(npm, ["install", ...options, `${name}@${version}`]);
+  const { code, output } = await run("npm", ["install", ...options, `${name}@${version}`]);
   const path = join(folder, "node_modules", name);
   // Without a network, the version in the cache is used.
   return code === 0 || existsSync(path) ? { path } : { reason: output.trim() };

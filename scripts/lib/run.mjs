@@ -1,14 +1,19 @@
 import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 
-/** Running process groups. An interrupt stops them. */
-const groups = new Set();
+/** Windows has no process groups to signal. There, the children of a Node process end with it. */
+const hasGroups = process.platform !== "win32";
+
+/** The commands that are running. An interrupt stops them. */
+const running = new Set();
 
 /** How long the output of an exited command can stay open. A background process can hold it. */
 const closeLimitMs = 2_000;
 
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM"])) {
   process.on(signal, () => {
-    for (const pid of groups) endGroup(pid, "SIGKILL");
+    for (const child of running) killGroup(child);
     process.exit(130);
   });
 }
@@ -29,15 +34,15 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM"])) {
  */
 export function run(command, args, { env = process.env, limitMs = 900_000, echo = false } = {}) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "pipe"], detached: true });
+    const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "pipe"], detached: hasGroups });
 
     /** @type {Buffer[]} */
     const chunks = [];
     let timedOut = false;
-    if (child.pid !== undefined) groups.add(child.pid);
+    running.add(child);
     const timer = setTimeout(() => {
       timedOut = true;
-      endGroup(child.pid, "SIGKILL");
+      killGroup(child);
     }, limitMs);
 
     let done = false;
@@ -45,7 +50,7 @@ export function run(command, args, { env = process.env, limitMs = 900_000, echo 
       if (done) return;
       done = true;
       clearTimeout(timer);
-      groups.delete(child.pid);
+      running.delete(child);
       child.stdout.destroy();
       child.stderr.destroy();
       resolve({ code, output: Buffer.concat(chunks).toString() + extra });
@@ -60,7 +65,7 @@ export function run(command, args, { env = process.env, limitMs = 900_000, echo 
     child.on("error", (error) => finish(127, `${command}: ${error.message}\n`));
     child.on("exit", (code) => {
       // Background processes would keep the output open. The last output is received before "close".
-      endGroup(child.pid, "SIGKILL");
+      killGroup(child);
       const report = () =>
         timedOut
           ? finish(124, `\ntimed out after ${limitMs / 1000} s: ${command} ${args.join(" ")}\n`)
@@ -84,13 +89,22 @@ export async function runOrThrow(command, args) {
 }
 
 /**
- * @param {number | undefined} pid
- * @param {NodeJS.Signals} signal
+ * The script behind a command of an installed package, for Node to run. On Windows, the commands in `node_modules/.bin` need a shell.
+ *
+ * @param {string} name of the package
+ * @param {string} command
  */
-function endGroup(pid, signal) {
-  if (pid === undefined) return;
+export function scriptOf(name, command) {
+  const folder = join("node_modules", name);
+  return join(folder, JSON.parse(readFileSync(join(folder, "package.json"), "utf8")).bin[command]);
+}
+
+/** @param {import("node:child_process").ChildProcess} child */
+function killGroup(child) {
+  if (child.pid === undefined) return;
   try {
-    process.kill(-pid, signal);
+    if (hasGroups) process.kill(-child.pid, "SIGKILL");
+    else child.kill("SIGKILL");
   } catch {
     // The group has no processes left.
   }

@@ -51,7 +51,7 @@ async function warnAboutDisk(folder: string, useServer: string, logger: Logger):
 
   // A volume is another device than the system and the application. If the folder is missing, the application has named its own.
   const [ofStore, ...ofImage] = await Promise.all(
-    [folder, "/", "."].map((path) => unlessMissing(stat(path))),
+    [folder, "/", "."].map((path) => unlessMissing(() => stat(path))),
   );
   if (ofStore === undefined || ofImage.every((one) => one?.dev !== ofStore.dev)) return;
 

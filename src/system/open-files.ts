@@ -1,3 +1,5 @@
+import { isWindows } from "./windows.js";
+
 /** Assumed limit if the system does not report one. */
 const openFilesAssumed = 8_192;
 /** Maximum number of files that are reserved for links, health checks, logs and libraries. */
@@ -16,6 +18,9 @@ export function openFilesForClients(): number {
 
 /** Node raises its soft limit to the hard limit at the start. */
 function openFilesMax(): number {
+  // Windows has no such limit for sockets, and its report can take seconds.
+  if (isWindows) return Number.POSITIVE_INFINITY;
+
   const reporter: typeof process.report & { excludeNetwork?: boolean } = process.report; // Newer than the types.
   const { excludeNetwork = false } = reporter;
 

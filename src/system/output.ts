@@ -2,6 +2,7 @@ import type { Writable } from "node:stream";
 import { WriteStream } from "node:tty";
 import { settlesWithin } from "../shared/settles-within.js";
 import { systemClock } from "./clock.js";
+import { isWindows } from "./windows.js";
 
 /** Maximum size of the queued output. Further lines are dropped. */
 const waitingBytesMax = 1_048_576;
@@ -38,6 +39,15 @@ function asColoredText(line: string): string {
 /** For the result of a command. Unlike `lineWriter`, it drops nothing. */
 export function writeOut(text: string): void {
   process.stdout.write(asText(text));
+}
+
+/**
+ * JSON for the standard output. PowerShell decodes what it redirects with the console's code page, which would change all text that isn't
+ * ASCII. So on Windows, that text is escaped.
+ */
+export function asJsonOutput(json: string): string {
+  const isRedirectedOnWindows = isWindows && !process.stdout.isTTY;
+  return asText(isRedirectedOnWindows ? json.replace(/[\u0080-\uffff]/g, escaped) : json);
 }
 
 export function writeErr(text: string): void {

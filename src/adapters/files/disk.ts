@@ -15,6 +15,8 @@ import {
 import { mkdir, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
+import { isWindows } from "../../system/windows.js";
+import { retryWhileBusy } from "./windows-files.js";
 
 // Closing a file that is on the disk does not block. A `FileHandle` would still send that through the thread pool, four times a commit.
 const openFile = promisify(open);
@@ -26,25 +28,27 @@ const syncAll = promisify((file: number, done: NoParamCallback) => fsync(file, d
 const FIRST_READ_BYTES = 1_024;
 
 /** Resolves with undefined if the operation fails with one of the codes. */
-export async function unless<Result>(
+export function unless<Result>(
   codes: readonly string[],
-  operation: Promise<Result>,
+  operation: () => Promise<Result>,
 ): Promise<Result | undefined> {
-  try {
-    return await operation;
-  } catch (cause) {
-    if (codes.includes(Object(cause).code)) return undefined;
-    throw cause;
-  }
+  return retryWhileBusy(async () => {
+    try {
+      return await operation();
+    } catch (cause) {
+      if (codes.includes(Object(cause).code)) return undefined;
+      throw cause;
+    }
+  });
 }
 
-export function unlessMissing<Result>(operation: Promise<Result>): Promise<Result | undefined> {
+export function unlessMissing<Result>(operation: () => Promise<Result>): Promise<Result | undefined> {
   return unless(["ENOENT"], operation);
 }
 
 /** The names in a folder. Empty if it does not exist. */
 export async function list(folder: string): Promise<string[]> {
-  return (await unlessMissing(readdir(folder))) ?? [];
+  return (await unlessMissing(() => readdir(folder))) ?? [];
 }
 
 /** Blocks for one small read. A list does this for each room, and three trips through the thread pool cost far more than the read. */
@@ -62,16 +66,16 @@ export async function readFirstLine(path: string): Promise<string> {
 }
 
 export async function removeFile(path: string): Promise<void> {
-  await unlessMissing(unlink(path));
+  await unlessMissing(() => unlink(path));
 }
 
 export async function removeIfEmpty(folder: string): Promise<void> {
-  await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], rmdir(folder));
+  await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], () => rmdir(folder));
 }
 
 /** Creates a folder and those above it, and waits until their names are on the disk. */
 async function createFolders(folder: string): Promise<void> {
-  const topmost = await unlessMissing(mkdir(folder, { recursive: true }));
+  const topmost = await unlessMissing(() => mkdir(folder, { recursive: true }));
   if (topmost === undefined) return;
 
   const parents: string[] = [];
@@ -79,14 +83,14 @@ async function createFolders(folder: string): Promise<void> {
     parents.push(dirname(created));
   }
   // A process may be allowed to create a name in a folder that it cannot open.
-  await Promise.all(parents.map((parent) => unless(["EACCES"], syncFolder(parent))));
+  await Promise.all(parents.map((parent) => unless(["EACCES"], () => syncFolder(parent))));
 }
 
 /** Creates a file, and its folder if necessary. Another process may remove that folder again while it is empty. */
 export async function inFolder<Result>(path: string, create: () => Promise<Result>): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await create();
+      return await retryWhileBusy(create);
     } catch (cause) {
       if (Object(cause).code !== "ENOENT" || attempt === 5) throw cause;
       await createFolders(dirname(path));
@@ -101,7 +105,7 @@ export function writeSynced(path: string, text: string): Promise<void> {
 
 /** Appends to a file or creates it, and waits until the text is on the disk. */
 export async function appendSynced(path: string, text: string): Promise<void> {
-  const existing = await unlessMissing(openFile(path, constants.O_WRONLY | constants.O_APPEND));
+  const existing = await unlessMissing(() => openFile(path, constants.O_WRONLY | constants.O_APPEND));
 
   if (existing === undefined) await createSynced(path, text, "a");
   else await writeAndClose(existing, path, text);
@@ -129,9 +133,9 @@ async function writeAndClose(file: number, path: string, text: string): Promise<
 
 /** Waits until the names in a folder are on the disk. Windows has no way to do this. */
 export async function syncFolder(folder: string): Promise<void> {
-  if (process.platform === "win32") return;
+  if (isWindows) return;
 
-  const file = await unlessMissing(openFile(folder, "r"));
+  const file = await unlessMissing(() => openFile(folder, "r"));
   if (file === undefined) return;
 
   try {

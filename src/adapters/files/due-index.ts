@@ -45,7 +45,7 @@ export class DueIndex {
 
   /** The topic of the room. Undefined if the link is gone. */
   async roomOf({ key, name }: DueRecord): Promise<string | undefined> {
-    const content = await unlessMissing(readFile(this.#pathOf(key, name) ?? "", "utf8"));
+    const content = await unlessMissing(() => readFile(this.#pathOf(key, name) ?? "", "utf8"));
     return content && JSON.parse(content.slice(0, content.indexOf("\n")));
   }
 

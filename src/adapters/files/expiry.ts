@@ -28,7 +28,7 @@ export class Expiry {
   async limitMs(): Promise<number> {
     const { clock, logMs } = this.#host;
     // A full disk needs its old files removed all the more.
-    const nowMs = (await unless(cannotWrite, this.#timeOfFiles())) ?? Date.now();
+    const nowMs = (await unless(cannotWrite, () => this.#timeOfFiles())) ?? Date.now();
 
     const reading = readClocks(systemClock);
     if (jumpMsBetween(this.#lastReading, reading) > JUMP_MS) this.#jumpedAtMs = clock.monotonic();

@@ -58,7 +58,7 @@ export function fileStore({ folder = DEFAULT_STORE_FOLDER }: FileStoreOptions = 
 type FolderFacts = Pick<FileRooms, "identity" | "isNew">;
 
 async function hasStore(root: string): Promise<boolean> {
-  return (await unlessMissing(stat(join(root, "store")))) !== undefined;
+  return (await unlessMissing(() => stat(join(root, "store")))) !== undefined;
 }
 
 /** The file `restored` is a part of the epoch. A backup may have it, too, so it gets a content that it never had. */
@@ -106,12 +106,12 @@ async function createFolder(root: string, path: string): Promise<void> {
 
   try {
     await writeSynced(draft, JSON.stringify({ layout: LAYOUT, id, isNew: true }));
-    await unless(["EEXIST"], link(draft, path));
+    await unless(["EEXIST"], () => link(draft, path));
   } finally {
     await removeFile(draft);
   }
 
-  await unless(["EEXIST"], writeFile(join(root, ".gitignore"), "*\n", { flag: "wx" }));
+  await unless(["EEXIST"], () => writeFile(join(root, ".gitignore"), "*\n", { flag: "wx" }));
   await syncFolder(root);
 }
 
@@ -158,7 +158,7 @@ class FileRooms implements RoomStore {
   async read(room: string): Promise<StoredRoom> {
     const [record, restored = ""] = await Promise.all([
       this.#folderOf(keyOf(room)).read(),
-      unlessMissing(readFile(join(this.#root, "restored"), "utf8")),
+      unlessMissing(() => readFile(join(this.#root, "restored"), "utf8")),
     ]);
 
     if (record === undefined) await this.#requireFolder();

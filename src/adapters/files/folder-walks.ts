@@ -47,7 +47,7 @@ export class FolderWalks {
     const waiting = this.#waiting.get(id);
     this.#waiting.delete(id);
 
-    const walk = waiting ?? (await unlessMissing(this.#open()));
+    const walk = waiting ?? (await unlessMissing(() => this.#open()));
     if (walk === undefined) return { keys: [], next: undefined };
 
     let step = LOST;
@@ -143,5 +143,5 @@ export class FolderWalks {
 }
 
 async function birthOf(path: string): Promise<bigint | undefined> {
-  return (await unlessMissing(stat(path, { bigint: true })))?.birthtimeNs;
+  return (await unlessMissing(() => stat(path, { bigint: true })))?.birthtimeNs;
 }

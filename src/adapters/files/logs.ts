@@ -46,7 +46,7 @@ export class Logs {
     for (const file of files) {
       if (await isWrittenBefore(join(folder, file), limitMs)) continue;
 
-      const content = (await unlessMissing(readFile(join(folder, file), "utf8"))) ?? "";
+      const content = (await unlessMissing(() => readFile(join(folder, file), "utf8"))) ?? "";
       for (const line of content.split("\n")) {
         const [start = "", version, length] = /^(\d+) (\d+) /.exec(line) ?? [];
         const isWhole = line.length - start.length === Number(length);
@@ -64,7 +64,7 @@ export class Logs {
     );
 
     for (const name of names) {
-      const file = await unlessMissing(open(join(folder, name), "r+"));
+      const file = await unlessMissing(() => open(join(folder, name), "r+"));
       if (file !== undefined) await blankEntries(file, beforeVersion).finally(() => file.close());
     }
   }
@@ -110,6 +110,6 @@ async function blankEntries(file: FileHandle, beforeVersion: number): Promise<vo
 }
 
 async function isWrittenBefore(path: string, timeMs: number): Promise<boolean> {
-  const writtenAtMs = (await unlessMissing(stat(path)))?.mtimeMs;
+  const writtenAtMs = (await unlessMissing(() => stat(path)))?.mtimeMs;
   return writtenAtMs !== undefined && writtenAtMs < timeMs;
 }

@@ -2,13 +2,17 @@
 
 import type { RoomStore } from "../../rooms/store.js";
 import { SimurghError } from "../../shared/errors.js";
+import { isWindows } from "../../system/windows.js";
 
 /** The reason of an error, and what to change. Undefined if no permission is missing. */
 export function explainPermission(error: unknown): string | undefined {
   const { code, message } = Object(error);
   if (code !== "EACCES" && code !== "EPERM") return undefined;
 
-  return `${message}; give the folder and its files to the user of the nodes, as with chown -R`;
+  const fix = isWindows
+    ? "check the folder's permissions, and keep it out of synced folders such as OneDrive"
+    : "give the folder and its files to the user of the nodes, as with chown -R";
+  return `${message}; ${fix}`;
 }
 
 function refuseIfForbidden(cause: unknown): never {

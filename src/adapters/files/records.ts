@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isWindows } from "../../system/windows.js";
 import {
   inFolder,
   list,
@@ -11,6 +12,7 @@ import {
   unlessMissing,
   writeSynced,
 } from "./disk.js";
+import { asOneStep } from "./windows-files.js";
 
 /** A head that is renamed while it is read can point to a record that is already gone. Then it is read again. */
 const READS_MAX = 100;
@@ -56,7 +58,7 @@ export function isObsolete(name: RecordName, head: RecordName | undefined): bool
  * - `head/<name>` is one empty file, which names the current record.
  *
  * A commit writes a new record, and renames the head. Only one process can rename a file from a given name, and no name returns. So this
- * is a compare-and-swap without a lock, which a frozen process would hold.
+ * is a compare-and-swap without a lock, which a frozen process would hold. Only Windows needs one.
  */
 export class RoomFolder {
   readonly #folder: string;
@@ -75,7 +77,7 @@ export class RoomFolder {
   async head(): Promise<RecordName | undefined> {
     // A listing during a rename can have both names, and on some file systems neither.
     for (let listings = 0; listings < LISTINGS_MAX; listings++) {
-      const files = await unlessMissing(readdir(this.#headFolder));
+      const files = await unlessMissing(() => readdir(this.#headFolder));
       if (files === undefined) return undefined;
 
       const [newest] = files.flatMap((file) => parseName(file) ?? []).sort((a, b) => b.version - a.version);
@@ -100,7 +102,7 @@ export class RoomFolder {
       const head = await this.head();
       if (head === undefined) return undefined;
 
-      const content = await unlessMissing(read(this.pathOf(head)));
+      const content = await unlessMissing(() => read(this.pathOf(head)));
       if (content !== undefined) return content;
     }
     throw new Error(`the record that ${this.#headFolder} names is missing`);
@@ -113,7 +115,7 @@ export class RoomFolder {
 
   /** Removes what `moveHead` has left when it failed. */
   async removeDraft(name: RecordName): Promise<void> {
-    await rm(this.#draftOf(name), { recursive: true, force: true });
+    await unlessMissing(() => rm(this.#draftOf(name), { recursive: true }));
   }
 
   /** The folder that becomes the head of a first record. */
@@ -125,10 +127,18 @@ export class RoomFolder {
   async moveHead(from: RecordName | undefined, to: RecordName): Promise<boolean> {
     if (from === undefined) return this.#createHead(to);
 
-    const moving = rename(join(this.#headFolder, formatName(from)), join(this.#headFolder, formatName(to)));
-    const isMoved = await unlessMissing(moving.then(() => true));
+    const isMoved = await this.#changeHead(from, (path) =>
+      rename(path, join(this.#headFolder, formatName(to))),
+    );
     if (isMoved) await syncFolder(this.#headFolder);
-    return isMoved === true;
+    return isMoved;
+  }
+
+  /** Renames or removes the head's file. Resolves with false if the head is not `name` any more. */
+  async #changeHead(name: RecordName, change: (path: string) => Promise<void>): Promise<boolean> {
+    const path = join(this.#headFolder, formatName(name));
+    const isChanged = await unlessMissing(() => asOneStep(this.#folder, () => change(path)).then(() => true));
+    return isChanged === true;
   }
 
   /** A folder can be renamed onto another one only if that one is missing or empty. */
@@ -140,21 +150,17 @@ export class RoomFolder {
 
     // Windows does not replace an empty folder.
     await removeIfEmpty(this.#headFolder);
-    const isTaken = ["ENOTEMPTY", "EEXIST", ...(process.platform === "win32" ? ["EPERM"] : [])];
-    const isCreated = await unless(
-      isTaken,
-      rename(draft, this.#headFolder).then(() => true),
-    );
+    const isTaken = ["ENOTEMPTY", "EEXIST", ...(isWindows ? ["EPERM"] : [])];
+    const isCreated = await unless(isTaken, () => rename(draft, this.#headFolder).then(() => true));
 
     if (isCreated) await Promise.all([syncFolder(this.#folder), syncFolder(join(this.#folder, ".."))]);
-    else await rm(draft, { recursive: true });
+    else await this.removeDraft(name);
     return isCreated === true;
   }
 
   /** Resolves with false if the head is not `name` any more. */
-  async removeHead(name: RecordName): Promise<boolean> {
-    const isRemoved = await unlessMissing(unlink(join(this.#headFolder, formatName(name))).then(() => true));
-    return isRemoved === true;
+  removeHead(name: RecordName): Promise<boolean> {
+    return this.#changeHead(name, unlink);
   }
 
   /** Removes what writers have left that died in the middle of a commit, and the folder of a room without a record. */

@@ -16,7 +16,7 @@ import { readFormat } from "../../rooms/storage/store-format.js";
 import { switchFormat } from "../../rooms/storage/switch-format.js";
 import { SimurghError } from "../../shared/errors.js";
 import { readDuration } from "../../shared/input.js";
-import { asOneLine, writeErr, writeOut } from "../../system/output.js";
+import { asJsonOutput, asOneLine, writeErr, writeOut } from "../../system/output.js";
 import { wholeNumber } from "../options.js";
 import { withAnyStore, withUsedStore } from "../rooms/open-rooms.js";
 import { detailTables, listTable, stateText } from "../rooms/room-tables.js";
@@ -139,7 +139,7 @@ function withRooms(options: Options, work: (rooms: StoredRooms) => Promise<void>
 }
 
 function print({ json }: Options, result: object, text: string): void {
-  writeOut(json === true ? `${JSON.stringify(result)}\n` : text);
+  writeOut(json === true ? asJsonOutput(`${JSON.stringify(result)}\n`) : text);
 }
 
 function list(pattern: string, options: ListOptions): Promise<void> {
@@ -179,7 +179,7 @@ function show(topic: string, options: Options & { readonly state?: boolean }): P
     if (room === undefined) throw roomNotFound(topic);
     if (options.state !== true) return print(options, room, detailTables(room));
 
-    writeOut(stateText(room));
+    writeOut(asJsonOutput(stateText(room)));
     writeErr(`revision: ${room.revision}\n`);
   });
 }

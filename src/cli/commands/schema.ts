@@ -6,7 +6,7 @@ import { local } from "../../adapters/memory/local-engine.js";
 import { EndpointCore } from "../../endpoint/endpoint.js";
 import { SimurghError } from "../../shared/errors.js";
 import { lineLogger } from "../../system/logger.js";
-import { writeErr, writeOut } from "../../system/output.js";
+import { asJsonOutput, writeErr, writeOut } from "../../system/output.js";
 import { appPath } from "../fleet/release.js";
 import { loadApp } from "../node/load-app.js";
 import { asyncApi } from "../schema/async-api.js";
@@ -36,6 +36,6 @@ export function addSchema(program: Command): void {
       const onUnknown = (message: string, reason: string) =>
         writeErr(`simurgh: ${message} is described as any value, without JSON Schema: ${reason}\n`);
       const document = asyncApi({ title: basename(app), mounts: endpoint.mounts, onUnknown });
-      writeOut(`${JSON.stringify(document, null, 2)}\n`);
+      writeOut(asJsonOutput(`${JSON.stringify(document, null, 2)}\n`));
     });
 }

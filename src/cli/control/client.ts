@@ -2,7 +2,8 @@ import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { SimurghError } from "../../shared/errors.js";
 import { request as httpRequest } from "../../system/node-http.js";
-import { controlPath } from "./folder.js";
+import { findAddress } from "./address.js";
+import { controlPath, FOLDER_VARIABLE } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 
 /**
@@ -14,13 +15,9 @@ export async function requestFleet(
   request: ControlRequest,
   onProgress: (line: string) => void = () => {},
 ): Promise<unknown> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const outgoing = httpRequest({ socketPath: controlPath(port), method: "POST" }, resolve);
-    outgoing.on("error", (cause) => {
-      const message = `no fleet runs at port ${port} for this user and TMPDIR; start one with: simurgh up --port ${port}`;
-      reject(new SimurghError("fleet_not_found", message, { cause }));
-    });
-    outgoing.end(JSON.stringify(request));
+  const response = await send(controlPath(port), request).catch((cause: unknown) => {
+    const message = `no fleet runs at port ${port} for this user and ${FOLDER_VARIABLE}; start one with: simurgh up --port ${port}`;
+    throw new SimurghError("fleet_not_found", message, { cause });
   });
 
   let lastProgress = "";
@@ -40,4 +37,13 @@ export async function requestFleet(
   }
 
   throw new SimurghError("control_failed", "the fleet closed the connection");
+}
+
+async function send(path: string, request: ControlRequest): Promise<IncomingMessage> {
+  const address = await findAddress(path);
+
+  return new Promise((resolve, reject) => {
+    const outgoing = httpRequest({ socketPath: address.socketPath, method: "POST" }, resolve);
+    outgoing.on("error", reject).end(address.encode(JSON.stringify(request)));
+  });
 }

@@ -1,13 +1,17 @@
 import type { Stats } from "node:fs";
 import { chmod, lstat, mkdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { SimurghError } from "../../shared/errors.js";
+import { isWindows } from "../../system/windows.js";
 
 /** The limit of HAProxy, whose socket is in the same folder. That of the system is slightly higher. */
 const pathBytesMax = 97;
 
-const advice = "set TMPDIR to a short path that only this user can write to, also for the other commands";
+/** The variable that moves the folders of fleets. */
+export const FOLDER_VARIABLE = isWindows ? "LOCALAPPDATA" : "TMPDIR";
+
+const advice = `set ${FOLDER_VARIABLE} to a short path that only this user can write to, also for the other commands`;
 
 /** 0 on systems without user ids. */
 const userId = () => process.getuid?.() ?? 0;
@@ -17,11 +21,20 @@ const userId = () => process.getuid?.() ?? 0;
  * not in the runtime folder of the user, which the system deletes when the user logs out.
  */
 export function fleetFolder(port: number): string {
-  return join(tmpdir(), `simurgh-${userId()}`, String(port));
+  if (!isWindows) return join(tmpdir(), `simurgh-${userId()}`, String(port));
+
+  // Node cannot set permissions on Windows. The user's profile is private, while TEMP can be a shared folder.
+  const profile = process.env.LOCALAPPDATA || join(homedir(), "AppData", "Local");
+  return join(profile, "simurgh", String(port));
 }
 
-/** Throws `control_failed` if the path is too long for a socket: Node would use the beginning of it. */
+/**
+ * The control socket of a fleet, or on Windows the file that names its pipe. Throws `control_failed` if the path is too long for a
+ * socket: Node would use the beginning of it.
+ */
 export function controlPath(port: number): string {
+  if (isWindows) return join(fleetFolder(port), "control.json");
+
   const path = join(fleetFolder(port), "control.sock");
   if (Buffer.byteLength(path) <= pathBytesMax) return path;
   throw new SimurghError("control_failed", `${path} is too long for a socket; ${advice}`);

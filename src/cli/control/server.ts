@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { chmod, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { dirname } from "node:path";
-import { json } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { createServer } from "../../system/node-http.js";
+import { type ControlAddress, findAddress, newAddress } from "./address.js";
 import { makeFleetFolder } from "./folder.js";
 import type { ControlReply, ControlRequest } from "./messages.js";
 
@@ -30,16 +31,17 @@ export async function startControl(path: string, handler: ControlHandler): Promi
   const taken = "another fleet uses this port; stop it, or choose another port with PORT=4001 or --port 4001";
   if (await isAnswered(path)) throw new SimurghError("fleet_port_taken", taken);
 
-  const server = createServer((request, response) => void answer(request, response, handler));
+  const address = newAddress(path);
+  const server = createServer((request, response) => void answer(request, response, address, handler));
   server.maxConnections = connectionsMax;
 
   const bind = async () => {
     await makeFleetFolder(dirname(path));
     await rm(path, { force: true });
-    await once(server.listen(path), "listening").catch((cause: Error) => {
+    await once(server.listen(address.socketPath), "listening").catch((cause: Error) => {
       throw new SimurghError("control_failed", `cannot listen at ${path}: ${cause.message}`, { cause });
     });
-    await chmod(path, 0o600);
+    await address.publish();
   };
   await bind();
   // An error of one connection. Its client sees that it was closed.
@@ -65,29 +67,31 @@ export async function startControl(path: string, handler: ControlHandler): Promi
 }
 
 async function isAnswered(path: string): Promise<boolean> {
-  const socket = connect({ path });
+  let socket: Socket | undefined;
 
   try {
+    socket = connect({ path: (await findAddress(path)).socketPath });
     await once(socket, "connect");
     return true;
   } catch (error) {
     // EAGAIN: too many connections wait. The fleet is busy, not dead.
     return error instanceof Error && "code" in error && error.code === "EAGAIN";
   } finally {
-    socket.destroy();
+    socket?.destroy();
   }
 }
 
 async function answer(
   request: IncomingMessage,
   response: ServerResponse,
+  address: ControlAddress,
   handler: ControlHandler,
 ): Promise<void> {
   const write = (reply: ControlReply) => void response.write(`${JSON.stringify(reply)}\n`);
 
   try {
-    // Only this user can connect.
-    const asked = (await json(request)) as ControlRequest;
+    // It is from a command of this user, so it needs no validation.
+    const asked: ControlRequest = JSON.parse(address.decode(await buffer(request)));
     write({ ok: true, result: await handler(asked, (progress) => write({ progress })) });
   } catch (error) {
     const fault = error instanceof SimurghError ? error : new SimurghError("control_failed", String(error));

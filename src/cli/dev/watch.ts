@@ -1,8 +1,8 @@
 /** Which files `simurgh dev` watches. */
 
 import { setMaxListeners } from "node:events";
-import { lstatSync, readdirSync, watch, watchFile } from "node:fs";
-import { basename, join, relative, sep } from "node:path";
+import { lstatSync, readdirSync, type Stats, type WatchEventType, watch, watchFile } from "node:fs";
+import { basename, isAbsolute, join, relative, sep } from "node:path";
 
 /** Other JSON files can be data that the application writes. */
 const sourceFile = /\.[cm]?[jt]sx?$|(package|config)\.json$/;
@@ -16,25 +16,48 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
   // Each folder adds a listener.
   setMaxListeners(0, signal);
 
+  /** When each source file last changed, by the file system. */
+  const changedAtMs = new Map<string, number | undefined>();
+
   const add = (folder: string, isNew: boolean) => {
     try {
-      watch(folder, { signal }, (_event, name) => look(join(folder, name ?? ""), true));
+      const watcher = watch(folder, { signal }, (event, name) => onEvent(event, join(folder, name ?? "")));
+      // Windows ends the watcher of a deleted folder with an error.
+      watcher.on("error", () => onChange(folder));
       for (const entry of readdirSync(folder)) look(join(folder, entry), isNew);
     } catch (error) {
       const { code } = Object(error);
       if (code === "ENOENT") onChange(folder);
       // A folder can belong to another user, such as the volume of a database.
-      else if (code !== "EACCES") throw error;
+      else if (code !== "EACCES" && code !== "EPERM") throw error;
     }
   };
-  const look = (path: string, isNew: boolean) => {
-    const isSource = sourceFile.test(path);
-    if (isSource && isNew) onChange(path);
-    if (isSource || ignoredName.test(basename(path))) return;
-    // Symbolic links are not followed, because they can lead to a parent folder.
-    if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) add(path, isNew);
+
+  // Windows also reports "change" for a file that was only read, and for a folder in which any file was written.
+  const onEvent = (event: WatchEventType, path: string) => {
+    const isModified = sourceFile.test(path) && statsOf(path)?.ctimeMs !== changedAtMs.get(path);
+    if (event === "rename" || isModified) look(path, true);
   };
+
+  const look = (path: string, isNew: boolean) => {
+    if (sourceFile.test(path)) {
+      changedAtMs.set(path, statsOf(path)?.ctimeMs);
+      if (isNew) onChange(path);
+    } else if (!ignoredName.test(basename(path)) && statsOf(path)?.isDirectory()) {
+      add(path, isNew);
+    }
+  };
+
   add(root, false);
+}
+
+/** Undefined for a file that is deleted, or being deleted. Symbolic links are not followed, because they can lead to a parent folder. */
+function statsOf(path: string): Stats | undefined {
+  try {
+    return lstatSync(path);
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -47,7 +70,9 @@ export function importWatcher(root: string, onChange: (path: string) => void): (
   return (path) => {
     const names = relative(root, path).split(sep);
     const isOwnSource = sourceFile.test(path) && !names.some((name) => ignoredName.test(name));
-    if (!isOwnSource || names[0] !== ".." || watched.has(path)) return;
+    // No relative path leads to another drive.
+    const isOutside = names[0] === ".." || isAbsolute(relative(root, path));
+    if (!isOwnSource || !isOutside || watched.has(path)) return;
 
     watched.add(path);
     watchFile(path, { interval: POLL_MS }, (stats) => {

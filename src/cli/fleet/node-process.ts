@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { request } from "../../system/node-http.js";
+import { apartFromTerminal } from "../../system/windows.js";
 import { loopback } from "../support/ports.js";
 import { withYoungGenerationLimit } from "../support/young-generation.js";
 import { type NodeCommand, variables } from "./messages.js";
@@ -37,8 +38,8 @@ export interface NodeOutput {
 }
 
 /**
- * Starts the process of a node. It runs in its own session, so that only `up` receives Ctrl-C. It stops when the IPC channel
- * closes. Can throw, for example without free memory.
+ * Starts the process of a node. Only `up` receives Ctrl-C, and the node stops when the IPC channel closes. Can throw,
+ * for example without free memory.
  */
 export function spawnNode(plan: NodePlan, addresses: NodeAddresses, output: NodeOutput): ChildProcess {
   const { port, meshPort, peers } = addresses;
@@ -63,7 +64,7 @@ export function spawnNode(plan: NodePlan, addresses: NodeAddresses, output: Node
   const child = spawn(process.execPath, [...flags, program, "node", app, ...args], {
     cwd,
     stdio: ["ignore", "pipe", "pipe", "ipc"],
-    detached: true,
+    ...apartFromTerminal,
     env: { ...env, PWD: cwd, ...plan.env, [variables.supervised]: "1" },
   });
 

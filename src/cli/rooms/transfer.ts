@@ -13,7 +13,7 @@ import type {
 } from "../../rooms/admin/stored-rooms-types.js";
 import { plainMessageOf } from "../../shared/errors.js";
 import { systemClock } from "../../system/clock.js";
-import { asText, writeErr } from "../../system/output.js";
+import { asJsonOutput, writeErr } from "../../system/output.js";
 
 const PROGRESS_MS = 2_000;
 const SKIPPED_NAMES_MAX = 10;
@@ -24,7 +24,7 @@ export async function exportToOutput(rooms: StoredRooms, pattern: string): Promi
 
   async function* lines(): AsyncIterable<string> {
     for await (const line of rooms.export(pattern)) {
-      yield asText(line);
+      yield asJsonOutput(line);
       showProgress(`exported: ${++exported}`);
     }
   }

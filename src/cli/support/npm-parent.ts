@@ -11,12 +11,24 @@ export function endWithNpm(): void {
 
   const parent = process.ppid;
   const timer = setInterval(() => {
-    if (process.ppid === parent) return;
+    if (isStillParent(parent)) return;
     clearInterval(timer);
-    process.kill(process.pid, "SIGTERM");
+    // A real signal would end the process at once on Windows.
+    process.emit("SIGTERM", "SIGTERM");
   }, pollMs);
   timer.unref();
 
   // If npm and this process get the same signal, the end of npm is not a second one.
   onStopSignals(() => clearInterval(timer));
+}
+
+/** An orphan gets another parent, except on Windows. */
+function isStillParent(pid: number): boolean {
+  if (process.ppid !== pid) return false;
+
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return Object(error).code !== "ESRCH";
+  }
 }

@@ -1,5 +1,8 @@
 import { DUPLICATE_SIGNAL_MS } from "../../system/standalone.js";
 
+/** Windows sends SIGINT for Ctrl-C, SIGBREAK for Ctrl-Break, and SIGHUP when the window is closed. */
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT", "SIGHUP", "SIGBREAK"] as const;
+
 /** Calls `listener` for each signal that asks the process to stop, without duplicates. */
 export function onStopSignals(listener: (signal: NodeJS.Signals) => void): void {
   let lastMs = Number.NEGATIVE_INFINITY;
@@ -11,7 +14,7 @@ export function onStopSignals(listener: (signal: NodeJS.Signals) => void): void 
     lastMs = nowMs;
     listener(signal);
   };
-  for (const signal of ["SIGINT", "SIGTERM", "SIGQUIT", "SIGHUP"] as const) process.on(signal, onSignal);
+  for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
 }
 
 /**

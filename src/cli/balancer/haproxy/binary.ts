@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { isWindows } from "../../../system/windows.js";
 
 /** The oldest version with all settings of the config. */
 const oldest = "2.6";
@@ -12,6 +13,8 @@ const systemFolders = ["/usr/local/sbin", "/usr/sbin", "/sbin", "/opt/homebrew/b
 
 /** Finds `haproxy` in `searchPath` or the system folders. Returns the reason if there is none that can be used. */
 export function findHaproxy(searchPath: string): { path: string; version: string } | string {
+  if (isWindows) return "haproxy does not run on Windows: use WSL for it";
+
   const folders = [...searchPath.split(delimiter).filter(Boolean), ...systemFolders];
   const path = folders.map((folder) => join(folder, "haproxy")).find((candidate) => existsSync(candidate));
   if (path === undefined) return "haproxy is not installed";
