@@ -62,12 +62,13 @@ function copyTemplate(folder: string, react: boolean): void {
 /** Packs the clone that this program is in. Returns the name of the file. Undefined: the program is not in a clone. */
 function packClone(folder: string): string | undefined {
   const manifest = join(clone, "package.json");
-  if (!existsSync(manifest) || JSON.parse(readFileSync(manifest, "utf8")).name !== "simurgh")
-    return undefined;
+  const { name, version } = existsSync(manifest) ? JSON.parse(readFileSync(manifest, "utf8")) : {};
+  if (name !== "simurgh") return undefined;
+
   // On Windows, npm needs a shell. In a variable, the folder needs no quotes for that.
   const env = { ...process.env, npm_config_pack_destination: folder };
-  const output = execSync("npm pack --json", { cwd: clone, env, encoding: "utf8", stdio: "pipe" });
-  return JSON.parse(output)[0].filename;
+  execSync("npm pack", { cwd: clone, env, stdio: "pipe" });
+  return `${name}-${version}.tgz`;
 }
 
 /** Copies simurgh from the current folder, if `npm pack` has made it. Returns the name of the file. */

@@ -11,11 +11,12 @@ import { findProgram } from "./servers.mjs";
  * @param {string} name
  * @param {string} version the beginning of the version, such as "22"
  * @param {string} [parent] where the folder is created
+ * @param {"win-64"} [platform] for programs of another system
  * @returns {Promise<{ path: string } | { reason: string }>} the folder with the programs
  */
-export async function condaPackage(name, version, parent = cacheFolder) {
-  const folder = join(parent, `conda-${name}-${version}`);
-  const path = join(folder, "bin");
+export async function condaPackage(name, version, parent = cacheFolder, platform = undefined) {
+  const folder = join(parent, `conda-${name}-${version}${platform ? `-${platform}` : ""}`);
+  const path = platform ? folder : join(folder, "bin");
   // The programs contain the path of their folder, so it cannot be renamed when it is complete.
   const marker = join(folder, "complete");
 
@@ -36,6 +37,7 @@ export async function condaPackage(name, version, parent = cacheFolder) {
       "--override-channels",
       "--channel",
       "conda-forge",
+      ...(platform ? ["--platform", platform] : []),
     ];
     const { code, output } = await run(micromamba, ["create", ...options, `${name}=${version}`]);
     if (code !== 0) return { reason: output.trim() };

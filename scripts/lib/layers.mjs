@@ -20,7 +20,7 @@ const featureFolders = readdirSync(new URL("../../src", import.meta.url), { with
   .map(({ name }) => name);
 
 /**
- * What `npm test` runs. These folders need only Node, on Linux or macOS, and no root. With all their rounds, they get the time limit of
+ * What `npm test` runs. These folders need only Node, and no root. With all their rounds, they get the time limit of
  * the slow tests.
  *
  * @type {readonly Layer[]}

@@ -47,7 +47,7 @@ export function readReport(path, env) {
  * @param {TestFile} file
  */
 function commandsOf({ name, assertionResults }) {
-  const path = relative(process.cwd(), name);
+  const path = relative(process.cwd(), name).replaceAll("\\", "/");
   const isAdded = addedLayers.some((layer) => path.startsWith(`test/${layer.name}/`));
   const ofFile = `${isAdded ? "npm run test:all" : "npm test"} -- ${path}`;
 

@@ -11,6 +11,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { onWindows } from "../support/skips.js";
 import { newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
 
 function filesIn(folder: string): string[] {
@@ -33,7 +34,7 @@ describe("the file store", () => {
     expect((await store.log("room:1", 0)).toSorted()).toEqual([first.entry, second.entry].toSorted());
   });
 
-  it("leaves no file open", async () => {
+  it.skipIf(onWindows("Windows has no /dev/fd"))("leaves no file open", async () => {
     const folder = newStoreFolder();
     const store = await openRooms(fileStore({ folder }));
     const countOpenFiles = () => readdirSync("/dev/fd").length;
@@ -50,28 +51,31 @@ describe("the file store", () => {
     expect(countOpenFiles()).toBeLessThan(before + 10);
   });
 
-  it("syncs each folder in which a commit has created a name", async () => {
-    const parent = newStoreFolder();
-    const synced = new Set<number>();
-    const { fsync } = fs;
+  it.skipIf(onWindows("Windows cannot sync a folder"))(
+    "syncs each folder in which a commit has created a name",
+    async () => {
+      const parent = newStoreFolder();
+      const synced = new Set<number>();
+      const { fsync } = fs;
 
-    const spy = vi.spyOn(fs, "fsync").mockImplementation((file, done) => {
-      synced.add(fstatSync(file).ino);
-      fsync(file, done);
-    });
-    syncBuiltinESMExports();
-    onTestFinished(() => {
-      spy.mockRestore();
+      const spy = vi.spyOn(fs, "fsync").mockImplementation((file, done) => {
+        synced.add(fstatSync(file).ino);
+        fsync(file, done);
+      });
       syncBuiltinESMExports();
-    });
+      onTestFinished(() => {
+        spy.mockRestore();
+        syncBuiltinESMExports();
+      });
 
-    const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
-    await store.write(writeAfter(undefined, { dueAtMs: 5 }));
+      const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
+      await store.write(writeAfter(undefined, { dueAtMs: 5 }));
 
-    const paths = ["", ...readdirSync(parent, { recursive: true, encoding: "utf8" })];
-    const folders = paths.filter((path) => statSync(join(parent, path)).isDirectory());
-    expect(folders.filter((path) => !synced.has(statSync(join(parent, path)).ino))).toEqual([]);
-  });
+      const paths = ["", ...readdirSync(parent, { recursive: true, encoding: "utf8" })];
+      const folders = paths.filter((path) => statSync(join(parent, path)).isDirectory());
+      expect(folders.filter((path) => !synced.has(statSync(join(parent, path)).ino))).toEqual([]);
+    },
+  );
 
   it("refuses a folder that a later release has written", async () => {
     const folder = newStoreFolder();

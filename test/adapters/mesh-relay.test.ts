@@ -141,6 +141,9 @@ describe("two mesh nodes that cannot reach each other", () => {
     const isDirect = (node: MeshNode) => !remotes(node).at(-1)?.includes("via");
     await until(() => isDirect(a) && isDirect(b), "the direct link is open");
     await untilMeshed(nodes);
+    // A new subscription is read only after the last frames of the relayed link, which still need the third node.
+    await Promise.all([a, b].map(({ mesh }) => mesh.subscribe("room:1")));
+    await until(() => [a, b].every((node) => node.stat("topics_remote") === 1), "the direct link is in use");
     expect([a, b].flatMap((node) => node.warnings())).toEqual([]);
     await c.mesh.stop();
     await until(() => a.mesh.nodes().length === 1, "the third node is gone");

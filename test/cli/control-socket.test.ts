@@ -4,9 +4,11 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { newAddress } from "../../src/cli/control/address.js";
 import { requestFleet } from "../../src/cli/control/client.js";
 import {
   controlPath,
+  FOLDER_VARIABLE,
   fleetFolder,
   makeFleetFolder,
   removeFleetFolder,
@@ -14,24 +16,27 @@ import {
 import { type ControlServer, startControl } from "../../src/cli/control/server.js";
 import { SimurghError } from "../../src/shared/errors.js";
 import { freePort } from "../support/http.js";
+import { onWindows } from "../support/skips.js";
 import { until } from "../support/wait.js";
+
+const lacksUnixSockets = onWindows("Windows has a named pipe instead of a socket with permissions");
 
 describe("the control socket of a fleet", () => {
   const toFree: (() => unknown)[] = [];
-  const { TMPDIR: temporary } = process.env;
+  const temporary = process.env[FOLDER_VARIABLE];
   let port = 0;
   beforeEach(async () => {
     // The temporary folder of macOS leaves room for only a short name in the path of a socket.
     const folder = await mkdtemp(join(tmpdir(), "s-"));
-    process.env.TMPDIR = folder;
+    process.env[FOLDER_VARIABLE] = folder;
     port = await freePort();
     await makeFleetFolder(fleetFolder(port));
     toFree.push(() => rm(folder, { recursive: true }));
   });
   afterEach(async () => {
     for (const free of toFree.splice(0).reverse()) await free();
-    if (temporary === undefined) delete process.env.TMPDIR;
-    else process.env.TMPDIR = temporary;
+    if (temporary === undefined) delete process.env[FOLDER_VARIABLE];
+    else process.env[FOLDER_VARIABLE] = temporary;
   });
   const start = async (handler = async (): Promise<unknown> => ["a node"]): Promise<ControlServer> => {
     const control = await startControl(controlPath(port), handler);
@@ -49,12 +54,12 @@ describe("the control socket of a fleet", () => {
     await until(async () => (await ask()) !== undefined, "the control socket responds");
   });
 
-  test("is refused in a folder whose path is too long for a socket", () => {
+  test.skipIf(lacksUnixSockets)("is refused in a folder whose path is too long for a socket", () => {
     process.env.TMPDIR = join(tmpdir(), "x".repeat(80));
     expect(() => controlPath(port)).toThrow("is too long for a socket; set TMPDIR");
   });
 
-  test("responds to requests, and only its owner can access it", async () => {
+  test.skipIf(lacksUnixSockets)("responds to requests, and only its owner can access it", async () => {
     await start();
     expect(await ask()).toEqual(["a node"]);
     expect((await stat(fleetFolder(port))).mode & 0o777).toBe(0o700);
@@ -103,15 +108,17 @@ describe("the control socket of a fleet", () => {
   });
 
   test("rejects a request if the fleet ends before it responds", async () => {
+    const address = newAddress(controlPath(port));
     const broken = createServer((_request, response) => {
       response.write('{"progress":"half done"}\n', () => response.destroy());
-    }).listen(controlPath(port));
+    }).listen(address.socketPath);
     toFree.push(() => broken.close());
     await once(broken, "listening");
+    await address.publish();
     await expect(ask()).rejects.toMatchObject({ code: "control_failed" });
   });
 
-  test("rejects a fleet folder that is a file or a symbolic link", async () => {
+  test.skipIf(lacksUnixSockets)("rejects a fleet folder that is a file or a symbolic link", async () => {
     await removeFleetFolder(port);
     await writeFile(fleetFolder(port), "");
     await expect(makeFleetFolder(fleetFolder(port))).rejects.toMatchObject({ code: "control_failed" });

@@ -3,6 +3,7 @@ import os from "node:os";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type DnsOptions, dns } from "../../src/cluster/discovery/dns.js";
 import { domainOf, type KubernetesOptions, kubernetes } from "../../src/cluster/discovery/kubernetes.js";
+import { isWindows } from "../../src/system/windows.js";
 import { type DnsReply, DnsServer } from "../support/discovery/dns-server.js";
 import { startStrategy } from "../support/discovery/strategy.js";
 import { until } from "../support/wait.js";
@@ -127,7 +128,8 @@ describe("a failed dns query", () => {
     await stopped.close().catch(() => {});
     stopped.close = async () => {};
     await untilReports(2);
-    expect(failures.at(-1)).toContain("ECONNREFUSED");
+    // On Windows, the resolver may not learn that the port is closed.
+    expect(failures.at(-1)).toMatch(isWindows ? /ECONNREFUSED|ETIMEOUT/ : /ECONNREFUSED/);
     await strategy.stop();
     const { address: running } = await startServer({ A: ["10.0.0.1"], AAAA: [] });
     const servers = [address, running];

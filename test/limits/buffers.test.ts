@@ -7,6 +7,7 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { slowTest } from "../support/rounds.js";
+import { onWindows, TAKES_ANY_WRITE } from "../support/skips.js";
 import { startPolling } from "../support/transports/poll-client.js";
 import { frame, RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
@@ -95,17 +96,20 @@ describe("a client with many buffered bytes", () => {
     raw.destroy();
   });
 
-  it("is closed if it does not read, even if it sends heartbeats", async () => {
-    const { port, endpoint } = await serve({ timeoutMs: 1_000 });
-    const raw = await joined(port);
-    raw.socket.pause();
-    raw.message("1", "2", "room:1", "large", 20);
-    const heartbeats = setInterval(() => raw.message(null, "h", "phoenix", "heartbeat", {}), 100);
-    await until(() => endpoint.stats().limits["websocket.timeoutMs"] === 1, "the connection is closed");
-    clearInterval(heartbeats);
-    expect(endpoint.stats()).toMatchObject({ connections: 0, channels: 0, buffered_bytes: 0 });
-    raw.destroy();
-  });
+  it.skipIf(onWindows(TAKES_ANY_WRITE))(
+    "is closed if it does not read, even if it sends heartbeats",
+    async () => {
+      const { port, endpoint } = await serve({ timeoutMs: 1_000 });
+      const raw = await joined(port);
+      raw.socket.pause();
+      raw.message("1", "2", "room:1", "large", 20);
+      const heartbeats = setInterval(() => raw.message(null, "h", "phoenix", "heartbeat", {}), 100);
+      await until(() => endpoint.stats().limits["websocket.timeoutMs"] === 1, "the connection is closed");
+      clearInterval(heartbeats);
+      expect(endpoint.stats()).toMatchObject({ connections: 0, channels: 0, buffered_bytes: 0 });
+      raw.destroy();
+    },
+  );
 });
 
 describe("an incomplete long-poll request", () => {

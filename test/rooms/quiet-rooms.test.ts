@@ -118,8 +118,8 @@ describe("the search for lost notices", () => {
     for (const topic of topics) await cluster().loseRoom(topic);
     await pass(2_500);
 
-    const hasNewState = ({ order }) => order.filter((event) => event === "room_state").length === 2;
-    expect(clients.filter(hasNewState)).toHaveLength(300);
+    const states = clients.map(({ order }) => order.filter((event) => event === "room_state").length);
+    expect(states).toEqual(topics.map(() => 2));
   });
 
   it("picks the watched rooms that were checked longest ago, and tells if there are more", () => {

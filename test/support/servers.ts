@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { appendFileSync, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { findChromium, findProgram, serverPackages } from "../../scripts/lib/servers.mjs";
 import { whyNoContainers } from "./deployment/container.js";
 import { whyNoNetwork } from "./hosts/host-network.js";
 import { isRoot, postgresUser } from "./postgres/postgres-user.js";
+import { noteSkip } from "./skips.js";
 
 /** A program that some tests need in addition to Node. */
 export type ServerName = keyof typeof serverPackages;
@@ -63,14 +64,14 @@ export function requireNamespace(): Server {
 /** Whether tests can mount a file system that only one process sees. Requires root. */
 export function requireMounts(): { readonly missing: boolean } {
   const missing = spawnSync("unshare", ["--mount", "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status !== 0;
-  if (missing) note("mount namespaces are not available");
+  if (missing) noteSkip("mount namespaces are not available");
   return { missing };
 }
 
 /** Whether tests can start processes in containers. Otherwise the suites are skipped, also with `CI=true`. */
 export async function requireContainers(): Promise<{ readonly missing: boolean }> {
   const reason = await whyNoContainers();
-  if (reason !== undefined) note(`containers are not available: ${reason}`);
+  if (reason !== undefined) noteSkip(`containers are not available: ${reason}`);
   return { missing: reason !== undefined };
 }
 
@@ -80,7 +81,7 @@ export async function requireContainers(): Promise<{ readonly missing: boolean }
 export function requireKubectl(): { readonly path: string; readonly missing: boolean } {
   const folders = (process.env.PATH ?? "").split(":").filter((folder) => folder !== "");
   const path = folders.map((folder) => `${folder}/kubectl`).find((one) => existsSync(one));
-  if (path === undefined) note("kubectl is not installed, so the manifests are not tested");
+  if (path === undefined) noteSkip("kubectl is not installed, so the manifests are not tested");
   return { path: path ?? "kubectl", missing: path === undefined };
 }
 
@@ -92,7 +93,7 @@ export function requireProxy(name: ProxyProgram): Server {
 
   const path = findProgram("traefik");
   if (path === undefined)
-    note("traefik is not installed: npm run test:all installs it if micromamba is in PATH");
+    noteSkip("traefik is not installed: npm run test:all installs it if micromamba is in PATH");
   return { path: path ?? "traefik", missing: path === undefined };
 }
 
@@ -100,23 +101,17 @@ export function requireProxy(name: ProxyProgram): Server {
 export function requireBun(): { readonly path: string; readonly missing: boolean } {
   const path = fileURLToPath(new URL("../../node_modules/.bin/bun", import.meta.url));
   const missing = spawnSync(path, ["--version"]).status !== 0;
-  if (missing) note("bun is not installed: npm run test:all installs it");
+  if (missing) noteSkip("bun is not installed: npm run test:all installs it");
   return { path, missing };
 }
 
 /** For tests of a package that `test/package.json` does not have, because it is large. */
 export function skipWithout(name: string, isInstalled: boolean): boolean {
-  if (!isInstalled) note(`the package ${name} is not installed`);
+  if (!isInstalled) noteSkip(`the package ${name} is not installed`);
   return !isInstalled;
 }
 
 function skipped(name: ServerName, reason: string): Server {
-  note(reason);
+  noteSkip(reason);
   return { path: name, missing: true };
-}
-
-function note(reason: string): void {
-  const notes = process.env.SIMURGH_SKIP_NOTES;
-  if (notes === undefined) console.warn(`skipped: ${reason}`);
-  else appendFileSync(notes, `${reason}\n`);
 }

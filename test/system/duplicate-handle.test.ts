@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { duplicateHandle } from "../../src/system/duplicate-handle.js";
 import { isRunning } from "../support/program.js";
+import { onWindows } from "../support/skips.js";
 import { until } from "../support/wait.js";
 
 async function listenAt(port: number): Promise<Server> {
@@ -29,21 +30,26 @@ function useHangingNode(): () => Promise<number> {
   return () => until(() => Number(readFileSync(join(folder, "pid"), "utf8")), "the process runs");
 }
 
-it("a helper process that hangs does not keep the port, and is killed at its deadline", async () => {
-  const server = await listenAt(0);
-  const { port } = server.address() as AddressInfo;
-  const hangingPid = useHangingNode();
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  onTestFinished(() => void vi.useRealTimers());
+const isSkipped = onWindows("nodes do not duplicate their port's handle on Windows");
 
-  const onError = vi.fn();
-  onTestFinished(duplicateHandle(server, { count: 2, onHandle: vi.fn(), onError }));
-  const pid = await hangingPid();
+it.skipIf(isSkipped)(
+  "a helper process that hangs does not keep the port, and is killed at its deadline",
+  async () => {
+    const server = await listenAt(0);
+    const { port } = server.address() as AddressInfo;
+    const hangingPid = useHangingNode();
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
 
-  await new Promise((resolve) => server.close(resolve));
-  await listenAt(port);
+    const onError = vi.fn();
+    onTestFinished(duplicateHandle(server, { count: 2, onHandle: vi.fn(), onError }));
+    const pid = await hangingPid();
 
-  vi.advanceTimersByTime(5_000);
-  await until(() => !isRunning(pid), "the process has ended");
-  expect(String(onError.mock.calls)).toContain("check the limit of threads");
-});
+    await new Promise((resolve) => server.close(resolve));
+    await listenAt(port);
+
+    vi.advanceTimersByTime(5_000);
+    await until(() => !isRunning(pid), "the process has ended");
+    expect(String(onError.mock.calls)).toContain("check the limit of threads");
+  },
+);

@@ -22,7 +22,7 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "simurgh-declarations-"));
   const output = ["--outDir", join(folder, "dist"), "--tsBuildInfoFile", join(folder, "build-info")];
   const args = ["-p", join(root, "src"), "--emitDeclarationOnly", "--noCheck", ...output];
-  execFileSync(join(root, "node_modules/.bin/tsc"), args);
+  execFileSync(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), ...args]);
 
   hidden = hiddenTypes(entries.map(({ types }) => join(folder, types)));
 });

@@ -10,6 +10,7 @@ import { connectChannels } from "../support/clients/channel-client.js";
 import type { WireClient } from "../support/clients/wire-client.js";
 import { memoryEngine } from "../support/engines/memory-engine.js";
 import { ask } from "../support/http.js";
+import { onWindows, TAKES_ANY_WRITE } from "../support/skips.js";
 import { RawWebSocket } from "../support/transports/raw-websocket.js";
 import { until } from "../support/wait.js";
 
@@ -121,7 +122,7 @@ describe("a connection", () => {
     expect(logger.at("warn")).toEqual([code === 1009 ? "limit exceeded" : "protocol fault"]);
   });
 
-  it.each([false, true])(
+  it.skipIf(onWindows(TAKES_ANY_WRITE)).each([false, true])(
     "is cut if its client ends its side but reads nothing (compress: %s)",
     async (compress) => {
       const { endpoint, port } = await serve({ websocket: { compress } });

@@ -128,7 +128,8 @@ it("a page that is left sends what waits behind a push", async () => {
   vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
   onTestFinished(() => void vi.unstubAllGlobals());
   const { provider, text } = await (await start()).synced("ada");
-  const send = vi.spyOn(WebSocket.prototype, "send");
+  // The client prefers the WebSocket that Node has since version 22.
+  const send = vi.spyOn((globalThis.WebSocket ?? WebSocket).prototype, "send");
   onTestFinished(() => send.mockRestore());
 
   await typeLastWords(text);

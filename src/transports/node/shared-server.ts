@@ -123,10 +123,12 @@ function readAsPlain(server: Server, request: IncomingMessage, socket: Socket, h
   }
   const text = Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1");
 
+  // At once: if the client has ended its side already, a socket without unread data would end before the next turn.
+  socket.unshift(Buffer.concat([text, head]));
+
   // Node still uses its parser in this turn.
   setImmediate(() => {
     if (socket.destroyed) return;
-    socket.unshift(Buffer.concat([text, head]));
     server.emit("encrypted" in socket ? "secureConnection" : "connection", socket);
   });
 }

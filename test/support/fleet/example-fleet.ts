@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { removeFleetFolder } from "../../../src/cli/control/folder.js";
 import { freePort } from "../http.js";
 import { type Fleet, startFleet } from "./fleet.js";
 
@@ -24,7 +25,9 @@ export async function startExample(
 
   async function end(): Promise<void> {
     await fleet.end();
-    rmSync(storeFolder, { recursive: true, force: true });
+    // On Windows the fleet was killed, so its nodes end a moment later, and its folder is left.
+    rmSync(storeFolder, { recursive: true, force: true, maxRetries: 10 });
+    await removeFleetFolder(fleet.port);
   }
   return { ...fleet, healthPort, storeFolder, end };
 }
