@@ -3,12 +3,12 @@
  *
  * This needs Linux, Wine 10 or newer, and `micromamba`. Arguments go to Vitest, such as `demo`.
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
+import { copyFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { condaPackage } from "./lib/conda-package.mjs";
 import { cacheFolder } from "./lib/debian-program.mjs";
 import { prepareFirst } from "./lib/prepare-first.mjs";
-import { findProgram } from "./lib/servers.mjs";
 
 /** In Wine 8, npm cannot connect to its registry. */
 const WINE_VERSION_MIN = 10;
@@ -25,8 +25,8 @@ function fail(reason) {
 }
 
 function wineVersion() {
-  const wine = findProgram("wine");
-  return wine === undefined ? 0 : Number(/\d+/.exec(execFileSync(wine, ["--version"], { encoding: "utf8" })));
+  const { stdout } = spawnSync("wine", ["--version"], { encoding: "utf8" });
+  return Number(/\d+/.exec(stdout ?? ""));
 }
 
 /**
@@ -41,9 +41,14 @@ async function forWindows(name, version) {
 if (wineVersion() < WINE_VERSION_MIN) fail(`install Wine ${WINE_VERSION_MIN} or newer, as in Debian 13`);
 prepareFirst();
 
+const node = await forWindows("nodejs", process.env.NODE_VERSION ?? "22");
+// Node's own installer has these, and PowerShell prefers them to npm.cmd.
+for (const name of ["npm.ps1", "npx.ps1"])
+  copyFileSync(`${node}/node_modules/npm/bin/${name}`, `${node}/${name}`);
+
 const env = {
   ...process.env,
-  SIMURGH_WINDOWS_NODE: await forWindows("nodejs", process.env.NODE_VERSION ?? "22"),
+  SIMURGH_WINDOWS_NODE: node,
   SIMURGH_WINDOWS_POWERSHELL: await forWindows("powershell", "7.5"),
 };
 const args = ["run", "--config", "test/windows/vitest.config.ts", ...process.argv.slice(2)];

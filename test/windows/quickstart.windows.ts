@@ -6,7 +6,7 @@ import { freePort } from "../support/http.js";
 import { lasting } from "../support/lasting.js";
 import { codeBlocks } from "../support/manual/code-blocks.js";
 import { followStep, textOfStep } from "../support/manual/tutorial.js";
-import { createDatabase, startPostgres } from "../support/postgres/postgres.js";
+import { startPostgres } from "../support/postgres/postgres.js";
 import { requireServer } from "../support/servers.js";
 import { until } from "../support/wait.js";
 import { joinAt } from "./clients.js";
@@ -139,17 +139,16 @@ test("the tutorial's board keeps a note through a restart", async () => {
 });
 
 test.skipIf(postgres.missing)("the tutorial's last step runs two nodes on PostgreSQL", async () => {
-  const server = await startPostgres(["fsync=on", "synchronous_commit=on"]);
+  const [databasePort, one, other] = [await freePort(), await freePort(), await freePort()];
+  const durable = ["fsync=on", "synchronous_commit=on"];
+  const server = await startPostgres(["listen_addresses=127.0.0.1", `port=${databasePort}`, ...durable]);
   onTestFinished(() => server.end());
-  const database = await createDatabase(server, "");
-  onTestFinished(() => database.end());
 
-  const [one, other] = [await freePort(), await freePort()];
   const block = codeBlocks("docs/tutorial.md", textOfStep(6)).find(
     ({ language }) => language === "powershell",
   );
   const script = (block?.text ?? "")
-    .replace(/postgresql:[^"]+/, database.url)
+    .replace(/postgresql:[^"]+/, `postgresql://postgres@127.0.0.1:${databasePort}/postgres`)
     .replace("4001", String(one))
     .replace("4002", String(other));
   writeFileSync(join(project, "deploy.ps1"), script);
