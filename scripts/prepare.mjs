@@ -8,7 +8,7 @@
  *   also to install it from a git address.
  */
 import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
-import { basename, isAbsolute } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
   hasTools,
@@ -48,10 +48,13 @@ function checkNodeVersion() {
   process.exit(1);
 }
 
-/** The npm that runs this script, or else the npm in PATH. */
+/** The npm that runs this script, or else that of Node on Windows, where the command needs a shell, or else the npm in PATH. */
 function npm() {
-  const { npm_execpath: path = "" } = process.env;
-  return basename(path) === "npm-cli.js" ? [process.execPath, path] : ["npm"];
+  const besideNode = join(dirname(process.execPath), "node_modules", "npm", "bin", "npm-cli.js");
+  const script = [process.env.npm_execpath ?? "", besideNode].find(
+    (path) => basename(path) === "npm-cli.js" && existsSync(path),
+  );
+  return script === undefined ? ["npm"] : [process.execPath, script];
 }
 
 /**

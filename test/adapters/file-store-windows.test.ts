@@ -2,9 +2,8 @@ import { closeSync, constants, openSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { isWindows } from "../../src/system/windows.js";
 import { lasting } from "../support/lasting.js";
-import { noteSkip } from "../support/skips.js";
+import { outsideWindows } from "../support/skips.js";
 import { newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
 
 /** Opens a file so that nobody else can, as a virus scanner does. */
@@ -23,9 +22,7 @@ async function storeWithRoom() {
   return { store, first, files };
 }
 
-if (!isWindows) noteSkip("only Windows can lock a file against other programs");
-
-describe.runIf(isWindows)("the file store on Windows", () => {
+describe.skipIf(outsideWindows())("the file store on Windows", () => {
   it.each(["head", "record"] as const)(
     "commits although another program holds the %s for a moment",
     async (held) => {

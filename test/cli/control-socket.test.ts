@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { mkdtemp, rm, stat, symlink, writeFile } from "node:fs/promises";
-import { createServer } from "node:http";
+import { createServer, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { newAddress } from "../../src/cli/control/address.js";
+import { findAddress, newAddress } from "../../src/cli/control/address.js";
 import { requestFleet } from "../../src/cli/control/client.js";
 import {
   controlPath,
@@ -16,7 +17,7 @@ import {
 import { type ControlServer, startControl } from "../../src/cli/control/server.js";
 import { SimurghError } from "../../src/shared/errors.js";
 import { freePort } from "../support/http.js";
-import { onWindows } from "../support/skips.js";
+import { onWindows, outsideWindows } from "../support/skips.js";
 import { until } from "../support/wait.js";
 
 const lacksUnixSockets = onWindows("Windows has a named pipe instead of a socket with permissions");
@@ -66,6 +67,20 @@ describe("the control socket of a fleet", () => {
     expect((await stat(controlPath(port))).mode & 0o777).toBe(0o600);
   });
 
+  test.skipIf(outsideWindows())("runs no request without the key of its pipe", async () => {
+    const handler = vi.fn();
+    await start(handler);
+    const { socketPath } = await findAddress(controlPath(port));
+
+    const [response] = await once(
+      request({ socketPath, method: "POST" }).end('{"command":"nodes"}'),
+      "response",
+    );
+
+    expect(await text(response)).toContain("only the user who started this fleet");
+    expect(handler).not.toHaveBeenCalled();
+  });
+
   test("sends progress lines and the code of an error", async () => {
     const control = await startControl(controlPath(port), async (_request, progress) => {
       progress("half done");
@@ -73,8 +88,8 @@ describe("the control socket of a fleet", () => {
     });
     toFree.push(() => control.close());
     const lines: string[] = [];
-    const request = requestFleet(port, { command: "nodes" }, (line) => lines.push(line));
-    await expect(request).rejects.toMatchObject({ code: "drain_failed", message: "drain_failed: it died" });
+    const answer = requestFleet(port, { command: "nodes" }, (line) => lines.push(line));
+    await expect(answer).rejects.toMatchObject({ code: "drain_failed", message: "drain_failed: it died" });
     expect(lines).toEqual(["half done"]);
   });
 

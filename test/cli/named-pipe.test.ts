@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { NamedPipe } from "../../src/cli/control/named-pipe.js";
@@ -9,7 +11,7 @@ async function publish() {
   const file = join(newStoreFolder(), "control.json");
   const ofFleet = NamedPipe.create(file);
   await ofFleet.publish();
-  return { ofFleet, ofCommand: await NamedPipe.find(file) };
+  return { file, ofFleet, ofCommand: await NamedPipe.find(file) };
 }
 
 describe("the named pipe of a fleet", () => {
@@ -25,6 +27,14 @@ describe("the named pipe of a fleet", () => {
 
     for (const body of [Buffer.from(request), Buffer.alloc(0), other.ofCommand.encode(request)])
       expect(() => ofFleet.decode(body)).toThrow("only the user who started this fleet");
+  });
+
+  it("is not used after its fleet has died", async () => {
+    const { file } = await publish();
+    const { pid } = spawnSync(process.execPath, ["--version"]);
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), pid }));
+
+    await expect(NamedPipe.find(file)).rejects.toThrow("has exited");
   });
 
   it("shows no secret to a program that has taken its name", async () => {

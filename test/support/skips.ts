@@ -14,5 +14,11 @@ export function onWindows(reason: string): boolean {
   return isWindows;
 }
 
+/** For `it.skipIf`, on a test of what only Windows has. */
+export function outsideWindows(): boolean {
+  if (!isWindows) noteSkip("the tests of named pipes and locked files need Windows");
+  return !isWindows;
+}
+
 /** The reason for tests that fill a client's connection with one large message. */
 export const TAKES_ANY_WRITE = "Windows accepts a first write of any size, even if the peer reads nothing";

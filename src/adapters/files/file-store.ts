@@ -22,6 +22,7 @@ import { FolderWalks } from "./folder-walks.js";
 import { Logs } from "./logs.js";
 import { explainPermission, withRefusals } from "./permissions.js";
 import { isObsolete, type RecordName, RoomFolder } from "./records.js";
+import { retryWhileBusy } from "./windows-files.js";
 
 /** The version of the folder's layout. Every later release must open it. */
 const LAYOUT = 1;
@@ -70,7 +71,7 @@ async function markRestored(root: string): Promise<void> {
   await writeSynced(draft, id);
   // The nodes may run as another user.
   await chmod(draft, 0o644);
-  await rename(draft, join(root, "restored"));
+  await retryWhileBusy(() => rename(draft, join(root, "restored")));
   await syncFolder(root);
 }
 

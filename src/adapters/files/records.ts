@@ -1,6 +1,5 @@
 import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { isWindows } from "../../system/windows.js";
 import {
   inFolder,
   list,
@@ -8,11 +7,10 @@ import {
   removeFile,
   removeIfEmpty,
   syncFolder,
-  unless,
   unlessMissing,
   writeSynced,
 } from "./disk.js";
-import { asOneStep } from "./windows-files.js";
+import { asOneStep, retryWhileBusy } from "./windows-files.js";
 
 /** A head that is renamed while it is read can point to a record that is already gone. Then it is read again. */
 const READS_MAX = 100;
@@ -145,17 +143,31 @@ export class RoomFolder {
   async #createHead(name: RecordName): Promise<boolean> {
     const draft = this.#draftOf(name);
     await inFolder(draft, () => mkdir(draft));
-    await writeFile(join(draft, formatName(name)), "");
+    await retryWhileBusy(() => writeFile(join(draft, formatName(name)), ""));
     await syncFolder(draft);
 
-    // Windows does not replace an empty folder.
-    await removeIfEmpty(this.#headFolder);
-    const isTaken = ["ENOTEMPTY", "EEXIST", ...(isWindows ? ["EPERM"] : [])];
-    const isCreated = await unless(isTaken, () => rename(draft, this.#headFolder).then(() => true));
-
+    const isCreated = await retryWhileBusy(() => this.#renameToHead(draft));
     if (isCreated) await Promise.all([syncFolder(this.#folder), syncFolder(join(this.#folder, ".."))]);
     else await this.removeDraft(name);
-    return isCreated === true;
+    return isCreated;
+  }
+
+  /** Resolves with false if there is a head already. */
+  async #renameToHead(draft: string): Promise<boolean> {
+    // Windows does not replace an empty folder.
+    await removeIfEmpty(this.#headFolder);
+
+    try {
+      await rename(draft, this.#headFolder);
+      return true;
+    } catch (cause) {
+      const { code } = Object(cause);
+      if (code === "ENOTEMPTY" || code === "EEXIST") return false;
+
+      // Windows has the same error for a name that is taken, and for a folder in which a file is open.
+      if (code === "EPERM" && (await this.head()) !== undefined) return false;
+      throw cause;
+    }
   }
 
   /** Resolves with false if the head is not `name` any more. */

@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes, randomUUID } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { SimurghError } from "../../shared/errors.js";
+import { isRunning } from "../support/is-running.js";
 import type { ControlAddress } from "./address.js";
 
 const CIPHER = "aes-256-gcm";
@@ -28,16 +29,17 @@ export class NamedPipe implements ControlAddress {
     return new NamedPipe(file, `\\\\.\\pipe\\simurgh-${randomUUID()}`, randomBytes(KEY_BYTES));
   }
 
+  /** Rejects if the fleet has died: whatever answers at its name then is another program. */
   static async find(file: string): Promise<NamedPipe> {
-    const { socketPath, key } = JSON.parse(await readFile(file, "utf8"));
+    const { socketPath, key, pid } = JSON.parse(await readFile(file, "utf8"));
+    if (!isRunning(pid)) throw new Error(`the process ${pid} has exited`);
+
     return new NamedPipe(file, socketPath, Buffer.from(key, "base64"));
   }
 
   publish(): Promise<void> {
-    return writeFile(
-      this.#file,
-      JSON.stringify({ socketPath: this.socketPath, key: this.#key.toString("base64") }),
-    );
+    const content = { socketPath: this.socketPath, key: this.#key.toString("base64"), pid: process.pid };
+    return writeFile(this.#file, JSON.stringify(content));
   }
 
   encode(request: string): Buffer {

@@ -1,8 +1,17 @@
 /** Which files `simurgh dev` watches. */
 
 import { setMaxListeners } from "node:events";
-import { lstatSync, readdirSync, type Stats, type WatchEventType, watch, watchFile } from "node:fs";
+import {
+  lstatSync,
+  readdirSync,
+  type Stats,
+  type WatchEventType,
+  type WatchListener,
+  watch,
+  watchFile,
+} from "node:fs";
 import { basename, isAbsolute, join, relative, sep } from "node:path";
+import { isWindows } from "../../system/windows.js";
 
 /** Other JSON files can be data that the application writes. */
 const sourceFile = /\.[cm]?[jt]sx?$|(package|config)\.json$/;
@@ -16,14 +25,15 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
   // Each folder adds a listener.
   setMaxListeners(0, signal);
 
-  /** When each source file last changed, by the file system. */
-  const changedAtMs = new Map<string, number | undefined>();
+  const stamps = new Map<string, string>();
 
   const add = (folder: string, isNew: boolean) => {
     try {
-      const watcher = watch(folder, { signal }, (event, name) => onEvent(event, join(folder, name ?? "")));
-      // Windows ends the watcher of a deleted folder with an error.
-      watcher.on("error", () => onChange(folder));
+      watchEntries(folder, signal, (event, name) => {
+        const path = join(folder, name ?? "");
+        // Without a name, events were lost.
+        if (name === null || !isNoise(event, path)) look(path, true);
+      });
       for (const entry of readdirSync(folder)) look(join(folder, entry), isNew);
     } catch (error) {
       const { code } = Object(error);
@@ -34,14 +44,12 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
   };
 
   // Windows also reports "change" for a file that was only read, and for a folder in which any file was written.
-  const onEvent = (event: WatchEventType, path: string) => {
-    const isModified = sourceFile.test(path) && statsOf(path)?.ctimeMs !== changedAtMs.get(path);
-    if (event === "rename" || isModified) look(path, true);
-  };
+  const isNoise = (event: WatchEventType, path: string): boolean =>
+    isWindows && event === "change" && (!sourceFile.test(path) || stampOf(path) === stamps.get(path));
 
   const look = (path: string, isNew: boolean) => {
     if (sourceFile.test(path)) {
-      changedAtMs.set(path, statsOf(path)?.ctimeMs);
+      stamps.set(path, stampOf(path));
       if (isNew) onChange(path);
     } else if (!ignoredName.test(basename(path)) && statsOf(path)?.isDirectory()) {
       add(path, isNew);
@@ -49,6 +57,23 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
   };
 
   add(root, false);
+}
+
+/** On Windows, the watcher of a deleted folder fails with EPERM, or reports the folder's absolute path without end. */
+function watchEntries(folder: string, signal: AbortSignal, listener: WatchListener<string>): void {
+  const watcher = watch(folder, { signal }, (event, name) => {
+    if (name !== null && isAbsolute(name)) watcher.close();
+    else listener(event, name);
+  });
+
+  watcher.on("error", (error) => {
+    if (Object(error).code !== "EPERM") throw error;
+  });
+}
+
+function stampOf(path: string): string {
+  const stats = statsOf(path);
+  return `${stats?.ctimeMs} ${stats?.mtimeMs} ${stats?.size}`;
 }
 
 /** Undefined for a file that is deleted, or being deleted. Symbolic links are not followed, because they can lead to a parent folder. */

@@ -1,3 +1,4 @@
+import { isRunning } from "./is-running.js";
 import { onStopSignals } from "./stop-signals.js";
 
 const pollMs = 250;
@@ -11,7 +12,9 @@ export function endWithNpm(): void {
 
   const parent = process.ppid;
   const timer = setInterval(() => {
-    if (isStillParent(parent)) return;
+    // An orphan gets another parent, except on Windows.
+    if (process.ppid === parent && isRunning(parent)) return;
+
     clearInterval(timer);
     // A real signal would end the process at once on Windows.
     process.emit("SIGTERM", "SIGTERM");
@@ -20,15 +23,4 @@ export function endWithNpm(): void {
 
   // If npm and this process get the same signal, the end of npm is not a second one.
   onStopSignals(() => clearInterval(timer));
-}
-
-/** An orphan gets another parent, except on Windows. */
-function isStillParent(pid: number): boolean {
-  if (process.ppid !== pid) return false;
-
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return Object(error).code !== "ESRCH";
-  }
 }

@@ -77,7 +77,9 @@ export const noSkips: Rule = {
   check: (file) => {
     if (!mayDisableTests.test(file.text)) return [];
 
-    const usesServers = importsOf(file).some(({ specifier }) => /support\/servers\.js$/.test(specifier));
+    const givesReasons = importsOf(file).some(({ specifier }) =>
+      /(servers|support\/skips)\.js$/.test(specifier),
+    );
     const findings: Finding[] = [];
     const report = (node: Node, what: string) => findings.push({ line: file.lineOf(node.start), what });
     walk(file.program, (node, [parent]) => {
@@ -91,8 +93,8 @@ export const noSkips: Rule = {
       if (node.type !== "MemberExpression" || !runners.test(rootName(node.object) ?? "")) return;
       const member = nameOf(node.property) ?? "";
       if (banned.test(member)) report(node, `.${member} on a test`);
-      if (conditional.test(member) && !usesServers) {
-        report(node, `.${member} without a server from test/support/servers.ts`);
+      if (conditional.test(member) && !givesReasons) {
+        report(node, `.${member} without a reason from test/support/servers.ts or skips.ts`);
       }
     });
     return findings;

@@ -1,0 +1,62 @@
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { watchFolder } from "../../src/cli/dev/watch.js";
+import { newStoreFolder } from "../support/stores/room-stores.js";
+import { until } from "../support/wait.js";
+
+async function watchProject() {
+  const root = newStoreFolder();
+  for (const folder of ["web", "data"]) mkdirSync(join(root, folder));
+  for (const file of ["server.ts", "web/page.ts"]) writeFileSync(join(root, file), "");
+
+  const reported = new Set<string>();
+  const watching = new AbortController();
+  onTestFinished(() => watching.abort());
+  watchFolder(root, watching.signal, (path) => reported.add(relative(root, path).replaceAll("\\", "/")));
+
+  /** The reports since the last call. Those of earlier changes arrive before that of a new marker. */
+  async function takeReports(): Promise<string[]> {
+    const marker = `web/marker-${randomUUID()}.ts`;
+    await until(() => {
+      writeFileSync(join(root, marker), "");
+      return reported.has(marker);
+    }, "the marker is reported");
+
+    const names = [...reported].filter((name) => !name.includes("marker"));
+    reported.clear();
+    return names;
+  }
+
+  // macOS also reports what has happened just before.
+  await takeReports();
+  return { root, takeReports };
+}
+
+describe("the watcher of simurgh dev", () => {
+  it("reports a source file that is saved", async () => {
+    const { root, takeReports } = await watchProject();
+
+    writeFileSync(join(root, "web/page.ts"), "changed");
+
+    expect(await takeReports()).toEqual(["web/page.ts"]);
+  });
+
+  it("reports nothing if a source file is read, or another file beside it is written", async () => {
+    const { root, takeReports } = await watchProject();
+
+    readFileSync(join(root, "web/page.ts"));
+    writeFileSync(join(root, "web/notes.txt"), "no source");
+
+    expect(await takeReports()).toEqual([]);
+  });
+
+  it("keeps running when a folder is deleted", async () => {
+    const { root, takeReports } = await watchProject();
+
+    rmSync(join(root, "data"), { recursive: true });
+
+    expect(await takeReports()).toEqual([]);
+  });
+});
