@@ -39,7 +39,7 @@ test.each(["cmd.exe", "PowerShell"] as const)(
     for (const { room } of users) expect(room.state).toEqual({ Tea: votes, Coffee: 0, Juice: 0 });
 
     await demo.pressCtrlC();
-    expect(demo.screen().match(/n\d@127\.0\.0\.1 stopped/g)).toHaveLength(3);
+    await demo.shows(/(n\d@127\.0\.0\.1 stopped.*){3}/s);
   },
 );
 

@@ -106,7 +106,8 @@ test("simurgh rooms keeps text that isn't ASCII through a pipeline", async () =>
   expect(rooms.find(({ topic }) => topic === "note:é").state).toEqual(state);
 });
 
-test("simurgh dev restarts for a source file, and for nothing else", async () => {
+test("simurgh dev with tsx restarts for a source file, and for nothing else", async () => {
+  await run("npm install tsx");
   const data = join(project, "src", "data");
   mkdirSync(data);
   const dev = await serve("npx simurgh dev src/server.ts", /listening/);

@@ -11,10 +11,10 @@ import { root } from "../tidy/repository.js";
 
 export type Shell = "cmd.exe" | "PowerShell";
 
-/** The arguments of `wine` for a shell that ends with its command, and for one that stays open. */
+/** The arguments of `wine` for a shell with a prompt, and for one that runs a single command. */
 const SHELLS = {
-  "cmd.exe": { ends: "cmd /c", stays: "cmd /k" },
-  PowerShell: { ends: "pwsh -NoProfile -Command", stays: "pwsh -NoProfile -NoExit -Command" },
+  "cmd.exe": { prompt: "cmd", single: 'cmd /c "$COMMAND"' },
+  PowerShell: { prompt: "pwsh -NoProfile", single: 'pwsh -NoProfile -Command "$COMMAND"' },
 };
 
 const START_MS_MAX = 90_000;
@@ -64,16 +64,16 @@ export class Machine {
 
   /** Runs a command that must succeed. Resolves with what its terminal shows. */
   async run(shell: Shell, folder: string, command: string): Promise<string> {
-    const terminal = this.#start(SHELLS[shell].ends, folder, command);
+    const terminal = this.#start(SHELLS[shell].single, folder, command);
     const [code] = await once(terminal.child, "close");
 
     expect(code, `${command}\n${terminal.screen()}`).toBe(0);
     return terminal.screen();
   }
 
-  /** Starts a server in a terminal, and waits until that shows `sign`. */
+  /** Types the command of a server into a terminal, and waits until that shows `sign`. */
   async serve(shell: Shell, folder: string, command: string, sign: RegExp) {
-    const { child, screen } = this.#start(SHELLS[shell].stays, folder, command);
+    const { child, screen } = this.#start(SHELLS[shell].prompt, folder);
     onTestFinished(() => void child.kill("SIGKILL"));
 
     const shows = (text: RegExp) =>
@@ -85,6 +85,9 @@ export class Machine {
       child.stdin.write("\x03");
       await until(() => this.nodeProcesses().size === 0, "no Node process is left", 30_000);
     };
+
+    await shows(/C:\\.*>/);
+    child.stdin.write(`${command}\r`);
     return { found: await shows(sign), screen, shows, pressCtrlC };
   }
 
@@ -105,8 +108,8 @@ export class Machine {
   }
 
   /** `script` gives the shell a terminal, from which Wine makes a console. */
-  #start(shellArgs: string, folder: string, command: string) {
-    const line = `stty cols 250 rows 100; exec wine ${shellArgs} "$COMMAND"`;
+  #start(shellArgs: string, folder: string, command = "") {
+    const line = `stty cols 250 rows 100; exec wine ${shellArgs}`;
     const child = spawn("script", ["--quiet", "--flush", "--return", "--command", line, "/dev/null"], {
       cwd: folder,
       env: { ...this.env, SHELL: "/bin/sh", COMMAND: command },

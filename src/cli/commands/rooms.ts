@@ -27,8 +27,8 @@ const help = `
 These commands read the address of the store from the same variable as "simurgh node". The nodes can keep running.
 
 Examples:
-  simurgh rooms list 'game:*' --store files
-  simurgh rooms erase 'game:*' --idle-for 30d --dry-run --store files
+  simurgh rooms list "game:*" --store files
+  simurgh rooms erase "game:*" --idle-for 30d --dry-run --store files
   simurgh rooms export --store files > rooms.jsonl
   DATABASE_URL=postgresql://… simurgh rooms import rooms.jsonl --store postgres`;
 

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import Module, { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
@@ -45,7 +46,10 @@ function findTsx(path: string): string | undefined {
 function hasPackageType(path: string): boolean {
   // The types are those of Node 20. Before 22.14, Node lacks this function, but strips types with a flag.
   const manifest: string | undefined = Reflect.get(Module, "findPackageJSON")?.(pathToFileURL(path));
-  return manifest !== undefined && createRequire(path)(manifest).type !== undefined;
+  if (manifest === undefined) return false;
+
+  // On Windows the path begins with `\\?\`, which `require` cannot resolve. Trimming removes a byte order mark.
+  return JSON.parse(readFileSync(manifest, "utf8").trim()).type !== undefined;
 }
 
 /**
