@@ -11,10 +11,13 @@ import { root } from "../tidy/repository.js";
 
 export type Shell = "cmd.exe" | "PowerShell";
 
-/** The arguments of `wine` for a shell with a prompt, and for one that runs a single command. */
+/** The arguments of `wine` for a shell that ends with its command, and for one that stays open. */
 const SHELLS = {
-  "cmd.exe": { prompt: "cmd", single: 'cmd /c "$COMMAND"' },
-  PowerShell: { prompt: "pwsh -NoProfile", single: 'pwsh -NoProfile -Command "$COMMAND"' },
+  "cmd.exe": { ends: 'cmd /c "$COMMAND"', stays: "cmd" },
+  PowerShell: {
+    ends: 'pwsh -NoProfile -Command "$COMMAND"',
+    stays: 'pwsh -NoProfile -NoExit -Command "$COMMAND"',
+  },
 };
 
 const START_MS_MAX = 90_000;
@@ -64,16 +67,16 @@ export class Machine {
 
   /** Runs a command that must succeed. Resolves with what its terminal shows. */
   async run(shell: Shell, folder: string, command: string): Promise<string> {
-    const terminal = this.#start(SHELLS[shell].single, folder, command);
+    const terminal = this.#start(SHELLS[shell].ends, folder, command);
     const [code] = await once(terminal.child, "close");
 
     expect(code, `${command}\n${terminal.screen()}`).toBe(0);
     return terminal.screen();
   }
 
-  /** Types the command of a server into a terminal, and waits until that shows `sign`. */
+  /** Starts a server in a terminal, and waits until that shows `sign`. */
   async serve(shell: Shell, folder: string, command: string, sign: RegExp) {
-    const { child, screen } = this.#start(SHELLS[shell].prompt, folder);
+    const { child, screen } = this.#start(SHELLS[shell].stays, folder, command);
     onTestFinished(() => void child.kill("SIGKILL"));
 
     const shows = (text: RegExp) =>
@@ -86,8 +89,9 @@ export class Machine {
       await until(() => this.nodeProcesses().size === 0, "no Node process is left", 30_000);
     };
 
-    await shows(/C:\\.*>/);
-    child.stdin.write(`${command}\r`);
+    // With `/k`, Ctrl-C would end Wine's cmd.exe, and the console with it. So the command is typed.
+    if (shell === "cmd.exe") await shows(/C:\\.*>/).then(() => child.stdin.write(`${command}\r`));
+
     return { found: await shows(sign), screen, shows, pressCtrlC };
   }
 
@@ -108,7 +112,7 @@ export class Machine {
   }
 
   /** `script` gives the shell a terminal, from which Wine makes a console. */
-  #start(shellArgs: string, folder: string, command = "") {
+  #start(shellArgs: string, folder: string, command: string) {
     const line = `stty cols 250 rows 100; exec wine ${shellArgs}`;
     const child = spawn("script", ["--quiet", "--flush", "--return", "--command", line, "/dev/null"], {
       cwd: folder,
