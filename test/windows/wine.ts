@@ -113,7 +113,8 @@ export class Machine {
 
   /** `script` gives the shell a terminal, from which Wine makes a console. */
   #start(shellArgs: string, folder: string, command: string) {
-    const line = `stty cols 250 rows 100; exec wine ${shellArgs}`;
+    // Wine changes the terminal's mode only when it first reads, so until then Enter must stay a carriage return.
+    const line = `stty -icrnl cols 250 rows 100; exec wine ${shellArgs}`;
     const child = spawn("script", ["--quiet", "--flush", "--return", "--command", line, "/dev/null"], {
       cwd: folder,
       env: { ...this.env, SHELL: "/bin/sh", COMMAND: command },

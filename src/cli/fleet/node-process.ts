@@ -38,8 +38,8 @@ export interface NodeOutput {
 }
 
 /**
- * Starts the process of a node. Only `up` receives Ctrl-C, and the node stops when the IPC channel closes. Can throw,
- * for example without free memory.
+ * Starts the process of a node. Only `up` receives Ctrl-C, and the node stops when the IPC channel closes. Can throw, for
+ * example without free memory.
  */
 export function spawnNode(plan: NodePlan, addresses: NodeAddresses, output: NodeOutput): ChildProcess {
   const { port, meshPort, peers } = addresses;
