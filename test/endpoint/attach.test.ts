@@ -2,9 +2,11 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { type WebSocket, WebSocketServer } from "ws";
 import { channel, createEndpoint, type Endpoint, socket } from "../../src/index.js";
+import { isWindows } from "../../src/system/windows.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { ask, askRaw, nextMessage, openSocket } from "../support/http.js";
@@ -46,6 +48,15 @@ const application: RequestListener = (request, response) => {
   });
   request.on("end", () => response.end(`${request.method} ${request.url} ${bytes}`));
 };
+
+/** Node drops a response that is written after the client has ended its side. On Windows, that end arrives before `application` responds. */
+async function askApplication(port: number, request: string): Promise<string> {
+  if (!isWindows) return askRaw(port, request);
+
+  const client = connect({ host: "127.0.0.1", port });
+  client.write(request);
+  return text(client);
+}
 
 /** Checks that a client can join and gets a reply. */
 async function expectChannels(client: WebSocket): Promise<void> {
@@ -123,18 +134,18 @@ describe.each(["before", "after"])(
 
     it("passes upgrade requests for other paths to the request listener of the application", async () => {
       const { port } = await setUp((server) => server.on("request", application));
-      const answer = await askRaw(port, handshakeText("/page", { upgrade: "h2c" }));
+      const answer = await askApplication(port, handshakeText("/page", { upgrade: "h2c" }));
       expect(answer).toMatch(/^HTTP\/1\.1 200 OK\r\n/);
       expect(answer).toContain("GET /page 0");
       const post = handshakeText("/page", { upgrade: "h2c", "content-length": "100000" });
-      const posted = await askRaw(port, `${post.replace("GET", "POST")}${"x".repeat(100_000)}`);
+      const posted = await askApplication(port, `${post.replace("GET", "POST")}${"x".repeat(100_000)}`);
       expect(posted).toContain("POST /page 100000");
       const large = await setUp((server) =>
         server.on("request", (_request, response) => {
           response.write("x".repeat(5_000_000), () => response.end("end"));
         }),
       );
-      const long = await askRaw(large.port, handshakeText("/page", { upgrade: "h2c" }));
+      const long = await askApplication(large.port, handshakeText("/page", { upgrade: "h2c" }));
       expect(long.length).toBeGreaterThan(5_000_000);
     });
   },
@@ -173,7 +184,7 @@ describe("an attached endpoint", () => {
     await expectChannels(await openSocket(port, TARGET));
     await expectChannels(await openSocket(port, "/other/websocket?vsn=2.0.0"));
     expect(await ask(port, "/page")).toMatchObject({ body, status });
-    expect(await askRaw(port, handshakeText("/page"))).toContain(`HTTP/1.1 ${status} `);
+    expect(await askApplication(port, handshakeText("/page"))).toContain(`HTTP/1.1 ${status} `);
   });
 
   it("keeps idle WebSockets open if the server has a timeout for requests", async () => {
