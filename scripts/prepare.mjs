@@ -93,11 +93,19 @@ async function install() {
     ...command,
     ...(purpose === "tools" || hasTools() ? withTools() : ["--workspaces=false"]),
   );
-  if (existsSync(ownLink)) return;
+  if (!existsSync(ownLink)) linkPackage();
+}
 
-  // On Windows, only a junction needs no administrator. It has an absolute path, so it is broken after the clone has moved.
-  rmSync(ownLink, { force: true });
-  symlinkSync("..", ownLink, "junction");
+/** On Windows, only a junction needs no administrator. It has an absolute path, so it is broken after the clone has moved. */
+function linkPackage() {
+  try {
+    rmSync(ownLink, { force: true });
+    symlinkSync("..", ownLink, "junction");
+  } catch (cause) {
+    throw new Error(`cannot create the link ${ownLink}. On Windows, clone to an NTFS drive, or use WSL`, {
+      cause,
+    });
+  }
 }
 
 if (isAfterInstallation()) process.exit();

@@ -114,6 +114,11 @@ const benches: Readonly<
 /** Puts the results into the documentation. */
 const WRITE = "write";
 
+if (process.platform === "win32") {
+  console.error("the benchmarks need Linux: run them in WSL");
+  process.exit(2);
+}
+
 const [name = "core", ...words] = process.argv.slice(2);
 const bench = benches[name];
 if (bench === undefined) {

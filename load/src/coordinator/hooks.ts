@@ -7,7 +7,7 @@ const outputCharsMax = 200;
 /** Runs the command of a hook. Never rejects. */
 export function runHook(command: string): Promise<{ readonly failed: boolean; readonly text: string }> {
   return new Promise((resolve) => {
-    const child = spawn("/bin/sh", ["-c", command], { stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(command, { shell: true, stdio: ["ignore", "pipe", "pipe"] });
     let output = "";
     const onOutput = (text: string) => {
       output = `${output}${text}`.slice(-outputCharsMax);
