@@ -8,7 +8,8 @@ import { anchorOf, readSections } from "./pages.mjs";
 import { searchOptions } from "./search.mjs";
 import { stackedTables } from "./tables.mjs";
 
-const docs = fileURLToPath(new URL("..", import.meta.url));
+const docsUrl = new URL("..", import.meta.url);
+const docs = fileURLToPath(docsUrl);
 
 /** The sections that a learner needs first. The others open when the reader is in them. */
 const OPEN_SECTIONS = 3;
@@ -23,8 +24,8 @@ const { description } = JSON.parse(readFileSync(`${docs}../package.json`, "utf8"
 
 /** Whether a link of a page leads to a file of the repository that is not in `docs`. */
 function isOutside(href, page) {
-  const target = new URL(href, `file://${docs}${page}`);
-  return target.protocol === "file:" && !target.pathname.startsWith(docs);
+  const target = new URL(href, `${docsUrl}${page}`);
+  return target.protocol === "file:" && !target.href.startsWith(docsUrl.href);
 }
 
 /** The site does not have the files outside of `docs`, such as examples. Links to them become text. */

@@ -71,9 +71,9 @@ describe("scripts/prepare.mjs", () => {
       version: "1.0.0",
       engines: { node: ">=20.19" },
       workspaces: ["examples/chat", "test", "test/all"],
-      devDependencies: { compiler: "file:compiler" },
+      devDependencies: { typescript: "file:compiler" },
     };
-    const local = { name: "compiler", version: "1.0.0", bin: { tsc: "tsc.cjs" } };
+    const local = { name: "typescript", version: "1.0.0", bin: { tsc: "tsc.cjs" } };
     const chat = { name: "chat", dependencies: { simurgh: "file:../.." } };
     const tests = { name: "tests", devDependencies: { runner: "file:../runner" } };
     const all = { name: "all", devDependencies: { chat: "*" } };
@@ -89,7 +89,7 @@ describe("scripts/prepare.mjs", () => {
       lockfileVersion: 3,
       packages: {
         "": root,
-        compiler: { version: local.version, bin: local.bin, dev: true },
+        compiler: { name: local.name, version: local.version, bin: local.bin, dev: true },
         "examples/chat": chat,
         runner: { version: "1.0.0", dev: true },
         test: tests,
@@ -97,7 +97,7 @@ describe("scripts/prepare.mjs", () => {
         "node_modules/all": { resolved: "test/all", link: true },
         "node_modules/runner": { resolved: "runner", link: true },
         "node_modules/chat": { resolved: "examples/chat", link: true },
-        "node_modules/compiler": { resolved: "compiler", link: true },
+        "node_modules/typescript": { resolved: "compiler", link: true },
         "node_modules/simurgh": { resolved: "", link: true },
         "node_modules/tests": { resolved: "test", link: true },
       },
@@ -159,7 +159,7 @@ describe("scripts/prepare.mjs", () => {
     write(listing, { packages: {} });
     expect((await prepare()).output).toBe("installing packages …\n");
 
-    write(listing, { packages: { ...packages, "node_modules/compiler": { version: "0.9.0" } } });
+    write(listing, { packages: { ...packages, "node_modules/typescript": { version: "0.9.0" } } });
     expect((await prepare()).output).toBe("installing packages …\n");
   });
 
@@ -239,7 +239,7 @@ describe("scripts/prepare.mjs", () => {
     test("keeps the workspaces when it updates a full installation", async () => {
       const listing = "node_modules/.package-lock.json";
       const { packages } = JSON.parse(read(listing));
-      write(listing, { packages: { ...packages, "node_modules/compiler": { version: "0.9.0" } } });
+      write(listing, { packages: { ...packages, "node_modules/typescript": { version: "0.9.0" } } });
 
       expect(await prepare("--demo")).toEqual(installed);
       expect(has("node_modules/tests")).toBe(true);
