@@ -48,7 +48,7 @@ function checkNodeVersion() {
   process.exit(1);
 }
 
-/** The npm that runs this script, or else that of Node on Windows, where the command needs a shell, or else the npm in PATH. */
+/** Prefers npm's script, because the command needs a shell on Windows. Falls back to the npm in PATH. */
 function npm() {
   const besideNode = join(dirname(process.execPath), "node_modules", "npm", "bin", "npm-cli.js");
   const script = [process.env.npm_execpath ?? "", besideNode].find(

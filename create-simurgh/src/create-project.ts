@@ -65,7 +65,7 @@ function packClone(folder: string): string | undefined {
   const { name, version } = existsSync(manifest) ? JSON.parse(readFileSync(manifest, "utf8")) : {};
   if (name !== "simurgh") return undefined;
 
-  // On Windows, npm needs a shell. In a variable, the folder needs no quotes for that.
+  // On Windows, npm needs a shell. Passing the folder in a variable avoids quoting it.
   const env = { ...process.env, npm_config_pack_destination: folder };
   execSync("npm pack", { cwd: clone, env, stdio: "pipe" });
   return `${name}-${version}.tgz`;

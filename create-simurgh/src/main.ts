@@ -33,10 +33,10 @@ function main(): void {
     throw new Error("name one folder for the project, such as: npm create simurgh my-app");
   }
   const folder = createProject(name, values.react);
-  const way = relative("", folder) || ".";
+  const path = relative("", folder) || ".";
   console.log(`Created ${folder}. Next:
 
-  cd ${way.includes(" ") ? `"${way}"` : way}
+  cd ${path.includes(" ") ? `"${path}"` : path}
   npm install
   npm run dev`);
 }

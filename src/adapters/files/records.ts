@@ -56,7 +56,7 @@ export function isObsolete(name: RecordName, head: RecordName | undefined): bool
  * - `head/<name>` is one empty file, which names the current record.
  *
  * A commit writes a new record, and renames the head. Only one process can rename a file from a given name, and no name returns. So this
- * is a compare-and-swap without a lock, which a frozen process would hold. Only Windows needs one.
+ * is a compare-and-swap without a lock, which a frozen process would hold. Only Windows needs a lock.
  */
 export class RoomFolder {
   readonly #folder: string;

@@ -15,7 +15,7 @@ const UV_FS_O_TEMPORARY = 0x40;
 
 /**
  * Windows refuses a file while a virus scanner or an indexer has it open, and while a file that was deleted is still being read.
- * That passes, so the operation is retried.
+ * Both are temporary, so the operation is retried.
  */
 export function retryWhileBusy<Result>(operation: () => Promise<Result>): Promise<Result> {
   return isWindows ? retry(operation) : operation();

@@ -39,7 +39,7 @@ function withMessages(_key: string, part: unknown): unknown {
 /** JSON text of an object. Throws `payload_not_object` for all other values, and for objects such as a Date. */
 export function toObjectJson(value: unknown): string {
   if (typeof value === "object" && value !== null) {
-    // A look at a shared text would copy it, if it is a concatenation.
+    // Shared texts skip the check below, because `startsWith` copies a concatenated string.
     const sharedText = sharedTexts.get(value);
     if (sharedText !== undefined) return sharedText;
 

@@ -59,7 +59,7 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
   add(root, false);
 }
 
-/** On Windows, the watcher of a deleted folder fails with EPERM, or reports the folder's absolute path without end. */
+/** On Windows, the watcher of a deleted folder fails with EPERM, or keeps reporting the folder's absolute path. */
 function watchEntries(folder: string, signal: AbortSignal, listener: WatchListener<string>): void {
   const watcher = watch(folder, { signal }, (event, name) => {
     if (name !== null && isAbsolute(name)) watcher.close();
