@@ -8,6 +8,13 @@ export type ReadMessages = (options: {
   onError(cause: unknown): void;
 }) => AsyncIterable<Message>;
 
+interface ReaderOptions {
+  readonly signal: AbortSignal;
+  readonly read: ReadMessages;
+  /** Called before the message has the call. */
+  onInvalidCall(toolCallId: string): void;
+}
+
 /** The chunks that add to a text, and the field that has the addition. */
 const deltaFields: Readonly<Record<string, string>> = {
   "text-delta": "delta",
@@ -28,11 +35,13 @@ export class AnswerReader {
   #input: ReadableStreamDefaultController<Chunk> | undefined = undefined;
   /** The SDK clones the whole message for each chunk. So the deltas of each part wait here, joined into one. */
   readonly #deltas = new Map<string, Chunk>();
+  readonly #onInvalidCall: ReaderOptions["onInvalidCall"];
   #finishReason: unknown = undefined;
   #isInStep = false;
 
-  constructor(start: Message, stream: ReadableStream<Chunk>, signal: AbortSignal, read: ReadMessages) {
+  constructor(start: Message, stream: ReadableStream<Chunk>, { signal, read, onInvalidCall }: ReaderOptions) {
     this.message = start;
+    this.#onInvalidCall = onInvalidCall;
 
     const fail = (cause: unknown): void => {
       this.failure ??= { cause };
@@ -100,6 +109,10 @@ export class AnswerReader {
       // An application that merges a model's stream can add a `finish` of its own, which must not hide the model's reason.
       case "finish":
         this.#finishReason = chunk.finishReason ?? this.#finishReason ?? UNSTATED;
+        return;
+
+      case "tool-input-error":
+        this.#onInvalidCall(String(chunk.toolCallId));
         return;
 
       case "abort":

@@ -6,6 +6,22 @@ export interface ChatState<Message> {
   messages: Message[];
   /** The status of the latest answer. `full`: it has reached `bytesMax`. A new room leaves this out. */
   answer?: "writing" | "done" | "stopped" | "failed" | "full";
+  /** Why the latest answer is `failed`, if the application has refused it. */
+  answerRefusal?: string;
+}
+
+/** The state, with the fields that only this package uses. Their prefix keeps them apart from the application's. */
+export interface StoredChat extends ChatState<Message> {
+  /** Kept while the latest answer can still be retried or continued. Clients don't get this field. */
+  answerRequest?: RequestData;
+  /** The ids of the latest calls whose input was invalid. In version 7 of the SDK, they look like calls whose tool has thrown. */
+  answerInvalidCalls?: string[];
+}
+
+/** What the page has passed with a request, as it was sent: the output of a schema need not be JSON. */
+export interface RequestData {
+  body?: object;
+  metadata?: unknown;
 }
 
 /** What this package reads of a `UIMessage`. It passes all other fields on. */
@@ -22,8 +38,10 @@ export interface Part {
   id?: string;
   state?: string;
   text?: string;
+  url?: string;
   toolCallId?: string;
   toolName?: string;
+  input?: unknown;
   output?: unknown;
   rawInput?: unknown;
   errorText?: string;
@@ -58,7 +76,24 @@ export const reasons = {
   failed: "answer failed",
   full: "chat is full",
   notWaiting: "nothing to continue",
+  incomplete: "approval missing",
+  largeFile: "file too large: upload it, and send its URL",
 } as const;
+
+/** What a page has passed to `addToolOutput`. Some models reuse their ids in each step, so the step is part of a call's identity. */
+export interface ToolOutput {
+  readonly toolCallId: string | undefined;
+  readonly step: number;
+  readonly state: string | undefined;
+  readonly output: unknown;
+  readonly errorText: string | undefined;
+}
+
+/** Maximum characters of the URL of an attachment. A `data:` URL contains the whole file, and a few would fill the chat. */
+const URL_LENGTH_MAX = 20_000;
+
+/** Whether a part is an attachment that belongs in the application's file storage. */
+export const isLargeFile = ({ url = "" }: Part): boolean => url.length > URL_LENGTH_MAX;
 
 /** Whether a part grows word by word. */
 export const isText = (part: Part): boolean => part.type === "text" || part.type === "reasoning";
@@ -79,8 +114,19 @@ export const hasResult = ({ state, preliminary }: Part): boolean =>
 /** Whether a part is the call of a tool of the application. A tool that the provider runs is in the middle of the model's turn. */
 export const isOwnCall = (part: Part): boolean => isToolCall(part) && !part.providerExecuted;
 
+/** Whether a call is ready to run. If the model has finished, nothing on the server will run it. */
+export const needsOutput = (part: Part): boolean => isOwnCall(part) && part.state === "input-available";
+
+/** The name of the tool that a part calls. */
+export const toolNameOf = (call: Part): string => call.toolName ?? call.type.slice("tool-".length);
+
 /** Whether a part begins a step: one request to the model, and the results of its calls. */
 export const isStepStart = (part: Part): boolean => part.type === "step-start";
+
+/** The number of the step that has this part. */
+export function stepOf(parts: readonly Part[], part: Part): number {
+  return parts.slice(0, parts.indexOf(part)).filter(isStepStart).length;
+}
 
 /** Whether the last step has called tools, and all have their results. The model has not seen those yet. */
 export function endsWithResults(parts: readonly Part[]): boolean {

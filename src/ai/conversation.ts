@@ -2,26 +2,25 @@
 
 import type { Room } from "../rooms/room-types.js";
 import {
-  type ChatState,
   hasResult,
   isDecided,
   isOwnCall,
   isStepStart,
   isToolCall,
-  type Message,
   type Part,
   type ProviderMetadata,
+  type StoredChat,
 } from "./chat-state.js";
 
 /** The room of a chat, in an action or an update. */
-export type ChatRoom = Room<ChatState<Message>, object>;
+export type ChatRoom = Room<StoredChat, object>;
 
 /** The name of the task that asks the model. */
 export const answerTask = "chat_answer";
 
-/** The size of a value as JSON. */
-export function bytesOf(value: unknown): number {
-  return new TextEncoder().encode(JSON.stringify(value)).length;
+/** The size that `bytesMax` limits. */
+export function bytesOfChat({ messages, answerRequest }: StoredChat): number {
+  return Buffer.byteLength(JSON.stringify(messages) + (JSON.stringify(answerRequest) ?? ""));
 }
 
 /** Ends the latest answer early, and aborts its task. The text so far stays. */
@@ -29,6 +28,7 @@ export function interrupt(room: ChatRoom, status: "stopped" | "failed" | "full")
   const wasWriting = room.state.answer === "writing";
   room.state.answer = status;
   room.cancel(answerTask);
+  if (status !== "failed") delete room.state.answerRequest;
 
   const { messages } = room.state;
   const answer = messages.at(-1);
@@ -40,6 +40,13 @@ export function interrupt(room: ChatRoom, status: "stopped" | "failed" | "full")
     .map(closeText)
     .map(closeToolCall);
   if (answer.parts.every(isStepStart)) messages.pop();
+}
+
+/** Ends the latest answer before the model is asked. Its approved calls stay, because a retry will run them. */
+export function refuse({ state }: ChatRoom, reason: string): void {
+  state.answer = "failed";
+  state.answerRefusal = reason;
+  if (state.messages.at(-1)?.parts.length === 0) state.messages.pop();
 }
 
 /**
@@ -54,7 +61,9 @@ export function partsToContinue(parts: readonly Part[]): Part[] {
   const lacksResult = (part: Part) => isOwnCall(part) && !isDecided(part) && !hasResult(part);
 
   const steps = nextStep < 0 ? parts : parts.slice(0, nextStep);
-  const kept = steps.filter((part) => !isUnfinished(part) && !lacksResult(part));
+  const kept = steps
+    .filter((part) => !isUnfinished(part) && (!lacksResult(part) || hasSignature(part)))
+    .map((part) => (lacksResult(part) ? asInterrupted(part) : part));
 
   // A node has died in the middle of the step.
   return steps.some(isUnfinished) ? cutLastStep(kept) : kept;
@@ -77,8 +86,17 @@ function closeToolCall(part: Part): Part {
   if (approval !== undefined && !approval.approved)
     return { ...part, state: "output-denied", approval: { ...approval, approved: false } };
 
-  const { output: _output, preliminary: _preliminary, ...call } = part;
-  return { ...call, state: "output-error", errorText: "The call was interrupted. The tool may have run." };
+  return asInterrupted(part);
+}
+
+function asInterrupted({ output: _output, preliminary: _preliminary, approval, ...call }: Part): Part {
+  const errorText = "The call was interrupted. The tool may have run.";
+  return { ...call, ...(approval?.approved && { approval }), state: "output-error", errorText };
+}
+
+/** Gemini signs only the first of its parallel calls, and expects that one back with the others. */
+function hasSignature({ callProviderMetadata = {} }: Part): boolean {
+  return Object.values(callProviderMetadata).some(({ thoughtSignature }) => thoughtSignature !== undefined);
 }
 
 /** Removes from the last step what providers accept only as part of a complete response. */

@@ -1,27 +1,30 @@
-import type { AnyChannel, Channel } from "../channels/channel-definition.js";
-import { invalid } from "../options/option-checks.js";
+import { type AnyChannel, type Channel, channelWith } from "../channels/channel-definition.js";
 import type { RoomTypes } from "../rooms/room-types.js";
-import { error, type HandlerResult } from "../shared/result.js";
+import { error, type HandlerResult, Reply } from "../shared/result.js";
 import {
   actions,
   type ChatState,
   endsWithResults,
-  type Message,
-  needsDecision,
-  type Part,
+  isDecided,
   questionIdOf,
   reasons,
+  type StoredChat,
 } from "./chat-state.js";
-import { answerTask, bytesOf, type ChatRoom, interrupt, partsToContinue } from "./conversation.js";
-import { type AnswerOptions, type Settings, writeAnswer } from "./write-answer.js";
-
-/** Fits into a room of every store format. */
-const DEFAULT_BYTES_MAX = 200_000;
-const ID_LENGTH_MAX = 200;
+import { answerTask, bytesOfChat, type ChatRoom, interrupt, partsToContinue } from "./conversation.js";
+import { type AnswerOptions, readSettings, type Settings } from "./options.js";
+import { fieldsOf, invalidPayload, readQuestion, storeRequest } from "./page-input.js";
+import {
+  refuseClosedTool,
+  storeDecisions,
+  storeOutputs,
+  waitsForBrowser,
+  waitsForPage,
+} from "./waiting-calls.js";
+import { writeAnswer } from "./write-answer.js";
 
 type ChatChannel = AnyChannel & { readonly types?: { readonly room: RoomTypes<ChatState<unknown>> } };
 type TypesOf<Chat extends ChatChannel> = NonNullable<Chat["types"]>;
-type UntypedChat = Channel<object, object, never, never, object, false, RoomTypes<ChatState<Message>>>;
+type UntypedChat = Channel<object, object, never, never, object, false, RoomTypes<StoredChat>>;
 
 /**
  * Lets a model answer in a channel whose state is a `ChatState`. Adds the actions that `chatTransport` pushes, the task that writes the
@@ -49,9 +52,9 @@ type UntypedChat = Channel<object, object, never, never, object, false, RoomType
  * });
  * ```
  */
-export function withAnswers<Chat extends ChatChannel>(
+export function withAnswers<Chat extends ChatChannel, Body = never, Metadata = never>(
   chat: Chat,
-  options: AnswerOptions<TypesOf<Chat>["room"]["state"], TypesOf<Chat>["sends"]>,
+  options: AnswerOptions<TypesOf<Chat>["room"]["state"], TypesOf<Chat>["sends"], Body, Metadata>,
 ): Chat {
   const settings = readSettings(options);
 
@@ -59,7 +62,7 @@ export function withAnswers<Chat extends ChatChannel>(
   const extended: AnyChannel = (chat as AnyChannel as UntypedChat)
     .action(actions.ask, (room, payload) => ask(room, payload, settings))
     .action(actions.continue, (room, payload) => continueAnswer(room, payload, settings))
-    .action(actions.stop, stop)
+    .action(actions.stop, (room, payload) => stop(room, payload, settings))
     // The SDK retries its requests itself, and each further attempt costs money. The user can try again.
     .task(answerTask, { retryMs: 0 }, (task) => writeAnswer(task, settings))
     .givenUp((room, { name }) => {
@@ -67,114 +70,94 @@ export function withAnswers<Chat extends ChatChannel>(
     });
 
   // Only the transport pushes the new actions, so the types stay as they are.
-  return extended as Chat;
+  return withSecretField(extended, "answerRequest") as Chat;
 }
 
-function readSettings(options: object): Settings {
-  const { answer, readUIMessageStream, bytesMax = DEFAULT_BYTES_MAX }: Partial<Settings> = options;
-
-  if (typeof answer !== "function")
-    throw invalid("withAnswers needs the option answer: a function that asks the model");
-  if (typeof readUIMessageStream !== "function")
-    throw invalid('withAnswers needs the option readUIMessageStream: import it from "ai"');
-  if (!Number.isInteger(bytesMax) || bytesMax < 1)
-    throw invalid("withAnswers needs a whole number of at least 1 as bytesMax");
-
-  return { answer, readUIMessageStream, bytesMax };
+function withSecretField({ callbacks }: AnyChannel, secretField: keyof StoredChat): AnyChannel {
+  return channelWith({ ...callbacks, room: callbacks.room && { ...callbacks.room, secretField } });
 }
 
 /** Adds a question. A known id replaces that question and all later messages: this is how a page edits and regenerates. */
 function ask(room: ChatRoom, payload: unknown, settings: Settings): HandlerResult {
-  const { id, parts } = fieldsOf(payload);
-  if (typeof id !== "string" || id.length > ID_LENGTH_MAX) return error({ reason: "invalid payload" });
+  const question = readQuestion(room, payload, settings);
+  if (question instanceof Reply) return question;
 
-  const texts = readTexts(parts);
-  if (texts === undefined) return error({ reason: "a question must be text" });
+  // A page can add an output and ask at once. The call would otherwise end as interrupted.
+  const { previous, request } = fieldsOf(payload);
+  const { id: previousId, outputs } = fieldsOf(previous);
+  const last = room.state.messages.at(-1);
+  if (last !== undefined && last.id === previousId && Array.isArray(outputs))
+    storeOutputs(last.parts, outputs, settings);
 
   interrupt(room, "stopped");
 
   const { messages } = room.state;
-  const index = messages.findIndex((message) => message.id === id);
-  if (index >= 0 && messages[index]?.role !== "user") return error({ reason: "invalid payload" });
+  const index = messages.findIndex(({ id }) => id === question.id);
+  if (index >= 0 && messages[index]?.role !== "user") return invalidPayload;
   if (index >= 0) messages.splice(index);
 
-  messages.push(
-    { id, role: "user", parts: texts },
-    { id: `${id}-${room.now}`, role: "assistant", parts: [] },
-  );
-  return startAnswer(room, settings);
+  messages.push(question, { id: `${question.id}-${room.now}`, role: "assistant", parts: [] });
+  return storeRequest(room, request, undefined, settings) ?? startAnswer(room, settings);
 }
 
-/** Goes on after approvals, results of tools, or a failure. The client sends only its decisions, so it cannot change what a tool gets. */
+/**
+ * Goes on after approvals, results of tools, or a failure. The client sends only its decisions and the outputs of its own tools, so it
+ * cannot change what a tool gets.
+ */
 function continueAnswer(room: ChatRoom, payload: unknown, settings: Settings): HandlerResult {
-  const { id, approvals, afterResults } = fieldsOf(payload);
-  if (!Array.isArray(approvals)) return error({ reason: "invalid payload" });
+  const { id, approvals, outputs = [], afterResults, request } = fieldsOf(payload);
+  if (!Array.isArray(approvals) || !Array.isArray(outputs)) return invalidPayload;
 
-  const { messages, answer: status } = room.state;
+  const { messages, answer: status, answerRequest } = room.state;
   const answer = messages.at(-1);
   const nothingToContinue = error({ reason: reasons.notWaiting });
   if (answer?.role !== "assistant" || answer.id !== id || status === "writing") return nothingToContinue;
   if (status === "full") return error({ reason: reasons.full });
 
-  const waiting = answer.parts.filter(needsDecision);
-  // A late approval must not ask the model again, so the page says whether it has seen the results.
-  const hasNewResults = afterResults === true && status !== "stopped" && endsWithResults(answer.parts);
-  if (waiting.length === 0 && status !== "failed" && !hasNewResults) return nothingToContinue;
+  const { parts } = answer;
+  const closedTool = refuseClosedTool(parts, outputs, settings);
+  if (closedTool !== undefined) return closedTool;
 
-  for (const part of waiting) storeDecision(part, approvals);
+  const hasNewDecisions = storeDecisions(parts, approvals);
+  const hasNewAnswers = storeOutputs(parts, outputs, settings) || hasNewDecisions;
+  const isWaiting = parts.some((part) => waitsForPage(part, settings));
 
-  const undecided = answer.parts.filter(needsDecision);
-  if (undecided.length === 0) {
-    answer.parts = partsToContinue(answer.parts);
+  // An approved tool runs as soon as it can. Results alone reach the model only if the page says so, after it has seen them all.
+  const runsTools = hasNewDecisions || (hasNewAnswers && parts.some(isDecided));
+  const sendsResults = afterResults === true && status !== "stopped" && endsWithResults(parts);
+  const starts = !isWaiting && (runsTools || sendsResults || status === "failed");
+  if (!starts && !hasNewAnswers) return isWaiting ? error({ reason: reasons.incomplete }) : nothingToContinue;
+
+  const refusal = storeRequest(room, request, answerRequest, settings);
+  if (refusal !== undefined) return refusal;
+
+  if (starts) {
+    answer.parts = partsToContinue(parts);
     return startAnswer(room, settings);
   }
 
-  // The model waits for the other calls. The room keeps the decisions so far, so that no other tab can overrule them.
-  if (undecided.length === waiting.length) return error({ reason: "approval missing" });
-  if (bytesOf(messages) > settings.bytesMax) return error({ reason: reasons.full });
-  return { id: answer.id };
-}
-
-/** Leaves the call waiting if `approvals` has no decision on it. */
-function storeDecision(call: Part, approvals: readonly unknown[]): void {
-  const { approval } = call;
-  const { approved, reason } = fieldsOf(approvals.find((given) => fieldsOf(given).id === approval?.id));
-  if (approval === undefined || typeof approved !== "boolean") return;
-
-  call.state = "approval-responded";
-  approval.approved = approved;
-  if (typeof reason === "string") approval.reason = reason;
+  // The room keeps the answers so far, so that no other tab can overrule them.
+  return bytesOfChat(room.state) > settings.bytesMax ? error({ reason: reasons.full }) : { id: answer.id };
 }
 
 function startAnswer(room: ChatRoom, { bytesMax }: Settings): HandlerResult {
-  const { messages } = room.state;
-  if (bytesOf(messages) > bytesMax) return error({ reason: reasons.full });
+  const { state } = room;
+  if (bytesOfChat(state) > bytesMax) return error({ reason: reasons.full });
 
-  room.state.answer = "writing";
+  state.answer = "writing";
+  delete state.answerRefusal;
+  delete state.answerInvalidCalls;
   room.start(answerTask);
-  return { id: messages.at(-1)?.id };
+  return { id: state.messages.at(-1)?.id };
 }
 
 /** The push names its question, because a tab that was offline must not stop the answer to a later one. */
-function stop(room: ChatRoom, payload: unknown): void {
+function stop(room: ChatRoom, payload: unknown, settings: Settings): void {
   const { messages, answer } = room.state;
   const isMeant = fieldsOf(payload).questionId === questionIdOf(messages);
+  // The model may have just finished with a call that any tab would answer by itself, and then go on.
+  const goesOn =
+    answer === "writing" || messages.at(-1)?.parts.some((part) => waitsForBrowser(part, settings));
 
-  if (answer === "writing" && isMeant) interrupt(room, "stopped");
-}
-
-/** Copies only the text. Other fields would reach the provider as options, and the SDK would download the URL of a file. */
-function readTexts(parts: unknown): Part[] | undefined {
-  if (!Array.isArray(parts) || parts.length === 0) return undefined;
-
-  const texts: Part[] = [];
-  for (const { type, text } of parts.map(fieldsOf)) {
-    if (type !== "text" || typeof text !== "string" || text.trim() === "") return undefined;
-    texts.push({ type, text });
-  }
-  return texts;
-}
-
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return Object(value);
+  if (isMeant && goesOn) interrupt(room, "stopped");
 }

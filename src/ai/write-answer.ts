@@ -1,41 +1,25 @@
 import type { Task } from "../rooms/room-types.js";
-import { AnswerReader, type ReadMessages } from "./answer-reader.js";
-import type { ChatState, Chunk, Message } from "./chat-state.js";
-import { answerTask, bytesOf, type ChatRoom, closeText, interrupt, partsToContinue } from "./conversation.js";
+import { Reply } from "../shared/result.js";
+import { AnswerReader } from "./answer-reader.js";
+import { type Chunk, endsWithResults, type Message, type StoredChat } from "./chat-state.js";
+import {
+  answerTask,
+  bytesOfChat,
+  type ChatRoom,
+  closeText,
+  interrupt,
+  partsToContinue,
+  refuse,
+} from "./conversation.js";
+import type { Settings } from "./options.js";
+import { fieldsOf, parseRequest } from "./page-input.js";
+import { waitsForPage } from "./waiting-calls.js";
 
 /** The time between two saves. Each save is a write to the store, so the words are batched. */
 const SAVE_EVERY_MS = 100;
 
-/** Options of `withAnswers`. */
-export interface AnswerOptions<State extends ChatState<unknown>, Sends = object> {
-  /**
-   * Asks the model, and returns its UI message stream. Pass `task.signal` to the model. It is called for each question, after approvals,
-   * and again if its node fails.
-   */
-  answer(
-    messages: State["messages"],
-    task: Task<State, Sends>,
-  ): ReadableStream<{ type: string }> | PromiseLike<ReadableStream<{ type: string }>>;
-  /** The function of this name in the package `ai`. */
-  readonly readUIMessageStream: (options: never) => AsyncIterable<unknown>;
-  /**
-   * The size of all messages as JSON, in bytes. Keep it well below `rooms.stateBytesMax`. Default: 200,000. At the limit, an answer ends
-   * and questions are refused, both with `chat is full`.
-   */
-  readonly bytesMax?: number | undefined;
-}
-
-type State = ChatState<Message>;
-
-/** The options, with the types that this package relies on. */
-export interface Settings {
-  answer(messages: Message[], task: Task<State, object>): Promise<ReadableStream<Chunk>>;
-  readonly readUIMessageStream: ReadMessages;
-  readonly bytesMax: number;
-}
-
 /** One attempt at the answer, which is the last message of the room. Throws if the model fails. */
-export async function writeAnswer(task: Task<State, object>, settings: Settings): Promise<void> {
+export async function writeAnswer(task: Task<StoredChat, object>, settings: Settings): Promise<void> {
   const earlier = structuredClone(task.state.messages);
   const stored = earlier.pop();
   // A node can die between its last update and the end of its task.
@@ -45,9 +29,10 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
   const update = (change: (room: ChatRoom) => void): Promise<void> =>
     task.update((room) => (room.state.messages.at(-1)?.id === stored.id ? change(room) : abandon(room)));
 
-  const bytesLeft = settings.bytesMax - bytesOf(earlier) - ",".length;
+  const bytesLeft = settings.bytesMax - bytesOfChat({ ...task.state, messages: earlier }) - ",".length;
 
   let savedParts = stored.parts.map((part) => JSON.stringify(part));
+  const invalidCalls: string[] = [];
 
   /** Goes through JSON, because the SDK leaves fields undefined, and a tool can return a `Date`. */
   function save(message: Message, status: "writing" | "done"): Promise<void> {
@@ -66,14 +51,23 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
 
       state.messages.push({ ...JSON.parse(envelope), parts: merged });
       state.answer = status;
+      if (invalidCalls.length > 0) state.answerInvalidCalls = [...invalidCalls];
+      // The body can hold secrets, so it stays no longer than needed.
+      if (status === "done" && !canContinue(message, settings)) delete state.answerRequest;
     });
   }
 
   let saved = { ...stored, parts: partsToContinue(stored.parts) };
-  if (saved.parts.length < stored.parts.length) await save(saved, "writing");
+  if (JSON.stringify(saved.parts) !== JSON.stringify(stored.parts)) await save(saved, "writing");
 
-  const stream = await settings.answer(saved.parts.length > 0 ? [...earlier, saved] : earlier, task);
-  const reader = new AnswerReader(saved, stream, task.signal, settings.readUIMessageStream);
+  const stream = await askModel(saved.parts.length > 0 ? [...earlier, saved] : earlier, task, settings);
+  if (typeof stream === "string") return update((room) => refuse(room, stream));
+
+  const reader = new AnswerReader(saved, stream, {
+    signal: task.signal,
+    read: settings.readUIMessageStream,
+    onInvalidCall: (id) => invalidCalls.push(id),
+  });
 
   while (!reader.hasEnded) {
     task.signal.throwIfAborted();
@@ -97,9 +91,41 @@ export async function writeAnswer(task: Task<State, object>, settings: Settings)
   await save({ ...message, parts: message.parts.map(closeText) }, "done");
 }
 
+/** Resolves with the model's stream, or with the reason of a refusal. */
+async function askModel(
+  messages: Message[],
+  task: Task<StoredChat, object>,
+  settings: Settings,
+): Promise<ReadableStream<Chunk> | string> {
+  // The action has accepted this data, but a deploy can have changed the schemas since.
+  const request = parseRequest(structuredClone(task.state.answerRequest ?? {}), settings);
+  const answer =
+    request instanceof Reply ? request : await settings.answer(messages, { ...task, ...request });
+
+  if (isStream(answer)) return answer;
+
+  const { reason } = fieldsOf(answer instanceof Reply && answer.status === "error" && answer.response);
+  if (typeof reason === "string") return reason;
+
+  throw new TypeError(
+    "answer must return a stream, such as result.toUIMessageStream(), or error({ reason })",
+  );
+}
+
+/** Not `instanceof`, because a library can have streams of its own. */
+function isStream(value: unknown): value is ReadableStream<Chunk> {
+  return typeof fieldsOf(value).pipeTo === "function";
+}
+
+/** Whether a page can make the model go on with a finished answer. */
+function canContinue({ parts }: Message, settings: Settings): boolean {
+  return endsWithResults(parts) || parts.some((part) => waitsForPage(part, settings));
+}
+
 /** An action of the application has removed the answer, as when it clears the chat. */
 function abandon(room: ChatRoom): void {
   room.state.answer = "stopped";
+  delete room.state.answerRequest;
   room.cancel(answerTask);
 }
 

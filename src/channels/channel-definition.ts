@@ -33,6 +33,7 @@ import {
   withTask,
   withTimer,
 } from "./room-definition.js";
+import { isSchema } from "./schema.js";
 
 /** What a client sends with an event, and the reply. `never`: the handler does not reply. */
 export interface PushTypes<Payload, Answer> {
@@ -796,8 +797,4 @@ function withOptions<Options, Callback>(
 function requireHandler<Handler>(call: string, handler: Handler): Handler {
   if (typeof handler === "function" && !isSchema(handler)) return handler;
   throw invalid(`${call} has no handler: add a function as the last argument`);
-}
-
-function isSchema(value: unknown): boolean {
-  return typeof Object(value)["~standard"]?.validate === "function";
 }

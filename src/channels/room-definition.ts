@@ -44,6 +44,8 @@ export interface RoomDefinition {
   readonly idle: ((room: UntypedRoom) => unknown) | undefined;
   readonly givenUp: ((room: UntypedRoom, job: GivenUp) => unknown) | undefined;
   readonly view: ((state: unknown, assigns: object, viewer?: Viewer) => unknown) | undefined;
+  /** A field of the state that neither clients nor `view` get. For packages such as `simurgh/ai`, which leave `view` to the application. */
+  readonly secretField: string | undefined;
   readonly actions: ReadonlyMap<string, ActionDefinition>;
   readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;
   readonly tasks: ReadonlyMap<string, (task: UntypedTask) => unknown>;
@@ -81,6 +83,7 @@ export function defineRoom(
     idle: undefined,
     givenUp: undefined,
     view: undefined,
+    secretField: undefined,
     actions: new Map(),
     timers: new Map(),
     tasks: new Map(),

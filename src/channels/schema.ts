@@ -7,6 +7,11 @@ export type Checked = { readonly value: unknown } | { readonly refusal: Reply; r
 
 const ISSUES_MAX = 20;
 
+/** Whether a value is a Standard Schema. */
+export function isSchema(value: unknown): boolean {
+  return typeof Object(value)["~standard"]?.validate === "function";
+}
+
 /** Validates a value. Synchronous schemas return a value instead of a promise. */
 export function check(schema: StandardSchemaV1 | undefined, value: unknown): MaybePromise<Checked> {
   if (schema === undefined) return { value };

@@ -1,10 +1,10 @@
 /** The same answers behind the SDK's HTTP route, and behind a room. */
 import type { ChatInit, ChatTransport, ChatState as PageState, UIMessage, UIMessageChunk } from "ai7";
 import { expect, onTestFinished, vi } from "vitest";
-import { type ChatState, withAnswers } from "../../src/ai.js";
+import { type AnswerOptions, type ChatState, withAnswers } from "../../src/ai.js";
 import { chatTransport } from "../../src/ai-client.js";
 import { connect } from "../../src/client-node.js";
-import { channel, createEndpoint, memoryStore, socket } from "../../src/index.js";
+import { channel, createEndpoint, memoryStore, type RoomHandle, socket } from "../../src/index.js";
 import type { Sdk } from "./sdks.js";
 
 export type Answer = (
@@ -51,19 +51,34 @@ export function httpRoute({ ai }: Sdk, answer: Answer): ChatTransport<UIMessage>
   });
 }
 
-export async function startRoom({ ai }: Sdk, answer: Answer) {
-  const assistant = withAnswers(chatChannel, { readUIMessageStream: ai.readUIMessageStream, answer });
-  const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
+type Options = Partial<AnswerOptions<ChatState<UIMessage>, object, unknown, unknown>>;
+
+export async function startRoom({ ai }: Sdk, answer: Required<Options>["answer"], options: Options = {}) {
+  const assistant = withAnswers(chatChannel, {
+    readUIMessageStream: ai.readUIMessageStream,
+    answer,
+    ...options,
+  });
+  const logger = { debug() {}, info() {}, warn: vi.fn(), error: vi.fn() };
   const sockets = { "/socket": socket().channel("ai", assistant) };
   const endpoint = createEndpoint({ sockets, store: memoryStore(), logger });
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
   onTestFinished(() => endpoint.stop());
 
+  const url = `ws://127.0.0.1:${port}/socket`;
   return {
+    url,
+    logger,
+    /** Runs an action as a client without the transport would, and resolves with the reason of its refusal. */
+    async refusalOf(action: string, payload: object): Promise<unknown> {
+      const room: unknown = endpoint.room("ai");
+      const { response } = await (room as RoomHandle).call(action, payload); // The channel's types leave out these actions.
+      return Object(response).reason;
+    },
     stored: async () => (await endpoint.room("ai").state()) ?? expect.fail("the room does not exist"),
     /** The transport of a further tab. */
     transport() {
-      const client = connect(`ws://127.0.0.1:${port}/socket`);
+      const client = connect(url);
       onTestFinished(() => client.disconnect());
       return chatTransport(client, "ai");
     },

@@ -4,10 +4,10 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { withAnswers } from "../../src/ai.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { isThorough } from "../support/rounds.js";
-import { chatChannel } from "./chats.js";
-import { anthropicFaults, openaiFaults } from "./provider-rules.js";
+import { chatChannel, streamOf } from "./chats.js";
+import { anthropicFaults, geminiCalls, openaiFaults } from "./provider-rules.js";
 import { sdks } from "./sdks.js";
-import { providerStreams } from "./streams.js";
+import { approval, call, providerStreams, result } from "./streams.js";
 
 const question = (id: string) => ({ id, parts: [{ type: "text", text: id }] });
 
@@ -21,6 +21,40 @@ describe.each(sdks)("version $version", (sdk) => {
   beforeEach(() => {
     vi.stubGlobal("AI_SDK_LOG_WARNINGS", false);
     return () => void vi.unstubAllGlobals();
+  });
+
+  it.each([
+    ["is running", []],
+    ["waits for approval", [approval("a")]],
+  ])("gives Gemini its signature back if a node dies while the signed call %s", async (_what, further) => {
+    const providerMetadata = { google: { thoughtSignature: "signed" } };
+    const chunks = [
+      { type: "start-step" },
+      ...call("a", { providerMetadata }),
+      ...further,
+      ...call("b"),
+      result("b"),
+    ];
+    let prompt: UIMessage[] = [];
+
+    const assistant = withAnswers(chatChannel, {
+      readUIMessageStream: sdk.ai.readUIMessageStream,
+      answer(messages) {
+        prompt = messages;
+        return streamOf(messages.length === 1 ? chunks : []).pipeThrough(new TransformStream(), {
+          preventClose: true,
+        });
+      },
+    });
+    const first = await cluster().start(assistant);
+    await (await first.join("room:1")).ask("chat_ask", question("first"));
+    await pass(500);
+
+    first.kill();
+    await (await cluster().start(assistant)).join("room:1");
+    await pass(20_000);
+
+    expect(await geminiCalls(sdk, prompt)).toEqual({ signatures: ["signed", undefined], results: 2 });
   });
 
   describe.each(["openai", "anthropic"] as const)("%s", (provider) => {

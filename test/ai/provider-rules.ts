@@ -1,4 +1,4 @@
-/** Builds the requests of OpenAI and Anthropic with their own packages, and lists what their APIs would refuse. */
+/** Builds the requests of OpenAI, Anthropic and Google with their own packages, and lists what their APIs would refuse. */
 import type { LanguageModel, UIMessage } from "ai7";
 import { expect } from "vitest";
 import type { Sdk } from "./sdks.js";
@@ -14,7 +14,14 @@ interface Item {
   content?: Item[];
 }
 
-type Request = { input: Item[]; messages: Item[] };
+/** A part of a turn of Gemini. */
+interface GeminiPart {
+  functionCall?: object;
+  functionResponse?: object;
+  thoughtSignature?: string;
+}
+
+type Request = { input: Item[]; messages: Item[]; contents: { parts: GeminiPart[] }[] };
 type Settings = { apiKey: string; fetch: typeof fetch };
 
 async function requestOf({ ai }: Sdk, messages: UIMessage[], modelOf: (settings: Settings) => LanguageModel) {
@@ -76,4 +83,17 @@ export async function anthropicFaults(sdk: Sdk, messages: UIMessage[]) {
     }
   }
   return faults;
+}
+
+/** The signature of each call that Gemini gets back, and the number of results. */
+export async function geminiCalls(sdk: Sdk, messages: UIMessage[]) {
+  const { contents } = await requestOf(sdk, messages, (settings) =>
+    sdk.createGoogle(settings)("gemini-3-pro-preview"),
+  );
+  const parts = contents.flatMap((turn) => turn.parts);
+
+  return {
+    signatures: parts.filter((part) => part.functionCall).map((part) => part.thoughtSignature),
+    results: parts.filter((part) => part.functionResponse).length,
+  };
 }

@@ -322,6 +322,21 @@ describe("the AI chat, on three nodes", () => {
     await expectShown([second, await open()], ["Write", long, "chat is full"]);
   });
 
+  it("uploads a file, and makes a part of its URL", async () => {
+    const cluster = await RecipeCluster.start("ai-chat", "server.ts", { "services.ts": services });
+    const { upload } = await cluster.load<{ upload(file: File): Promise<object> }>("upload.ts");
+    const file = new File(["bytes"], "a.png", { type: "image/png" });
+    const url = "https://files.example.com/ada/1";
+    const route = vi.spyOn(globalThis, "fetch");
+    route
+      .mockResolvedValueOnce(Response.json({ url }))
+      .mockResolvedValueOnce(new Response("", { status: 413 }));
+
+    expect(await upload(file)).toEqual({ type: "file", url, mediaType: "image/png", filename: "a.png" });
+    expect(route).toHaveBeenCalledWith("/api/files", { method: "POST", body: file });
+    await expect(upload(file)).rejects.toThrow("413");
+  });
+
   it("lets no other user read or push", async () => {
     const { open, first } = await start();
     await askForRefund(first);

@@ -21,6 +21,19 @@ export function readChat(chat: FollowedChat): { isBusy: boolean; last: Message |
   };
 }
 
+/** The last message of the chat, even if React has not rendered it yet, as with `throttle`. This makes React render, so use it rarely. */
+export function readLatest(chat: FollowedChat): Message | undefined {
+  let { last } = readChat(chat);
+  const read = (messages: Message[]): Message[] => {
+    last = messages.at(-1);
+    return messages;
+  };
+
+  // `setMessages` of `useChat` also takes a function, which it calls at once.
+  if (!("value" in chat.messages)) chat.setMessages?.(read as never);
+  return last;
+}
+
 /** Replaces the messages of the chat. */
 export function showMessages(chat: FollowedChat, messages: readonly Message[]): void {
   // Vue and Svelte change their messages in place, so they get a copy. `structuredClone` would refuse their proxies.

@@ -4,22 +4,34 @@ import { ChannelError } from "../../client/errors.js";
 import type { ChannelsOf, TopicOf } from "../../client/types.js";
 import {
   actions,
-  type ChatState,
   type Chunk,
   endsWithResults,
   isDecided,
   type Message,
   needsDecision,
-  type Part,
+  needsOutput,
   questionIdOf,
+  type RequestData,
   reasons,
+  type StoredChat,
 } from "../chat-state.js";
-import { type FollowedChat, readChat, showMessages } from "./chat-view.js";
+import { type FollowedChat, readChat, readLatest, showMessages } from "./chat-view.js";
 import { MessageChunks } from "./message-chunks.js";
+import { answersPayload, questionPayload } from "./payloads.js";
+import { hasLateOutput, hasNewAnswers, needsReplay } from "./tool-answers.js";
 
 type Abortable = {
   readonly abortSignal?: AbortSignal | undefined;
 };
+
+/** What the SDK passes to `sendMessages`. */
+type SendOptions = Abortable & RequestData & { readonly messages: Message[] };
+
+/** Options of `chatTransport`. */
+export interface ChatTransportOptions {
+  /** The `body` of every request, or a function that returns it. The fields of a request's own `body` take precedence. */
+  readonly body?: object | (() => object | PromiseLike<object>) | undefined;
+}
 
 /** A `ChatTransport` of the AI SDK. `never` stands for the SDK's own types, which this package does not import. */
 export interface RoomChatTransport {
@@ -40,34 +52,56 @@ export interface RoomChatTransport {
  * The transport of one `useChat`, for a topic whose channel uses `withAnswers`. If the topic can change, use it as the `key` of the
  * component: `useChat` switches to the next transport while the previous chat is still shown. See docs/recipes/ai-chat.md.
  */
-export function chatTransport<App>(client: Client<App>, topic: TopicOf<ChannelsOf<App>>): RoomChatTransport {
-  const transport: unknown = new Transport(createChannelBinding(client, topic, () => undefined));
+export function chatTransport<App>(
+  client: Client<App>,
+  topic: TopicOf<ChannelsOf<App>>,
+  options: ChatTransportOptions = {},
+): RoomChatTransport {
+  const transport: unknown = new Transport(
+    createChannelBinding(client, topic, () => undefined),
+    options,
+  );
   return transport as RoomChatTransport; // The messages and chunks are those of the SDK.
+}
+
+/** What a chat has got from the room. */
+interface Shown {
+  /** Identifies the chat: the result of `useChat` is new in each render. */
+  readonly resumeStream?: unknown;
+  messages?: Message[] | undefined;
+  problem?: string | undefined;
+  /** The latest answer that has gone through a stream, and so through `onToolCall`. */
+  streamed?: Message | undefined;
 }
 
 /**
  * The chat's messages have one writer at a time. During a request, the SDK builds the answer from a stream. Between requests,
- * `#catchUp` copies the room's messages, and asks the SDK for a new request if the model is writing.
+ * `#catchUp` copies the room's messages, and asks the SDK for a new request if the model is writing, or a tool waits for the browser.
  */
 class Transport {
   readonly #room: UntypedChannelBinding;
+  readonly #options: ChatTransportOptions;
   #chat: FollowedChat | undefined = undefined;
   /** The request of the SDK that is under way. It is aborted when it ends, for any reason. */
   #request: AbortController | undefined = undefined;
-  /** Stops and decisions that were pushed outside a request, and have no reply yet. */
+  /** Stops, decisions and outputs that were pushed outside a request, and have no reply yet. */
   #pendingPushes = 0;
-  /** The chat's answer whose decisions were last pushed in that way. */
-  #decided: Message | undefined = undefined;
+  /** The chat's answer whose decisions and outputs were last pushed in that way. */
+  #pushed: Message | undefined = undefined;
+  /** Why the room has refused them, until the chat has that error. */
+  #pushError: unknown = undefined;
+  /** The finished answer that the next `reconnectToStream` streams once more. */
+  #replayed: Message | undefined = undefined;
   #isCatchUpDue = false;
   /** The client's `resets` when the chat was last emptied. */
   #resets: number;
   /** The answer whose stream the SDK has refused. */
   #unreadableId: string | undefined = undefined;
-  /** What the chat has got from the room. `resumeStream` identifies the chat: the result of `useChat` is new in each render. */
-  #shown: { resumeStream?: unknown; messages?: Message[] | undefined; problem?: string | undefined } = {};
+  #shown: Shown = {};
 
-  constructor(room: UntypedChannelBinding) {
+  constructor(room: UntypedChannelBinding, options: ChatTransportOptions) {
     this.#room = room;
+    this.#options = options;
     this.#resets = room.resets();
   }
 
@@ -87,10 +121,8 @@ class Transport {
     };
   }
 
-  async sendMessages({
-    messages,
-    abortSignal,
-  }: Abortable & { messages: Message[] }): Promise<ReadableStream<Chunk>> {
+  async sendMessages(options: SendOptions): Promise<ReadableStream<Chunk>> {
+    const { messages, abortSignal } = options;
     // An answer that has failed before its first word is not in the room.
     const last = messages.findLast(({ role, parts }) => role === "user" || parts.length > 0);
     if (last === undefined) throw new Error("the chat has no message to send");
@@ -98,44 +130,52 @@ class Transport {
     const replacesRequest = this.#request !== undefined;
     const request = this.#begin(messages, abortSignal);
     try {
-      const start = await this.#send(last, abortSignal);
+      const start = await this.#send(last, options);
 
       // The end of the replaced request has made the SDK report `ready`. Only a new request corrects that, so `#catchUp` takes over.
       if (replacesRequest) request.abort();
-      request.signal.throwIfAborted();
+      if (request.signal.aborted) throw abortError();
       return this.#streamFrom(start, request);
     } catch (cause) {
       request.abort();
-      if (!(cause instanceof ChannelError)) throw cause;
 
       // Another tab has decided or continued first. That is no error: the chat shows what came of it.
-      const couldContinue = last.parts.some(isDecided) || endsWithResults(last.parts);
-      if (couldContinue && cause.reason === reasons.notWaiting) {
+      const hasAnswered = last.parts.some(isDecided) || endsWithResults(last.parts);
+      const hasOpenCalls = last.parts.some((part) => needsDecision(part) || needsOutput(part));
+      if (hasAnswered && isNothingNew(cause) && !(hasOpenCalls && cause.reason === reasons.incomplete)) {
         this.#shown.messages = undefined;
         this.#shown.problem = undefined;
-        throw request.signal.reason;
+        throw abortError();
       }
 
-      // If the join has failed, its reason says more than that of the push.
-      throw new Error(this.#room.get().error?.reason ?? cause.reason ?? cause.status, { cause });
+      // The room has refused these decisions or outputs, so the chat shows that the calls still wait.
+      if (hasAnswered && cause instanceof ChannelError && cause.status === "error") {
+        this.#pushed = last;
+        this.#shown.messages = undefined;
+      }
+      throw this.#errorFor(cause);
     }
   }
 
   async reconnectToStream({ abortSignal }: Abortable): Promise<ReadableStream<Chunk> | null> {
-    const problem = this.#problem;
+    const [pushError, replayed, problem] = [this.#pushError, this.#replayed, this.#problem];
+    this.#pushError = undefined;
+    this.#replayed = undefined;
     this.#shown.problem = problem;
     if (problem !== undefined) throw new Error(problem);
+    if (pushError !== undefined) throw pushError;
 
     const state = this.#state;
     const answer = state?.messages.at(-1);
-    if (state?.answer !== "writing" || answer === undefined) return null;
+    if (state === undefined || answer === undefined) return null;
+    if (state.answer !== "writing" && answer !== replayed) return null;
 
-    return this.#streamFrom(emptyAnswer(answer.id), this.#begin(state.messages, abortSignal));
+    return this.#streamFrom(emptyAnswer(answer.id), this.#begin(state.messages, abortSignal), answer);
   }
 
-  get #state(): ChatState<Message> | undefined {
+  get #state(): StoredChat | undefined {
     // `withAnswers` takes only channels with this state.
-    return this.#room.get().state as ChatState<Message> | undefined;
+    return this.#room.get().state as StoredChat | undefined;
   }
 
   /** The error that the chat should show. A lost connection is none, because the client joins again. */
@@ -144,34 +184,39 @@ class Transport {
     if (hasEnded) return "room ended";
     if (status === "closed") return error?.reason ?? "closed";
 
-    const answer = this.#state?.answer;
-    return answer === "failed" || answer === "full" ? reasons[answer] : undefined;
+    const { answer, answerRefusal } = this.#state ?? {};
+    if (answer === "failed") return answerRefusal ?? reasons.failed;
+    return answer === "full" ? reasons.full : undefined;
+  }
+
+  /** If the join has failed, its reason says more than that of the push. */
+  #errorFor(cause: unknown): unknown {
+    if (!(cause instanceof ChannelError)) return cause;
+    return new Error(this.#room.get().error?.reason ?? cause.reason ?? cause.status, { cause });
   }
 
   /** Resolves with the answer as far as the SDK has it. */
-  async #send(last: Message, signal: AbortSignal | undefined): Promise<Message> {
-    const { id, role, parts } = last;
+  async #send(last: Message, options: SendOptions): Promise<Message> {
+    const { messages, abortSignal: signal, metadata } = options;
+    const stored = this.#state?.messages.at(-1);
+    const isQuestion = last.role !== "assistant";
+    const payload = isQuestion
+      ? questionPayload(last, messages[messages.indexOf(last) - 1], stored)
+      : { ...answersPayload(last, stored), afterResults: endsWithResults(last.parts) };
 
-    if (role === "assistant") {
-      const hasOwnOutput = (part: Part) =>
-        part.state?.startsWith("output-") && this.#storedCall(part)?.state === "input-available";
-      if (parts.some(hasOwnOutput))
-        throw new Error(
-          "addToolOutput is not supported: give the tool an execute function on the server, and ask the user with needsApproval",
-        );
+    // No pause unless it is needed, so that a stop in the same turn doesn't cancel the question before it is sent.
+    const body = this.#options.body === undefined ? options.body : await this.#bodyWith(options.body);
 
-      const payload = { ...decisionsOf(last), afterResults: endsWithResults(parts) };
-      await this.#room.push(actions.continue, payload, { signal });
-      return last;
-    }
-
-    const reply = await this.#room.push(actions.ask, { id, parts }, { signal });
-    return emptyAnswer(Object(reply).id);
+    const action = isQuestion ? actions.ask : actions.continue;
+    const reply = await this.#room.push(action, { ...payload, request: { body, metadata } }, { signal });
+    return isQuestion ? emptyAnswer(Object(reply).id) : last;
   }
 
-  /** The room's version of a tool call in the latest answer. */
-  #storedCall({ toolCallId }: Part): Part | undefined {
-    return this.#state?.messages.at(-1)?.parts.find((part) => part.toolCallId === toolCallId);
+  /** The transport's body, with the fields of a request's own. */
+  async #bodyWith(own?: object): Promise<object | undefined> {
+    const { body } = this.#options;
+    const common = typeof body === "function" ? await body() : body;
+    return common === undefined ? own : { ...common, ...own };
   }
 
   /** Begins a request in place of the earlier one. */
@@ -186,7 +231,7 @@ class Transport {
       // The SDK also aborts right before it resumes anew, and version 7 right before its component unmounts. Neither stops the model.
       queueMicrotask(() => {
         if (this.#chat !== undefined && this.#request === undefined)
-          this.#pushAndCatchUp(actions.stop, { questionId: questionIdOf(messages) });
+          this.#catchUpAfter(this.#room.push(actions.stop, { questionId: questionIdOf(messages) }));
       });
     };
     stopSignal?.addEventListener("abort", onStop);
@@ -199,7 +244,7 @@ class Transport {
     return request;
   }
 
-  #pushAndCatchUp(action: string, payload: object): void {
+  #catchUpAfter(push: Promise<unknown>): void {
     const settled = (): void => {
       this.#pendingPushes--;
       this.#shown.messages = undefined;
@@ -208,28 +253,34 @@ class Transport {
 
     // If the push fails, the chat shows that the answer goes on, or that the call still waits.
     this.#pendingPushes++;
-    this.#room.push(action, payload).then(settled, settled);
+    push.then(settled, settled);
   }
 
-  /** The SDK sends decisions only when all calls have one. Until then, a reload would lose a denial, and another tab could approve. */
-  #pushNewDecisions(answer: Message | undefined): void {
-    if (answer === undefined || answer === this.#decided) return;
+  /** The SDK sends nothing until all calls have their answers. Meanwhile, a reload would lose a denial, and another tab could approve. */
+  #pushNewAnswers(answer: Message | undefined): void {
+    const stored = this.#state?.messages.at(-1);
+    if (answer === undefined || answer === this.#pushed || !hasNewAnswers(answer, stored)) return;
 
-    const storedCalls = answer.parts.filter(isDecided).flatMap((part) => this.#storedCall(part) ?? []);
-    if (!storedCalls.some(needsDecision)) return;
-
-    this.#decided = answer;
-    this.#pushAndCatchUp(actions.continue, decisionsOf(answer));
+    this.#pushed = answer;
+    this.#catchUpAfter(this.#pushAnswers(answersPayload(answer, stored)));
   }
 
-  /** The changes of the room's answer after `start`. */
-  #streamFrom(start: Message, request: AbortController): ReadableStream<Chunk> {
+  async #pushAnswers(payload: object): Promise<void> {
+    try {
+      await this.#room.push(actions.continue, { ...payload, request: { body: await this.#bodyWith() } });
+    } catch (cause) {
+      if (!isNothingNew(cause)) this.#pushError = this.#errorFor(cause);
+    }
+  }
+
+  /** The changes of the room's answer after `start`. `past` is what the room had before, if the stream must catch up with that. */
+  #streamFrom(start: Message, request: AbortController, past?: Message): ReadableStream<Chunk> {
     const messages = this.#state?.messages;
     if (messages?.at(-1)?.id === start.id) this.#show([...messages.slice(0, -1), start]);
     this.#shown.messages = undefined;
     this.#shown.problem = undefined;
 
-    const changes = new MessageChunks(start);
+    const changes = new MessageChunks(start, past);
     /** Whether the SDK should read all chunks. An error of the stream discards those that wait. */
     let hasLastChunk = false;
 
@@ -238,7 +289,8 @@ class Transport {
 
       const [state, problem] = [this.#state, this.#problem];
       const answer = state?.messages.at(-1);
-      const chunks = answer && changes.advanceTo(answer);
+      const chunks = answer && changes.advanceTo(answer, state?.answerInvalidCalls);
+      if (chunks !== undefined) this.#shown.streamed = answer;
       for (const chunk of chunks ?? []) stream.enqueue(chunk);
 
       if (problem !== undefined) {
@@ -260,7 +312,7 @@ class Transport {
         request.signal.addEventListener("abort", () => {
           if (hasLastChunk) stream.close();
           // The answer was stopped, was replaced, or begins again. After an `AbortError`, the SDK is ready and shows no error.
-          else stream.error(request.signal.reason);
+          else stream.error(abortError());
         });
 
         // This forwards the current state at once, which can end the request.
@@ -293,37 +345,53 @@ class Transport {
 
   #catchUp(): void {
     const chat = this.#chat;
-    if (chat === undefined || this.#request !== undefined) return;
+    if (chat === undefined || this.#request !== undefined || readChat(chat).isBusy) return;
 
-    const { isBusy, last } = readChat(chat);
-    if (isBusy) return;
+    const state = this.#state;
+    const stored = state?.messages.at(-1);
+    const hasChanged = state !== undefined && state.messages !== this.#shown.messages;
+    // The room's messages are about to replace the chat's, in which a tool may just have put its output.
+    const last = hasChanged && stored?.parts.some(needsOutput) ? readLatest(chat) : readChat(chat).last;
 
     if (this.#resets === this.#room.resets()) {
-      this.#pushNewDecisions(last);
+      this.#pushNewAnswers(last);
     } else {
       this.#resets = this.#room.resets();
       this.#shown.messages = undefined;
+      this.#shown.streamed = undefined;
       this.#show([]);
     }
     if (this.#pendingPushes > 0) return;
 
-    // Only after a change in the room, so that a refused question stays on the page.
-    const state = this.#state;
-    if (state !== undefined && state.messages !== this.#shown.messages) {
+    const isFinished = hasChanged && state.answer === "done" && stored !== undefined;
+    this.#replayed = isFinished && needsReplay(stored, last, this.#shown.streamed) ? stored : undefined;
+
+    // Not every time, so that a refused question stays on the page.
+    if (state !== undefined && (state.messages !== this.#shown.messages || hasLateOutput(last, stored))) {
       this.#shown.messages = state.messages;
       this.#show(state.messages);
     }
 
     // A request is also the only way to give the chat an error.
     const problem = this.#problem;
-    const isWriting = state?.answer === "writing" && problem === undefined;
-    const isReadable = state?.messages.at(-1)?.id !== this.#unreadableId;
-    if ((isWriting && isReadable) || problem !== this.#shown.problem) void chat.resumeStream();
+    const hasStream = (state?.answer === "writing" || this.#replayed !== undefined) && problem === undefined;
+    const isReadable = stored?.id !== this.#unreadableId;
+    const hasNewError = problem !== this.#shown.problem || this.#pushError !== undefined;
+    if ((hasStream && isReadable) || hasNewError) void chat.resumeStream();
   }
 }
 
-function decisionsOf({ id, parts }: Message): object {
-  return { id, approvals: parts.flatMap(({ approval }) => approval ?? []) };
+/** Whether the room has found nothing new in a page's decisions and outputs, as when another tab was first. */
+function isNothingNew(cause: unknown): cause is ChannelError {
+  return (
+    cause instanceof ChannelError &&
+    [reasons.notWaiting, reasons.incomplete].some((one) => one === cause.reason)
+  );
+}
+
+/** The SDK knows an abort by this name. In React Native, a signal has no `reason` that could serve. */
+function abortError(): Error {
+  return Object.assign(new Error("the request was aborted"), { name: "AbortError" });
 }
 
 function emptyAnswer(id: string): Message {

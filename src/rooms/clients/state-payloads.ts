@@ -73,7 +73,8 @@ export class StatePayloads {
 
   /** Throws what `migrate` throws. */
   views(): Views {
-    this.#views ??= new Views(this.#definition.view, migratedStateOf(this.#definition, this.record));
+    const { view, secretField } = this.#definition;
+    this.#views ??= new Views(view, without(secretField, migratedStateOf(this.#definition, this.record)));
     return this.#views;
   }
 
@@ -148,6 +149,13 @@ export class StatePayloads {
     const changes = known?.from === before ? known.changes : diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };
   }
+}
+
+function without(field: string | undefined, state: Json): Json {
+  if (field === undefined || !Object.hasOwn(Object(state), field)) return state;
+
+  const { [field]: _secret, ...rest } = Object(state);
+  return Object.freeze(rest);
 }
 
 function viewersOf(record: RoomRecord): Map<string, Viewer> {

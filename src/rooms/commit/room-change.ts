@@ -2,12 +2,13 @@ import { bytesOf, toObjectJson } from "../../channels/delivery/payload.js";
 import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
 import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
-import type { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { SimurghError } from "../../shared/errors.js";
+import type { Logger } from "../../shared/logger.js";
 import { requireSync } from "../../shared/result.js";
 import { idOf, KEY_LENGTH_MAX, KeyTooLong } from "../jobs/attempts.js";
 import { visibleOf } from "../members/members.js";
 import type { Job, RoomMember } from "../record.js";
+import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 
 /** What a callback has asked for, besides the new state. */
@@ -43,19 +44,25 @@ export class RoomChange implements UntypedRoom {
   state: unknown;
   readonly #definition: RoomDefinition;
   readonly #scene: Scene;
-  readonly #binaryFields: BinaryFieldWarnings;
+  readonly #context: RoomContext;
   /** Undefined after the callback has returned. */
   #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), left: [], endsRoom: false };
   /** Undefined until the callback reads them. */
   #members: readonly Member[] | undefined = undefined;
 
-  constructor(scene: Scene, state: unknown, binaryFields: BinaryFieldWarnings) {
-    this.#binaryFields = binaryFields;
+  constructor(scene: Scene, state: unknown, context: RoomContext) {
+    this.#context = context;
     this.#scene = scene;
     this.#definition = scene.definition;
     this.topic = scene.topic;
     this.state = state;
     this.now = scene.nowMs;
+  }
+
+  /** The node's logger, for the actions that packages such as `simurgh/ai` add to a channel. */
+  static loggerOf(room: object): Logger {
+    if (#context in room) return room.#context.logger;
+    throw new TypeError("not the room of an action");
   }
 
   get members(): readonly Member[] {
@@ -93,7 +100,7 @@ export class RoomChange implements UntypedRoom {
     }
 
     this.#open("broadcast").broadcasts.push({ event, payload: toObjectJson(payload) });
-    this.#binaryFields.check("broadcast", event, payload);
+    this.#context.binaryFields.check("broadcast", event, payload);
   }
 
   after(delayMs: number, timer: string, key = ""): void {

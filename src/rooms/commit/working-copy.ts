@@ -209,7 +209,7 @@ export class WorkingCopy {
     if (before === failures.loadCrashed && kind !== "state") return failures.crashed;
     if (before instanceof Reply) return before;
 
-    const { binaryFields } = this.#context;
+    const context = this.#context;
     const { result, change } = edit({
       state: before,
       input: [topic, assigns, member === undefined ? "" : JSON.stringify(member)].concat(input),
@@ -218,12 +218,12 @@ export class WorkingCopy {
       choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
       callback(state) {
-        const room = new RoomChange(scene, state, binaryFields);
+        const room = new RoomChange(scene, state, context);
         const returned = requireSync("an action or timer", callback(room));
         const effects = room.finish();
         const { reply, bytes: replyBytes } = storableReply(returned);
         if (kind === "action" && name !== undefined)
-          binaryFields.checkReply("reply", name, toReply(returned));
+          context.binaryFields.checkReply("reply", name, toReply(returned));
 
         return {
           result: { effects, reply, replyBytes },

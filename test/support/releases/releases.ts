@@ -24,6 +24,9 @@ export type ReleaseWithStores = typeof import("../../../src/index.js") &
 /** What the bundle of 0.5.0 or a later release exports. */
 export type ReleaseWithDocuments = ReleaseWithStores & typeof import("../../../src/yjs.js");
 
+/** What the bundle of 0.6.0 or a later release exports. */
+export type ReleaseWithChats = ReleaseWithStores & typeof import("../../../src/ai.js");
+
 /** What the client of 0.5.0 or a later release exports. */
 type ClientWithProvider = typeof import("../../../src/client-node.js") &
   typeof import("../../../src/yjs-client.js");
@@ -41,6 +44,9 @@ export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
 
 /** The releases that have members, last tasks, format 2 and the engine on PostgreSQL. */
 export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
+
+/** The releases that have `simurgh/ai`. */
+export const releasesWithChats = releases.slice(releases.indexOf("0.4.0"));
 
 /** The releases that have `simurgh/yjs`. */
 export const releasesWithDocuments = releases.slice(releases.indexOf("0.5.0"));

@@ -74,7 +74,7 @@ function replaceIn(bytes: Buffer, pattern: string, replacement: string): Buffer 
   return Buffer.from(bytes.toString("latin1").replaceAll(pattern, replacement), "latin1");
 }
 
-async function startFolder(): Promise<StoreServer> {
+export async function startFolder(): Promise<StoreServer> {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-store-"));
 
   return {
