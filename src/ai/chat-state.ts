@@ -16,6 +16,8 @@ export interface StoredChat extends ChatState<Message> {
   answerRequest?: RequestData;
   /** The ids of the latest calls whose input was invalid. In version 7 of the SDK, they look like calls whose tool has thrown. */
   answerInvalidCalls?: string[];
+  /** Set if the model has finished with a call of one of the `browserTools`. Pages don't know which tools those are. */
+  answerNeedsBrowser?: boolean;
 }
 
 /** What the page has passed with a request, as it was sent: the output of a schema need not be JSON. */
@@ -76,7 +78,8 @@ export const reasons = {
   failed: "answer failed",
   full: "chat is full",
   notWaiting: "nothing to continue",
-  incomplete: "approval missing",
+  noApproval: "approval missing",
+  noOutput: "tool output missing",
   largeFile: "file too large: upload it, and send its URL",
 } as const;
 

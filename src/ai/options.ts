@@ -23,14 +23,18 @@ export type AnswerTask<State, Sends = object, Body = never, Metadata = never> = 
   ([Body] extends [never] ? unknown : { readonly body: Body }) &
   ([Metadata] extends [never] ? unknown : { readonly metadata: Metadata | undefined });
 
-type Answer = ReadableStream<{ type: string }> | Reply<"error", { readonly reason: string }>;
+/** What `answer` returns to refuse: `error({ reason })`. */
+export type AnswerRefusal = Reply<"error", { readonly reason: string }>;
 
-/** Options of `withAnswers`. Schemas must be synchronous. */
+type Answer<Refusal> = ReadableStream<{ type: string }> | Refusal;
+
+/** Options of `withAnswers`. Schemas must be synchronous. `Refusal` is `AnswerRefusal` if `answer` can refuse. */
 export interface AnswerOptions<
   State extends ChatState<unknown>,
   Sends = object,
   Body = never,
   Metadata = never,
+  Refusal extends AnswerRefusal = never,
 > {
   /**
    * Asks the model, and returns its UI message stream. Pass `task.signal` to the model. It is called for each question, after approvals
@@ -39,7 +43,7 @@ export interface AnswerOptions<
   answer(
     messages: State["messages"],
     task: AnswerTask<State, Sends, Body, Metadata>,
-  ): Answer | PromiseLike<Answer>;
+  ): Answer<Refusal> | PromiseLike<Answer<Refusal>>;
   /** The function of this name in the package `ai`. */
   readonly readUIMessageStream: (options: never) => AsyncIterable<unknown>;
   /** Checks the `body` of a request, which `answer` gets as `task.body`. No client gets it. Default: the body is dropped. */

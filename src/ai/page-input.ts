@@ -10,6 +10,9 @@ import type { Attachment, CheckedField, Settings } from "./options.js";
 
 const ID_LENGTH_MAX = 200;
 
+/** `../` with an encoded slash. `URL` leaves it alone, but some servers follow it. */
+const ENCODED_PARENT = /(\.|%2e){2}(%2f|%5c)/i;
+
 /** The refusal of a payload that the transport would never send. */
 export const invalidPayload: Reply = error({ reason: "invalid payload" });
 const notText = error({ reason: "a question must be text" });
@@ -29,6 +32,11 @@ export function readQuestion(room: ChatRoom, payload: unknown, settings: Setting
   if (parts instanceof Reply) return parts;
 
   const question = { id, role: "user", parts };
+
+  // `regenerate` sends back what the schema has returned, which need not be valid as its input.
+  const stored = room.state.messages.find((message) => message.id === id)?.metadata;
+  if (stored !== undefined && JSON.stringify(stored) === JSON.stringify(metadata))
+    return { ...question, metadata };
   if (!isExpected(room, "messageMetadata", metadata, settings)) return question;
 
   const checked = parse("messageMetadata", metadata, settings);
@@ -131,8 +139,11 @@ function readFile(
   if (!URL.canParse(url)) return fileNotAllowed;
 
   // The application decides on the URL in the form in which it will be fetched.
+  const { href, pathname } = new URL(url);
+  if (ENCODED_PARENT.test(pathname)) return fileNotAllowed;
+
   const file: Attachment = {
-    url: new URL(url).href,
+    url: href,
     mediaType,
     ...(typeof filename === "string" && { filename }),
   };

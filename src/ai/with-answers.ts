@@ -6,12 +6,13 @@ import {
   type ChatState,
   endsWithResults,
   isDecided,
+  needsDecision,
   questionIdOf,
   reasons,
   type StoredChat,
 } from "./chat-state.js";
 import { answerTask, bytesOfChat, type ChatRoom, interrupt, partsToContinue } from "./conversation.js";
-import { type AnswerOptions, readSettings, type Settings } from "./options.js";
+import { type AnswerOptions, type AnswerRefusal, readSettings, type Settings } from "./options.js";
 import { fieldsOf, invalidPayload, readQuestion, storeRequest } from "./page-input.js";
 import {
   refuseClosedTool,
@@ -54,7 +55,13 @@ type UntypedChat = Channel<object, object, never, never, object, false, RoomType
  */
 export function withAnswers<Chat extends ChatChannel, Body = never, Metadata = never>(
   chat: Chat,
-  options: AnswerOptions<TypesOf<Chat>["room"]["state"], TypesOf<Chat>["sends"], Body, Metadata>,
+  options: AnswerOptions<
+    TypesOf<Chat>["room"]["state"],
+    TypesOf<Chat>["sends"],
+    Body,
+    Metadata,
+    AnswerRefusal
+  >,
 ): Chat {
   const settings = readSettings(options);
 
@@ -89,6 +96,9 @@ function ask(room: ChatRoom, payload: unknown, settings: Settings): HandlerResul
   if (last !== undefined && last.id === previousId && Array.isArray(outputs))
     storeOutputs(last.parts, outputs, settings);
 
+  // An answer that has failed before its first word is not in the room, so its retry arrives as the same question.
+  const isRetry = room.state.answer === "failed" && last?.id === question.id;
+  const earlier = isRetry ? room.state.answerRequest : undefined;
   interrupt(room, "stopped");
 
   const { messages } = room.state;
@@ -97,7 +107,7 @@ function ask(room: ChatRoom, payload: unknown, settings: Settings): HandlerResul
   if (index >= 0) messages.splice(index);
 
   messages.push(question, { id: `${question.id}-${room.now}`, role: "assistant", parts: [] });
-  return storeRequest(room, request, undefined, settings) ?? startAnswer(room, settings);
+  return storeRequest(room, request, earlier, settings) ?? startAnswer(room, settings);
 }
 
 /**
@@ -126,7 +136,11 @@ function continueAnswer(room: ChatRoom, payload: unknown, settings: Settings): H
   const runsTools = hasNewDecisions || (hasNewAnswers && parts.some(isDecided));
   const sendsResults = afterResults === true && status !== "stopped" && endsWithResults(parts);
   const starts = !isWaiting && (runsTools || sendsResults || status === "failed");
-  if (!starts && !hasNewAnswers) return isWaiting ? error({ reason: reasons.incomplete }) : nothingToContinue;
+
+  if (!starts && !hasNewAnswers) {
+    if (!isWaiting) return nothingToContinue;
+    return error({ reason: parts.some(needsDecision) ? reasons.noApproval : reasons.noOutput });
+  }
 
   const refusal = storeRequest(room, request, answerRequest, settings);
   if (refusal !== undefined) return refusal;
@@ -147,6 +161,7 @@ function startAnswer(room: ChatRoom, { bytesMax }: Settings): HandlerResult {
   state.answer = "writing";
   delete state.answerRefusal;
   delete state.answerInvalidCalls;
+  delete state.answerNeedsBrowser;
   room.start(answerTask);
   return { id: state.messages.at(-1)?.id };
 }

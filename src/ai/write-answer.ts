@@ -13,7 +13,7 @@ import {
 } from "./conversation.js";
 import type { Settings } from "./options.js";
 import { fieldsOf, parseRequest } from "./page-input.js";
-import { waitsForPage } from "./waiting-calls.js";
+import { waitsForBrowser, waitsForPage } from "./waiting-calls.js";
 
 /** The time between two saves. Each save is a write to the store, so the words are batched. */
 const SAVE_EVERY_MS = 100;
@@ -52,8 +52,7 @@ export async function writeAnswer(task: Task<StoredChat, object>, settings: Sett
       state.messages.push({ ...JSON.parse(envelope), parts: merged });
       state.answer = status;
       if (invalidCalls.length > 0) state.answerInvalidCalls = [...invalidCalls];
-      // The body can hold secrets, so it stays no longer than needed.
-      if (status === "done" && !canContinue(message, settings)) delete state.answerRequest;
+      if (status === "done") noteWhatFollows(state, message, settings);
     });
   }
 
@@ -117,9 +116,12 @@ function isStream(value: unknown): value is ReadableStream<Chunk> {
   return typeof fieldsOf(value).pipeTo === "function";
 }
 
-/** Whether a page can make the model go on with a finished answer. */
-function canContinue({ parts }: Message, settings: Settings): boolean {
-  return endsWithResults(parts) || parts.some((part) => waitsForPage(part, settings));
+function noteWhatFollows(state: StoredChat, { parts }: Message, settings: Settings): void {
+  if (parts.some((part) => waitsForBrowser(part, settings))) state.answerNeedsBrowser = true;
+
+  // The body can hold secrets, so it stays only if a page can make the model go on.
+  const canContinue = endsWithResults(parts) || parts.some((part) => waitsForPage(part, settings));
+  if (!canContinue) delete state.answerRequest;
 }
 
 /** An action of the application has removed the answer, as when it clears the chat. */

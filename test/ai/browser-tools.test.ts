@@ -4,7 +4,8 @@ import type { UIMessage } from "ai";
 import type { UIMessageChunk } from "ai7";
 import { createElement, useEffect } from "react";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { type Chat, type Init, openTab } from "../support/ai/tabs.js";
+import { z } from "zod";
+import { type Chat, createChat, type Init, openTab } from "../support/ai/tabs.js";
 import { openReactPage } from "../support/browser/react-page.js";
 import { slowVariants } from "../support/rounds.js";
 import { deferred, until } from "../support/wait.js";
@@ -85,6 +86,60 @@ describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
     expect(callsOf(room.prompts[1]?.at(-1))).toEqual(["found", "Rome"]);
   });
 
+  it("runs no callback on load for a last call of a tool that isn't open to browsers", async () => {
+    const room = await start(sdk, answer(step(call("a", { toolName: "show" }))));
+    await room.ask();
+
+    const callback = vi.fn();
+    await untilWaiting(room.open({ onToolCall: callback, onFinish: callback }).chat);
+
+    expect(callback).not.toHaveBeenCalled();
+  });
+
+  it("runs a call that has replaced a failed attempt while the tab wasn't following", async () => {
+    const room = await start(
+      sdk,
+      [...step(text("half")), { type: "error", errorText: "overloaded" }],
+      answer(step(call("a"))),
+    );
+    const transport = room.transport();
+    const onToolCall = vi.fn();
+    const chat = createChat(sdk, { transport, onToolCall });
+    const unfollow = transport.follow(chat);
+    await chat.sendMessage({ text: "Go" });
+    unfollow();
+
+    await room.refusalOf("chat_continue", { id: chat.lastMessage?.id, approvals: [] });
+    await eventually(room.stored).toMatchObject({ answer: "done" });
+    await untilWaiting(room.open().chat);
+    onTestFinished(transport.follow(chat));
+
+    await eventually(() => onToolCall.mock.calls.length).toBe(1);
+  });
+
+  it("doesn't retry a failed answer because a slow tab's tool has finished", async () => {
+    const room = await start(sdk, answer(step(call("a"))), [{ type: "error", errorText: "overloaded" }]);
+    const onFinish = vi.fn();
+    const [first, slow] = [room.open().chat, room.open({ onFinish }).chat];
+    await room.ask();
+    await Promise.all([first, slow].map(untilWaiting));
+    await give(first, "a", "first");
+    await eventually(() => [slow.error?.message, callsOf(slow.lastMessage)]).toEqual([
+      "answer failed",
+      ["first"],
+    ]);
+
+    onFinish.mockClear();
+    await give(slow, "a", "late");
+
+    await eventually(() => onFinish.mock.calls).toMatchObject([[{ isAbort: true }]]);
+    await eventually(() => [slow.error?.message, callsOf(slow.lastMessage)]).toEqual([
+      "answer failed",
+      ["first"],
+    ]);
+    expect(room.prompts).toHaveLength(2);
+  });
+
   it("takes the first of two tabs' outputs, and shows it in both", async () => {
     const room = await start(sdk, answer(step(call("a"))), ending);
     const [first, second, slow] = [room.open().chat, room.open().chat, room.open().chat];
@@ -97,6 +152,61 @@ describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
     await give(slow, "a", "late");
     await room.expectEnding(slow);
     expect(await room.storedCalls()).toEqual(callsOf(room.prompts[1]?.at(-1)));
+  });
+
+  it("lets the slower of two tabs follow the answer without an abort, and without its own body", async () => {
+    const model = answersOf([answer(step(call("a"))), ending]);
+    const bodies: unknown[] = [];
+    const held = deferred();
+    const room = await startRoom(
+      sdk,
+      async (messages, { body }) => {
+        if (bodies.push(body) === 2) await held.promise;
+        return model.answer(messages);
+      },
+      { browserTools: ["find"], bodySchema: z.object({ model: z.string() }) },
+    );
+    const onFinish = vi.fn();
+    const sendAutomaticallyWhen = sdk.ai.lastAssistantMessageIsCompleteWithToolCalls;
+    /** Holds back the asking tab's output until the other one's has arrived. */
+    async function body() {
+      await until(() => bodies.length !== 1, "no call waits");
+      return { model: "picked" };
+    }
+    const asking = openTab(sdk, room.url, "ai", { sendAutomaticallyWhen, onFinish }, { body }).chat;
+    const idle = openTab(sdk, room.url, "ai", { sendAutomaticallyWhen }, { body: { model: "idle" } }).chat;
+    await asking.sendMessage({ text: "Go" });
+    await untilWaiting(idle);
+
+    await Promise.all([give(asking, "a", "slower"), give(idle, "a", "first")]);
+    await eventually(() => callsOf(asking.lastMessage)).toEqual(["first"]);
+    held.resolve();
+
+    await eventually(() => onFinish.mock.calls).toMatchObject([[{ isAbort: false }], [{ isAbort: false }]]);
+    expect(bodies).toEqual([{ model: "picked" }, { model: "picked" }]);
+  });
+
+  it("stops for all tabs while onToolCall is running", async () => {
+    const room = await start(sdk, answer(step(call("a"))));
+    const tool = deferred();
+    const onToolCall = vi.fn(() => tool.promise);
+    await room.ask();
+    const { chat } = room.open({ onToolCall });
+    await eventually(() => onToolCall.mock.calls.length).toBe(1);
+
+    void chat.stop();
+
+    await eventually(room.stored).toMatchObject({ answer: "stopped" });
+    tool.resolve();
+  });
+
+  it("says what is missing if the page sends while a call waits", async () => {
+    const { chat } = (await start(sdk, answer(step(call("a"))))).open();
+    await chat.sendMessage({ text: "Go" });
+
+    await chat.sendMessage();
+
+    expect(chat.error?.message).toBe("tool output missing");
   });
 
   it("goes on if two tabs answer one call each at the same time", async () => {

@@ -1,7 +1,7 @@
 /** The same answers behind the SDK's HTTP route, and behind a room. */
 import type { ChatInit, ChatTransport, ChatState as PageState, UIMessage, UIMessageChunk } from "ai7";
 import { expect, onTestFinished, vi } from "vitest";
-import { type AnswerOptions, type ChatState, withAnswers } from "../../src/ai.js";
+import { type AnswerOptions, type AnswerRefusal, type ChatState, withAnswers } from "../../src/ai.js";
 import { chatTransport } from "../../src/ai-client.js";
 import { connect } from "../../src/client-node.js";
 import { channel, createEndpoint, memoryStore, type RoomHandle, socket } from "../../src/index.js";
@@ -51,7 +51,7 @@ export function httpRoute({ ai }: Sdk, answer: Answer): ChatTransport<UIMessage>
   });
 }
 
-type Options = Partial<AnswerOptions<ChatState<UIMessage>, object, unknown, unknown>>;
+type Options = Partial<AnswerOptions<ChatState<UIMessage>, object, unknown, unknown, AnswerRefusal>>;
 
 export async function startRoom({ ai }: Sdk, answer: Required<Options>["answer"], options: Options = {}) {
   const assistant = withAnswers(chatChannel, {

@@ -2,7 +2,7 @@
 import type { UIMessage } from "ai7";
 import { describe, expect, expectTypeOf, it, vi } from "vitest";
 import { z } from "zod";
-import { type ChatState, withAnswers } from "../../src/ai.js";
+import { type AnswerOptions, type ChatState, withAnswers } from "../../src/ai.js";
 import { channel, error } from "../../src/index.js";
 import { openTab } from "../support/ai/tabs.js";
 import { pass, useRoomCluster } from "../support/rooms/room-cluster.js";
@@ -35,6 +35,7 @@ describe("attachments", () => {
     ["https://example.com/ai/a.png", "file not allowed"],
     ["https://files.example.com/ai/../other/a.png", "file not allowed"],
     ["https://files.example.com/ai/%2e%2e/other/a.png", "file not allowed"],
+    ["https://files.example.com/ai/..%2Fother/a.png", "file not allowed"],
     ["/ai/a.png", "file not allowed"],
     ["data:,a", "file not allowed"],
     [7, "invalid payload"],
@@ -111,6 +112,11 @@ describe("the data of a request", () => {
       bodySchema,
     });
 
+    // A program can wrap an `answer` of this type, and rely on its stream.
+    expectTypeOf<Awaited<ReturnType<AnswerOptions<ChatState<UIMessage>>["answer"]>>>().toHaveProperty(
+      "pipeThrough",
+    );
+
     // @ts-expect-error A schema is required.
     expect(() => withAnswers(chatChannel, { readUIMessageStream, answer: says, bodySchema: {} })).toThrow(
       "bodySchema",
@@ -142,6 +148,38 @@ describe("the data of a request", () => {
     expect(bodies).toEqual(["large", "large", "other"].map((name) => ({ model: name, key: "secret" })));
     expect(states.at(-1)).toMatchObject({ answer: "done" });
     expect(JSON.stringify([states, await room.stored()])).not.toContain("secret");
+  });
+
+  it("stays for the retry of an answer that has not begun", async () => {
+    const bodies: unknown[] = [];
+    const room = await startRoom(
+      sdk,
+      (_messages, { body }) => (bodies.push(body) === 1 ? error({ reason: "later" }) : says()),
+      { bodySchema },
+    );
+    const { chat } = openTab(sdk, room.url, "ai");
+
+    await chat.sendMessage({ text: "A" }, { body: { model: "large" } });
+    await chat.sendMessage();
+    await chat.regenerate();
+
+    expect(bodies).toEqual([{ model: "large" }, { model: "large" }, { model: "small" }]);
+  });
+
+  it("keeps the converted metadata of a question whose answer is regenerated", async () => {
+    const room = await startRoom(sdk, says, {
+      messageMetadataSchema: z.number().transform((ms) => new Date(ms)),
+    });
+    const { chat } = openTab(sdk, room.url, "ai");
+    await chat.sendMessage({ text: "A", metadata: 0 });
+    await eventually(() => chat.messages[0]?.metadata).toBe(new Date(0).toJSON());
+
+    await chat.regenerate();
+
+    expect([chat.error, (await room.stored()).messages[0]?.metadata]).toEqual([
+      undefined,
+      new Date(0).toJSON(),
+    ]);
   });
 
   it("includes the body of the transport", async () => {

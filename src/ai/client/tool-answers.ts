@@ -16,9 +16,7 @@ import {
 export function hasNewAnswers(answer: Message, stored: Message | undefined): boolean {
   if (answer.id !== stored?.id) return false;
 
-  const decidedCalls = answer.parts
-    .filter(isDecided)
-    .flatMap((part) => storedCall(part, answer, stored) ?? []);
+  const decidedCalls = answer.parts.filter(isDecided).flatMap((part) => sameCall(part, answer, stored) ?? []);
   return decidedCalls.some(needsDecision) || newOutputs(answer, stored).length > 0;
 }
 
@@ -27,7 +25,7 @@ export function hasLateOutput(answer: Message | undefined, stored: Message | und
   if (answer === undefined || answer.id !== stored?.id) return false;
 
   return answer.parts.filter(hasResult).some((part) => {
-    const call = storedCall(part, answer, stored);
+    const call = sameCall(part, answer, stored);
     if (call === undefined || call === part || !hasResult(call)) return false;
 
     return JSON.stringify([part.output, part.errorText]) !== JSON.stringify([call.output, call.errorText]);
@@ -40,8 +38,10 @@ export function needsReplay(
   shown: Message | undefined,
   streamed: Message | undefined,
 ): boolean {
-  const knownParts = streamed?.id === stored.id ? streamed.parts.length : 0;
-  const hasUnknownCall = stored.parts.slice(knownParts).some(needsOutput);
+  const hasUnknownCall = stored.parts.filter(needsOutput).some((part) => {
+    const known = streamed?.id === stored.id ? sameCall(part, stored, streamed) : undefined;
+    return known === undefined || known.state === "input-streaming";
+  });
 
   // If two tabs answer one call each, neither has had all the results.
   const wasWaiting = shown?.id === stored.id && shown.parts.some(needsOutput);
@@ -51,7 +51,7 @@ export function needsReplay(
 /** The outputs that the room lacks. Before the first join, the page doesn't know what the room has, and sends all outputs. */
 export function newOutputs(answer: Message, stored: Message | undefined): ToolOutput[] {
   const isNew = (part: Part): boolean => {
-    const call = stored && storedCall(part, answer, stored);
+    const call = stored && sameCall(part, answer, stored);
     return stored === undefined || (call !== undefined && !hasResult(call));
   };
 
@@ -63,9 +63,10 @@ export function newOutputs(answer: Message, stored: Message | undefined): ToolOu
     });
 }
 
-function storedCall(part: Part, answer: Message, stored: Message): Part | undefined {
+/** The version of a call of `answer` that `other` has. */
+function sameCall(part: Part, answer: Message, other: Message): Part | undefined {
   const step = stepOf(answer.parts, part);
-  return stored.parts.find(
-    (call) => call.toolCallId === part.toolCallId && stepOf(stored.parts, call) === step,
+  return other.parts.find(
+    (call) => call.toolCallId === part.toolCallId && stepOf(other.parts, call) === step,
   );
 }

@@ -11,27 +11,17 @@ import {
   needsDecision,
   needsOutput,
   questionIdOf,
-  type RequestData,
   reasons,
   type StoredChat,
 } from "../chat-state.js";
 import { type FollowedChat, readChat, readLatest, showMessages } from "./chat-view.js";
 import { MessageChunks } from "./message-chunks.js";
-import { answersPayload, questionPayload } from "./payloads.js";
+import { type ChatTransportOptions, Sender, type SendOptions } from "./sender.js";
 import { hasLateOutput, hasNewAnswers, needsReplay } from "./tool-answers.js";
 
 type Abortable = {
   readonly abortSignal?: AbortSignal | undefined;
 };
-
-/** What the SDK passes to `sendMessages`. */
-type SendOptions = Abortable & RequestData & { readonly messages: Message[] };
-
-/** Options of `chatTransport`. */
-export interface ChatTransportOptions {
-  /** The `body` of every request, or a function that returns it. The fields of a request's own `body` take precedence. */
-  readonly body?: object | (() => object | PromiseLike<object>) | undefined;
-}
 
 /** A `ChatTransport` of the AI SDK. `never` stands for the SDK's own types, which this package does not import. */
 export interface RoomChatTransport {
@@ -80,7 +70,7 @@ interface Shown {
  */
 class Transport {
   readonly #room: UntypedChannelBinding;
-  readonly #options: ChatTransportOptions;
+  readonly #sender: Sender;
   #chat: FollowedChat | undefined = undefined;
   /** The request of the SDK that is under way. It is aborted when it ends, for any reason. */
   #request: AbortController | undefined = undefined;
@@ -92,6 +82,8 @@ class Transport {
   #pushError: unknown = undefined;
   /** The finished answer that the next `reconnectToStream` streams once more. */
   #replayed: Message | undefined = undefined;
+  /** Counts the calls of `reconnectToStream`. */
+  #resumes = 0;
   #isCatchUpDue = false;
   /** The client's `resets` when the chat was last emptied. */
   #resets: number;
@@ -101,7 +93,7 @@ class Transport {
 
   constructor(room: UntypedChannelBinding, options: ChatTransportOptions) {
     this.#room = room;
-    this.#options = options;
+    this.#sender = new Sender(room, options);
     this.#resets = room.resets();
   }
 
@@ -127,6 +119,12 @@ class Transport {
     const last = messages.findLast(({ role, parts }) => role === "user" || parts.length > 0);
     if (last === undefined) throw new Error("the chat has no message to send");
 
+    // A slow tool has finished after another tab's, and the SDK sends by itself. The user has not asked for a retry.
+    if (this.#state?.answer === "failed" && hasLateOutput(last, this.#state.messages.at(-1))) {
+      this.#shown.problem = undefined;
+      throw abortError();
+    }
+
     const replacesRequest = this.#request !== undefined;
     const request = this.#begin(messages, abortSignal);
     try {
@@ -137,12 +135,20 @@ class Transport {
       if (request.signal.aborted) throw abortError();
       return this.#streamFrom(start, request);
     } catch (cause) {
-      request.abort();
-
       // Another tab has decided or continued first. That is no error: the chat shows what came of it.
       const hasAnswered = last.parts.some(isDecided) || endsWithResults(last.parts);
       const hasOpenCalls = last.parts.some((part) => needsDecision(part) || needsOutput(part));
-      if (hasAnswered && isNothingNew(cause) && !(hasOpenCalls && cause.reason === reasons.incomplete)) {
+      const isTooLate =
+        hasAnswered && isNothingNew(cause) && (!hasOpenCalls || cause.reason === reasons.notWaiting);
+
+      // If the answer is still being written, the request goes on with it. An abort would pause the SDK's queue of messages.
+      const stored = this.#state?.messages.at(-1);
+      const isUnderWay = this.#state?.answer === "writing" && stored?.id === last.id;
+      if (isTooLate && isUnderWay && !replacesRequest && !request.signal.aborted)
+        return this.#streamFrom(last, request, stored);
+
+      request.abort();
+      if (isTooLate) {
         this.#shown.messages = undefined;
         this.#shown.problem = undefined;
         throw abortError();
@@ -161,6 +167,7 @@ class Transport {
     const [pushError, replayed, problem] = [this.#pushError, this.#replayed, this.#problem];
     this.#pushError = undefined;
     this.#replayed = undefined;
+    this.#resumes++;
     this.#shown.problem = problem;
     if (problem !== undefined) throw new Error(problem);
     if (pushError !== undefined) throw pushError;
@@ -197,26 +204,11 @@ class Transport {
 
   /** Resolves with the answer as far as the SDK has it. */
   async #send(last: Message, options: SendOptions): Promise<Message> {
-    const { messages, abortSignal: signal, metadata } = options;
     const stored = this.#state?.messages.at(-1);
-    const isQuestion = last.role !== "assistant";
-    const payload = isQuestion
-      ? questionPayload(last, messages[messages.indexOf(last) - 1], stored)
-      : { ...answersPayload(last, stored), afterResults: endsWithResults(last.parts) };
+    if (last.role !== "assistant") return emptyAnswer(await this.#sender.ask(last, stored, options));
 
-    // No pause unless it is needed, so that a stop in the same turn doesn't cancel the question before it is sent.
-    const body = this.#options.body === undefined ? options.body : await this.#bodyWith(options.body);
-
-    const action = isQuestion ? actions.ask : actions.continue;
-    const reply = await this.#room.push(action, { ...payload, request: { body, metadata } }, { signal });
-    return isQuestion ? emptyAnswer(Object(reply).id) : last;
-  }
-
-  /** The transport's body, with the fields of a request's own. */
-  async #bodyWith(own?: object): Promise<object | undefined> {
-    const { body } = this.#options;
-    const common = typeof body === "function" ? await body() : body;
-    return common === undefined ? own : { ...common, ...own };
+    await this.#sender.continue(last, stored, options);
+    return last;
   }
 
   /** Begins a request in place of the earlier one. */
@@ -226,18 +218,19 @@ class Transport {
     this.#request = request;
 
     const onStop = (): void => {
+      const resumes = this.#resumes;
       request.abort();
 
       // The SDK also aborts right before it resumes anew, and version 7 right before its component unmounts. Neither stops the model.
       queueMicrotask(() => {
-        if (this.#chat !== undefined && this.#request === undefined)
+        if (this.#chat !== undefined && this.#request === undefined && this.#resumes === resumes)
           this.#catchUpAfter(this.#room.push(actions.stop, { questionId: questionIdOf(messages) }));
       });
     };
+    // This outlasts the request, because the SDK stays busy until a slow `onToolCall` has returned.
     stopSignal?.addEventListener("abort", onStop);
 
     request.signal.addEventListener("abort", () => {
-      stopSignal?.removeEventListener("abort", onStop);
       this.#request = undefined;
       this.#scheduleCatchUp();
     });
@@ -258,19 +251,14 @@ class Transport {
 
   /** The SDK sends nothing until all calls have their answers. Meanwhile, a reload would lose a denial, and another tab could approve. */
   #pushNewAnswers(answer: Message | undefined): void {
-    const stored = this.#state?.messages.at(-1);
-    if (answer === undefined || answer === this.#pushed || !hasNewAnswers(answer, stored)) return;
+    const messages = this.#state?.messages ?? [];
+    if (answer === undefined || answer === this.#pushed || !hasNewAnswers(answer, messages.at(-1))) return;
 
     this.#pushed = answer;
-    this.#catchUpAfter(this.#pushAnswers(answersPayload(answer, stored)));
-  }
-
-  async #pushAnswers(payload: object): Promise<void> {
-    try {
-      await this.#room.push(actions.continue, { ...payload, request: { body: await this.#bodyWith() } });
-    } catch (cause) {
+    const push = this.#sender.store(answer, messages).catch((cause: unknown) => {
       if (!isNothingNew(cause)) this.#pushError = this.#errorFor(cause);
-    }
+    });
+    this.#catchUpAfter(push);
   }
 
   /** The changes of the room's answer after `start`. `past` is what the room had before, if the stream must catch up with that. */
@@ -349,9 +337,9 @@ class Transport {
 
     const state = this.#state;
     const stored = state?.messages.at(-1);
-    const hasChanged = state !== undefined && state.messages !== this.#shown.messages;
+    const needsBrowser = state?.answerNeedsBrowser === true && state.messages !== this.#shown.messages;
     // The room's messages are about to replace the chat's, in which a tool may just have put its output.
-    const last = hasChanged && stored?.parts.some(needsOutput) ? readLatest(chat) : readChat(chat).last;
+    const last = needsBrowser ? readLatest(chat) : readChat(chat).last;
 
     if (this.#resets === this.#room.resets()) {
       this.#pushNewAnswers(last);
@@ -363,7 +351,7 @@ class Transport {
     }
     if (this.#pendingPushes > 0) return;
 
-    const isFinished = hasChanged && state.answer === "done" && stored !== undefined;
+    const isFinished = needsBrowser && state.answer === "done" && stored !== undefined;
     this.#replayed = isFinished && needsReplay(stored, last, this.#shown.streamed) ? stored : undefined;
 
     // Not every time, so that a refused question stays on the page.
@@ -385,7 +373,7 @@ class Transport {
 function isNothingNew(cause: unknown): cause is ChannelError {
   return (
     cause instanceof ChannelError &&
-    [reasons.notWaiting, reasons.incomplete].some((one) => one === cause.reason)
+    [reasons.notWaiting, reasons.noApproval, reasons.noOutput].some((one) => one === cause.reason)
   );
 }
 
