@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { optionTables } from "../../src/options/option-tables.js";
+import { roomDefaults } from "../../src/options/room-options.js";
 import { readText } from "./repository.js";
 
 /** The tables of options, each with its defaults by name. */
@@ -23,8 +24,19 @@ describe("docs/options.md", () => {
 
     for (const [name, value] of table) {
       const byDefault: unknown = Reflect.get(defaults, name);
-      if (["number", "string", "boolean"].includes(typeof byDefault))
+      if (name !== "stateBytesMax" && ["number", "string", "boolean"].includes(typeof byDefault))
         expect(value.split(";")[0], name).toBe(shown(byDefault));
     }
+  });
+
+  it("gives both defaults of stateBytesMax, starting with the state limit of a new store", () => {
+    const source = readText("src/rooms/storage/store-format.ts");
+    const [, digits = ""] = /const LARGE_STATE_BYTES_MAX = ([\d_]+);/.exec(source) ?? [];
+    const cell = tables.find((table) => table.has("stateBytesMax"))?.get("stateBytesMax");
+
+    expect(cell?.match(/\d[\d,]*/g)).toEqual([
+      shown(Number(digits.replaceAll("_", ""))),
+      shown(roomDefaults.stateBytesMax),
+    ]);
   });
 });
