@@ -1,6 +1,7 @@
 /** `test/servers/manual/code-blocks.test.ts` compiles the examples. This checks that none is missing. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { readExamples, withExamples } from "../../scripts/lib/doc-examples.mjs";
 import { listFiles, readText, root } from "./repository.js";
 import { sourceFile } from "./source-file.js";
 
@@ -69,4 +70,14 @@ it.each(entries)("each function of %s has an example", (_path, entry) => {
 
   expect(functions).not.toEqual([]);
   expect(functions.filter((name) => !withExample.includes(name))).toEqual([]);
+});
+
+it("pages repeat the current examples; if not, run node scripts/copy-examples.mjs", () => {
+  const examples = readExamples();
+  const pages = listFiles("docs/").filter(
+    (path) => path.endsWith(".md") && readText(path).includes("```ts example="),
+  );
+
+  expect(pages).not.toEqual([]);
+  for (const page of pages) expect(readText(page), page).toBe(withExamples(readText(page), examples));
 });

@@ -14,6 +14,7 @@ import { root } from "../package/installed-package.js";
  * - A block that starts with a dot, as in `.action(…)`, continues the first channel of the page.
  * - An HTML comment directly before a block has code that the block needs, and that readers do not, such as `declare function …`.
  * - `import { app } from "./socket.js"` works on every page. It represents the application's own sockets.
+ * - A block with `example=NAME` after the language repeats an `@example` of the source, and is compiled as that.
  * - In `sh`, the commands and options of `simurgh` and the scripts of `npm run` must exist. `json` and `yaml` must be valid.
  * - `text` is not checked, nor is a block with `unchecked` after the language: code of another project, or a part of a file.
  */
@@ -46,7 +47,7 @@ export function codeBlocks(page: string, content = read(page)): CodeBlock[] {
       return {
         page,
         line: before.split("\n").length,
-        language: words.includes("unchecked") ? "text" : language,
+        language: /unchecked|example=/.test(words) ? "text" : language,
         continues: /\S+\.\w+/.exec(words)?.[0],
         hidden: comment.replaceAll(/<!--|-->|\n/g, " ").trim(),
         text: text.replaceAll(new RegExp(`^${indent}`, "gm"), ""),
