@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitepress";
+import { calloutTitles } from "./callouts.mjs";
 import { codeTabs, diffSigns, fileDiffs } from "./code.mjs";
 import { redirects, writeRedirects } from "./moved.mjs";
 import { anchorOf, readSections } from "./pages.mjs";
@@ -67,7 +68,8 @@ export default defineConfig({
   ignoreDeadLinks: "localhostLinks",
   markdown: {
     anchor: { slugify: anchorOf },
-    config: (md) => md.use(outsideLinksAsText).use(stackedTables).use(codeTabs).use(fileDiffs),
+    config: (md) =>
+      md.use(outsideLinksAsText).use(stackedTables).use(codeTabs).use(fileDiffs).use(calloutTitles),
     codeTransformers: [diffSigns],
     // Other themes have too little contrast on the background of the site.
     theme: { light: "github-light-high-contrast", dark: "github-dark-high-contrast" },

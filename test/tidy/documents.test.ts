@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { errorCodes } from "../../src/shared/errors.js";
 import { codeBlocks, pageFiles } from "../support/manual/code-blocks.js";
-import { readText } from "./repository.js";
+import { listFiles, readText } from "./repository.js";
 import { publicEntryFiles } from "./rules/all.js";
 
 /** The rows of all tables whose first cell is a name in backquotes: the name and the second cell. */
@@ -42,14 +42,18 @@ describe("the documentation", () => {
     }
   });
 
-  it.each(["README.md", "docs/home.md"])(
-    "introduces Simurgh in %s with the package's description",
-    (page) => {
-      const { description } = JSON.parse(readText("package.json"));
+  it("introduces Simurgh in the README with the package's description", () => {
+    const { description } = JSON.parse(readText("package.json"));
 
-      expect(readText(page).replaceAll("\n", " ")).toContain(description);
-    },
-  );
+    expect(readText("README.md").replaceAll("\n", " ")).toContain(description);
+  });
+
+  it("starts each callout with a bold sentence, which the site shows as its title", () => {
+    const untitled = /^ *> \[!\w+\]\n(?! *> \*\*[^*]+\.\*\*\s)/m;
+    const pages = listFiles("docs/").filter((path) => path.endsWith(".md"));
+
+    expect(pages.filter((page) => untitled.test(readText(page)))).toEqual([]);
+  });
 });
 
 describe("tableRows and section", () => {

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import net from "node:net";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { onTestFinished } from "vitest";
 import {
   type AppEndpoint,
@@ -57,7 +57,7 @@ export class RecipeCluster {
     onTestFinished(() => cluster.#stop());
 
     await once(cluster.#balancer.listen(0, "127.0.0.1"), "listening");
-    cluster.#writeFiles({ ...filesOf(`docs/recipes/${recipe}.md`), ...replaced });
+    cluster.#writeFiles({ ...filesOf(posix.join("docs/recipes", `${recipe}.md`)), ...replaced });
 
     for (let count = 0; count < 3; count++) await cluster.#addNode();
     return cluster;
