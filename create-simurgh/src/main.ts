@@ -3,13 +3,13 @@ import { relative } from "node:path";
 import { parseArgs } from "node:util";
 import { createProject } from "./create-project.js";
 
-const help = `Creates a shared poll with Simurgh, to build your application on.
+const help = `Creates a shared poll with Simurgh, as a starting point for your application.
 
 Usage: npm create simurgh <folder> [-- <options>]
        npm run create <folder> [-- <options>]    in a clone of the repository
 
 Options:
-  --no-react   a page without React
+  --no-react   create the page without React
   --help       show this text
 
 The project installs simurgh from the clone, from simurgh-*.tgz in the current folder, or else from npm.`;

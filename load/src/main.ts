@@ -17,10 +17,10 @@ A scenario is a .json, .mjs or .ts file. Flags override its fields.
   phoenix-load … --assert "broadcast.p99 < 50ms" --assert "lost == 0"     # exit code 1 when one fails
 
 The exit code is 1 if clients did not join or were disconnected at the end, if messages were not sent or not delivered,
-if a hook failed, or if an assertion failed. The summary begins with the reasons.
+if a hook failed, or if an assertion failed. The summary lists the reasons first.
 --assert "joined >= 1900" accepts a run in which the other clients did not join.
 
-The times of all messages are fixed before the run. Latency is measured from these times, also when a message was sent
+All messages are scheduled before the run. Latency is measured from the scheduled time, even if a message was sent
 late. Ctrl-C ends a run early and reports what was measured.`;
 
 /** Exit code for an invalid command line. */
@@ -50,7 +50,7 @@ const onExitCode = (code: number) => {
 const program = new Command("phoenix-load")
   .description("Runs a load test against a Phoenix Channels server.")
   .version(version())
-  .argument("[scenario]", "the file of a scenario")
+  .argument("[scenario]", "scenario file")
   .enablePositionalOptions()
   .showHelpAfterError("(add --help to see all options)")
   .exitOverride()
@@ -61,22 +61,25 @@ const program = new Command("phoenix-load")
   .option("--rate <count>", "messages published per second by all clients together")
   .option("--think-time <time>", "interval at which each client publishes, instead of --rate")
   .option("--topic <topic>", "topic to join; {n} is the number of the topic (default: room:lobby)")
-  .option("--topics-per-client <count>", "topics that each client joins (default: 1)")
+  .option("--topics-per-client <count>", "number of topics each client joins (default: 1)")
   .option("--clients-per-topic <count>", "clients in one topic (default: all)")
-  .option("--event <event>", "event that is pushed (default: shout)")
-  .option("--expect <what>", "expected effect: broadcast (the default), reply, none, or in a room change")
+  .option("--event <event>", "event to push (default: shout)")
+  .option("--expect <what>", "expected effect: broadcast (the default), reply, none, or change (rooms only)")
   .option("--bytes <count>", "size of a message's payload (default: 120)")
-  .option("--param <name=value>", "parameter of the connection, a template; may be repeated", collect)
+  .option("--param <name=value>", "connection parameter (a template); may be repeated", collect)
   .option("--vsn <version>", "protocol version, 1 or 2 (default: 2)")
   .option("--long-poll <share>", "share of the clients that use long polling, from 0 to 1")
   .option("--slow <share>", "share of the clients that read slowly, from 0 to 1")
   .option("--churn <count>", "clients per second that disconnect and reconnect")
   .option("--source <address>", "local address or range to connect from; may be repeated", collect)
-  .option("--seed <number>", "seed of all random numbers (default: 1)")
+  .option("--seed <number>", "random seed (default: 1)")
   .option("--assert <condition>", "condition such as 'broadcast.p99 < 50ms'; may be repeated", collect)
-  .option("--search <condition>", "finds the most clients that meet a condition such as 'reply.p99 < 50ms'")
-  .option("--json <file>", "writes the report as JSON; - is the standard output")
-  .option("--html <file>", "writes the report as a web page")
+  .option(
+    "--search <condition>",
+    "find the highest client count that meets a condition such as 'reply.p99 < 50ms'",
+  )
+  .option("--json <file>", "write the report as JSON; use - for stdout")
+  .option("--html <file>", "write the report as a web page")
   .option("--listen <host:port>", "address for workers on other machines (see: phoenix-load worker)")
   .addOption(
     new Option("--remote-workers <count>", "number of workers on other machines").default(0).argParser(count),
@@ -86,7 +89,7 @@ const program = new Command("phoenix-load")
       .default(availableParallelism(), "one per core")
       .argParser(count),
   )
-  .option("--keep-awake", "keeps this machine's processors busy, to measure latencies below 1 ms")
+  .option("--keep-awake", "keep this machine's processors busy, to measure latencies below 1 ms")
   .addHelpText("after", help)
   .action(async (scenario: string | undefined, flags: LoadFlags) => {
     onExitCode(await runLoadCommand(scenario, flags));

@@ -78,7 +78,7 @@ export class AnswerReader {
   }
 
   #take(chunk: Chunk): void {
-    if (this.#input === undefined) throw new Error("the SDK has refused a chunk of the answer");
+    if (this.#input === undefined) throw new Error("the SDK rejected a chunk of the answer");
 
     this.#noteProgress(chunk);
 
@@ -135,7 +135,7 @@ export class AnswerReader {
     for await (const message of versions) this.message = message;
 
     if (!this.#isComplete())
-      throw new Error(`the model's stream has ended early (finish reason: ${this.#finishReason ?? "none"})`);
+      throw new Error(`the model's stream ended early (finish reason: ${this.#finishReason ?? "none"})`);
   }
 
   #isComplete(): boolean {

@@ -89,15 +89,17 @@ export function readSettings(options: object): Settings {
   const { answer, readUIMessageStream, acceptFile, browserTools = [], bytesMax = DEFAULT_BYTES_MAX } = given;
 
   if (typeof answer !== "function")
-    throw invalid("withAnswers needs the option answer: a function that asks the model");
+    throw invalid("withAnswers requires the answer option: a function that asks the model");
   if (typeof readUIMessageStream !== "function")
-    throw invalid('withAnswers needs the option readUIMessageStream: import it from "ai"');
+    throw invalid('withAnswers requires the readUIMessageStream option: import it from "ai"');
   if (!Number.isInteger(bytesMax) || bytesMax < 1)
     throw invalid("withAnswers needs a whole number of at least 1 as bytesMax");
   if (acceptFile !== undefined && typeof acceptFile !== "function")
-    throw invalid("withAnswers needs a function as acceptFile, such as ({ url }) => url.startsWith(storage)");
+    throw invalid(
+      "withAnswers requires acceptFile to be a function, such as ({ url }) => url.startsWith(storage)",
+    );
   if (!Array.isArray(browserTools) || browserTools.some((name) => typeof name !== "string"))
-    throw invalid('withAnswers needs a list of names as browserTools, such as ["getLocation"]');
+    throw invalid('withAnswers requires browserTools to be a list of names, such as ["getLocation"]');
 
   for (const field of checkedFields) {
     const schema = given[`${field}Schema`];

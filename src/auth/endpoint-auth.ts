@@ -138,7 +138,7 @@ export class EndpointAuth implements Subscriber {
   revoke({ user, socketId, tokenId, issuedBefore }: Revocation): Promise<void> {
     const names = { user, socket: socketId, token: tokenId };
     const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
-    if (another !== undefined) throw cannotRevoke("name a user, a socket or a token, not several");
+    if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
     if (kind === undefined && issuedBefore === undefined) throw cannotRevoke("name what to revoke");
 
     const timeS = this.#timeOf(issuedBefore);
@@ -183,7 +183,7 @@ export class EndpointAuth implements Subscriber {
     const aheadS = message.sentS - this.#nowS;
     const isSkewed = Math.abs(aheadS) > SKEW_MAX_S;
     if (isSkewed) {
-      const fix = "synchronize the clocks of all nodes, for example by NTP";
+      const fix = "synchronize the clocks of all nodes, for example with NTP";
       logger.warn("clock of another node differs", { node: message.from, aheadS, fix });
     }
 

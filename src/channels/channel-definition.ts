@@ -703,7 +703,7 @@ class ChannelBuilder {
 
   idle(run: NonNullable<RoomDefinition["idle"]>): ChannelBuilder {
     if (this.#room("idle").idleMs === undefined)
-      throw invalid("idle would never run: give .state(…) the option idleMs");
+      throw invalid("idle would never run: pass the idleMs option to .state(…)");
     return this.#withRoomCallback("idle", run);
   }
 

@@ -30,7 +30,7 @@ export function joinableRoute(
     fix:
       route === undefined
         ? "correct the topic in the client, or add a channel for it to the socket"
-        : "a topic must neither begin with phx_, nor contain half of an emoji",
+        : "a topic must not start with phx_ or contain half of an emoji",
   });
   return undefined;
 }

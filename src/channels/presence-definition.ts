@@ -41,7 +41,7 @@ export function definePresence(
     if (!isRecord(value)) throw new TypeError("the schema of presence must describe an object");
 
     // The fields come last, so that the client cannot forge them.
-    return { ...value, ...Object(requireSync("the function given to presence", fields(assigns))) };
+    return { ...value, ...Object(requireSync("the function passed to presence", fields(assigns))) };
   }
 
   return {

@@ -37,7 +37,7 @@ export function checkBroadcast(sender: Sender, topic: string, event: string): vo
   mount.pubsub.names.checkMessage(topic, event);
 
   if (PROTOCOL_EVENTS.includes(event)) {
-    throw new SimurghError("name_reserved", `${event} belongs to the protocol, and cannot be broadcast`);
+    throw new SimurghError("name_reserved", `${event} is reserved by the protocol and cannot be broadcast`);
   }
 
   // The application may send the other events itself, also in the handler of a push with this name.
@@ -46,7 +46,7 @@ export function checkBroadcast(sender: Sender, topic: string, event: string): vo
 
   const canDisconnect = event === DISCONNECT_EVENT && mount.socket.id !== undefined;
   if (canDisconnect || isServerEvent(mount.pubsub, topic, event)) {
-    const message = `onOther must not relay ${event}, an event of the server: if clients may send it, handle it with on`;
+    const message = `onOther must not relay ${event}, a server event: if clients may send it, handle it with on`;
     throw new SimurghError("name_reserved", message);
   }
 }

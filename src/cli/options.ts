@@ -34,31 +34,31 @@ export interface ServerOptions {
 export const HEALTH_PORT_VARIABLE = "HEALTH_PORT";
 
 const serverHelp = `
-The application is a program that creates an endpoint and calls "listen". An application that needs the settings of its
-node exports a function instead:
+The application is a program that creates an endpoint and calls "listen". An application that needs its node's
+settings exports a function instead:
 
   export default ({ name, logger }) => createEndpoint({ sockets })
 
 Environment:
   ${variables.secret}           the secret of the cluster, at least 16 bytes
-  ${variables.acceptedSecrets} further secrets that the mesh accepts, for a change: one secret, or a JSON list
+  ${variables.acceptedSecrets} other secrets that the mesh accepts during rotation: one secret, or a JSON list
   ${brokerNeeds.nats.variable}                 the server for --engine nats and --store nats (default: ${brokerNeeds.nats.url})
   ${brokerNeeds.redis.variable}                the server for --engine redis and --store redis (default: ${brokerNeeds.redis.url})
   ${brokerNeeds.postgres.variable}             the database for --engine postgres and --store postgres (default: PGHOST, PGUSER and so on)
-  ${variables.redisVerify}     false: accept any certificate of Redis
-  ${MEMORY_VARIABLE}        the memory that the default limits count on (default: that of the container)
+  ${variables.redisVerify}     false: accept any Redis certificate
+  ${MEMORY_VARIABLE}        the memory that the default limits are based on (default: the container's limit)
   ${variables.storeFolder}     the folder for --store files (default: ${DEFAULT_STORE_FOLDER})
-  ${variables.dashboard}  the token of the dashboard, at least 20 bytes
-  ${variables.apiKeys}         keys of the HTTP API: one key, or a JSON list`;
+  ${variables.dashboard}  the dashboard token, at least 20 bytes
+  ${variables.apiKeys}         HTTP API keys: one key, or a JSON list`;
 
 export function prefixOption(): Option {
-  const about = "prefix of all names at NATS, Redis or PostgreSQL; each cluster needs its own";
+  const about = "prefix for all names in NATS, Redis or PostgreSQL; each cluster needs its own";
   return variableOption(variables.prefix, "--prefix <prefix>", about, brokerPrefix, readPrefix);
 }
 
 /** Adds the argument `app` and the options that `simurgh up` and `simurgh node` share. */
 export function addServerOptions(command: Command, defaultStore: StoreChoice = "memory"): Command {
-  const healthPort = "port for health checks, /metrics and the HTTP API; 0: a free port";
+  const healthPort = "port for health checks, /metrics and the HTTP API; 0 picks a free port";
   const levels = ["debug", "info", "warn", "error", "silent"];
   const engine = choiceOption("--engine <engine>", "PubSub engine between the nodes", [
     "mesh",
@@ -69,13 +69,13 @@ export function addServerOptions(command: Command, defaultStore: StoreChoice = "
   const store = choiceOption("--store <store>", "where rooms are kept", storeChoices, defaultStore);
   const readyNeedsEngine = choiceOption(
     "--ready-needs-engine <boolean>",
-    "false: /ready stays 200 through an outage of the engine, so that a platform doesn't restart the node",
+    "false: /ready stays 200 through an engine outage, so that a platform doesn't restart the node",
     ["true", "false"],
   ).default(undefined);
 
   return command
     .argument("[app]", "the module of the application", "./app.js")
-    .addOption(portOption("port for clients; 0: a free port"))
+    .addOption(portOption("port for clients; 0 picks a free port"))
     .addOption(variableOption(HEALTH_PORT_VARIABLE, "--health-port <port>", healthPort, 0, readPort))
     .addOption(withVariable(engine, variables.engine))
     .addOption(withVariable(store, variables.store))
@@ -83,7 +83,7 @@ export function addServerOptions(command: Command, defaultStore: StoreChoice = "
     .addOption(drainTimeoutOption())
     .addOption(withVariable(readyNeedsEngine, variables.readyNeedsEngine))
     .addOption(new Option("--io-uring", "has no effect").hideHelp())
-    .addOption(choiceOption("--log-level <level>", "minimum level of log lines", levels, "info"))
+    .addOption(choiceOption("--log-level <level>", "minimum log level", levels, "info"))
     .addOption(choiceOption("--log-format <format>", "format of all output", ["text", "json"]))
     .hook("preAction", (_command, action) => {
       const { ioUring, logLevel, logFormat } = action.opts();

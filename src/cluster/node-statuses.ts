@@ -231,7 +231,7 @@ export class NodeStatuses implements Subscriber {
 
     // In a single period, the messages of the others may only have been late.
     if (this.#wrongPeriods === 2) {
-      const fix = "synchronize the clocks of all nodes, for example by NTP";
+      const fix = "synchronize the clocks of all nodes, for example with NTP";
       logger.warn("clock of this node differs from the others", { aheadS, fix });
     }
   }

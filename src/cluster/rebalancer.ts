@@ -145,7 +145,7 @@ export class Rebalancer {
       logger.warn("rebalancing stopped: closed clients reconnected to this node", {
         surplus: size,
         closed: surplus.closed,
-        fix: "balance by least connections, not round robin or sticky sessions; with several load balancers, give the nodes of each its name in SIMURGH_BALANCER",
+        fix: "balance by least connections, not round robin or sticky sessions; with several load balancers, set SIMURGH_BALANCER on each node to its load balancer's name",
       });
       return;
     }

@@ -214,7 +214,8 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
     if (healthPort !== undefined) {
       const state = { isListening: () => isListening, longestTurnMs: () => this.#turns.longestMs() };
       this.#health = await openHealthPort(this, { host: host ?? "::", port: healthPort }, apiKeys, state);
-    } else if (apiKeys.length > 0) throw invalid("apiKeys need a healthPort: the HTTP API is served there");
+    } else if (apiKeys.length > 0)
+      throw invalid("apiKeys require a healthPort: the HTTP API is served there");
 
     await this.start(this.#health);
     this.#dashboard?.start();
@@ -256,7 +257,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
 
   async attach(server: Server): Promise<void> {
     if (bunApi() !== undefined) {
-      const fix = "on Bun call listen, and pass your request listener as the option http";
+      const fix = "on Bun call listen and pass your request listener as the http option";
       throw invalid(`attach needs the HTTP server of Node: ${fix}`);
     }
     // An Express application has the methods of a server, but never emits its events.

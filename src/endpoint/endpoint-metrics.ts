@@ -43,11 +43,11 @@ function connectionMetrics(core: EndpointCore): readonly Metric[] {
     ),
     counter("simurgh_messages_received_total", "Messages from clients.", counters.messages_in_total),
     counter("simurgh_messages_sent_total", "Messages to clients.", counters.messages_out_total),
-    counter("simurgh_received_bytes_total", "Bytes of messages from clients.", counters.bytes_in_total),
-    counter("simurgh_sent_bytes_total", "Bytes of messages to clients.", counters.bytes_out_total),
+    counter("simurgh_received_bytes_total", "Message bytes received from clients.", counters.bytes_in_total),
+    counter("simurgh_sent_bytes_total", "Message bytes sent to clients.", counters.bytes_out_total),
     gauge("simurgh_buffered_bytes", "Bytes held for connections.", counters.buffered_bytes),
     gauge("simurgh_history_bytes", "Bytes of the messages in topics with history.", history?.bytes ?? 0),
-    counter("simurgh_limits_exceeded_total", "Cases in which a limit was exceeded.", exceeded),
+    counter("simurgh_limits_exceeded_total", "Number of times a limit was exceeded.", exceeded),
   ];
 }
 
@@ -64,13 +64,13 @@ function routeMetrics({ metrics, counters }: EndpointCore): readonly Metric[] {
     {
       name: "simurgh_join_duration_seconds",
       type: "histogram",
-      help: "Time from a join to its answer.",
+      help: "Time from a join to its reply.",
       samples: routes.flatMap(([route, { joinTimes }]) => joinTimes.samples({ route })),
     },
     {
       name: "simurgh_handler_duration_seconds",
       type: "histogram",
-      help: "Time that the handler of an event takes.",
+      help: "Time spent in event handlers.",
       samples: routes.flatMap(([route, { handlerTimes }]) =>
         [...handlerTimes].flatMap(([event, { histogram }]) => histogram.samples({ route, event })),
       ),
@@ -89,10 +89,10 @@ function delayMetrics(core: EndpointCore): readonly Metric[] {
   return [
     gauge("simurgh_clients_behind", "Clients that are more than a second behind their messages.", clients),
     gauge("simurgh_client_lag_max_seconds", "How far the slowest of these clients is behind.", lagMs / 1_000),
-    counter("simurgh_replaced_messages_total", "Unsent messages that a newer one has replaced.", replaced),
+    counter("simurgh_replaced_messages_total", "Unsent messages replaced by a newer one.", replaced),
     counter(
       "simurgh_handler_blocking_seconds_total",
-      "Time of calls that blocked the node for 25 ms or more.",
+      "Time spent in calls that blocked the node for 25 ms or more.",
       blocking,
     ),
   ];
@@ -132,7 +132,7 @@ function presenceMetrics({ presences }: EndpointCore): readonly Metric[] {
   const channels = all.map(({ labels, stats }) => ({ labels, value: stats.channels }));
   return [
     gauge("simurgh_presence_topics", "Topics of all nodes with at least one presence.", topics),
-    gauge("simurgh_presence_channels", "Channels of this node that are tracked.", channels),
+    gauge("simurgh_presence_channels", "Tracked channels on this node.", channels),
   ];
 }
 
@@ -142,8 +142,8 @@ function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
     stats === undefined ? [] : [{ value: stats[name] }];
 
   return [
-    gauge("simurgh_rooms_open", "Rooms that this node has in memory.", samplesOf("open")),
-    gauge("simurgh_rooms_tasks", "Tasks of rooms that run on this node.", samplesOf("tasks_running")),
+    gauge("simurgh_rooms_open", "Rooms in memory on this node.", samplesOf("open")),
+    gauge("simurgh_rooms_tasks", "Room tasks running on this node.", samplesOf("tasks_running")),
     gauge(
       "simurgh_rooms_tasks_waiting",
       "Tasks that are due and have not started, in the rooms that this node owns.",
@@ -166,12 +166,12 @@ function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
     ),
     counter(
       "simurgh_rooms_commits_total",
-      "Writes of rooms that the store has accepted.",
+      "Room writes that the store accepted.",
       samplesOf("commits_total"),
     ),
     counter(
       "simurgh_rooms_conflicts_total",
-      "Writes that the store has refused, because another node was first.",
+      "Writes that the store refused because another node wrote first.",
       samplesOf("conflicts_total"),
     ),
     counter(
@@ -186,9 +186,9 @@ function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
     ),
     counter(
       "simurgh_rooms_losses_total",
-      "Cases in which the clients of a room were told of a gap.",
+      "Number of times a room's clients were told of a gap.",
       samplesOf("losses_total"),
     ),
-    counter("simurgh_rooms_crashes_total", "Callbacks of rooms that threw.", samplesOf("crashes_total")),
+    counter("simurgh_rooms_crashes_total", "Room callbacks that threw.", samplesOf("crashes_total")),
   ];
 }

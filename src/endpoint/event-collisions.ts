@@ -17,6 +17,6 @@ export function reportCollisions(mounts: readonly Mount[], logger: Logger): void
     }),
   );
   if (found.length === 0) return;
-  const fix = "rename them, unless all clients use simurgh/client of this release or a newer one";
+  const fix = "rename them, unless all clients use simurgh/client from this release or later";
   logger.warn("events have the names of internal ones", { events: found.join(", "), fix });
 }

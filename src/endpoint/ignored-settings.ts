@@ -80,7 +80,7 @@ function warnAboutVariable(variable: string, option: string, used: string, logge
   logger.warn(`${variable} has no effect without simurgh node or simurgh up`, {
     ignored: wanted ?? "an unknown value",
     used,
-    fix: `start the program with simurgh node and without the option ${option}, or set that option of createEndpoint`,
+    fix: `start the program with simurgh node and without the ${option} option, or set that option in createEndpoint`,
   });
 }
 
@@ -102,6 +102,6 @@ function warnAboutSecrets(secrets: readonly Secret[], logger: Logger): void {
 
   logger.warn(`a secret in the code overrides ${SECRET_VARIABLE}`, {
     used: secrets.map(({ option }) => option).join(" and "),
-    fix: `take the secret from ${SECRET_VARIABLE}, or remove the variable`,
+    fix: `read the secret from ${SECRET_VARIABLE}, or remove the variable`,
   });
 }

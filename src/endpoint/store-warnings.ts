@@ -32,7 +32,7 @@ export async function warnAboutStore(
 
     // No advice to name the memory in the code: it would override the store that an operator sets later.
     const fix = isOfCommand
-      ? `${USE_SERVER}, or use --store files on one machine. If rooms may be lost, say so with --store memory`
+      ? `${USE_SERVER}, or use --store files on one machine. If losing rooms is acceptable, use --store memory`
       : `start the program with simurgh dev, or with simurgh node and --store. Or ${USE_SERVER_IN_CODE}`;
     logger.warn("rooms are kept in memory, and are lost when this node stops", { fix });
   }
@@ -67,12 +67,12 @@ async function warnAboutRoomsLeft(folder: string, store: string, logger: Logger)
 
   const fix =
     store === "memory"
-      ? "to serve them, use the store files"
+      ? "to serve them, use the files store"
       : `to move them, ${howToMoveRooms("files", store)}`;
   logger.warn("a folder has rooms that this node does not serve, because it uses another store", {
     folder,
     store,
-    fix: `${fix}. If they are moved or not needed, delete the folder`,
+    fix: `${fix}. If they have been moved or are not needed, delete the folder`,
   });
 }
 

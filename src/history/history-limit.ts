@@ -8,7 +8,9 @@ export function requireLimit(limit: unknown): string {
   if (typeof limit === "string" && (/^(-\d+)?$/.test(limit) || parsePosition(limit) !== undefined))
     return limit;
 
-  throw new TypeError('limitHistory takes a position, "" for no earlier messages, or a count such as "-10"');
+  throw new TypeError(
+    'limitHistory accepts a position, "" for no earlier messages, or a count such as "-10"',
+  );
 }
 
 /** What was asked for with `since`, as far as it is allowed. Both end with the latest message, so the shorter one is part of the other. */

@@ -139,7 +139,7 @@ export class NodeHistory {
 
   get #started(): HistoryStore {
     if (this.#store !== undefined) return this.#store;
-    throw new SimurghError("endpoint_state", "topics with history need a started endpoint");
+    throw new SimurghError("endpoint_state", "topics with history require a started endpoint");
   }
 
   /** Whether the guarantees of the history hold with this node. */

@@ -63,7 +63,7 @@ export function idempotencyKeyOf(call: Call): string | undefined {
   const key = header(call, "idempotency-key");
   const length = key?.replace(ENCODED_CHARACTER, "x").length;
   if (length !== undefined && (length === 0 || length > IDEMPOTENCY_KEY_LENGTH_MAX)) {
-    const message = `Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`;
+    const message = `Idempotency-Key must be 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`;
     throw new ApiFailure(400, "invalid_idempotency_key", message);
   }
 

@@ -71,7 +71,7 @@ export function httpApi(
     const bytesMax = bodyBytesMaxOf(path, caller);
     const body = await readBody(request.body, bytesMax);
     if (caller.kind === "user") caller.limiter.chargeRequest(body?.length ?? bytesMax);
-    if (body === undefined) throw tooLarge(`a body has at most ${bytesMax} bytes`);
+    if (body === undefined) throw tooLarge(`the body is limited to ${bytesMax} bytes`);
 
     const [name = "", ...segments] = splitPath(path).map(decodeUrlPart);
     const { handle } = findRoute(name, request.method, caller);

@@ -38,7 +38,7 @@ function readKey(name: string, given: string | ApiKey): ServerCaller {
 
   if (typeof key !== "string" || key.length < KEY_BYTES_MIN || !VISIBLE_ASCII.test(key)) {
     throw invalid(
-      `${name} must have at least ${KEY_BYTES_MIN} visible ASCII characters, and no spaces or line breaks`,
+      `${name} must have at least ${KEY_BYTES_MIN} visible ASCII characters, with no spaces or line breaks`,
     );
   }
 

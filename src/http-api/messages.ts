@@ -32,7 +32,7 @@ function readMessage(name: string, message: unknown): ApiMessage {
     throw badBody(`${name}.topic must be a topic that clients can join`);
   }
   if (typeof event !== "string" || event === "" || isReserved(event)) {
-    throw badBody(`${name}.event must be a text that does not begin with phx_`);
+    throw badBody(`${name}.event must be a string that does not start with phx_`);
   }
   if (!isRecord(payload)) throw badBody(`${name}.payload must be an object`);
 

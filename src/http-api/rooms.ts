@@ -61,7 +61,11 @@ function admit(call: Call, action: "call" | "state"): { rooms: NodeRooms; topic:
   const { core, caller } = call;
   // A request runs neither `join` nor `view`, and chooses its own assigns. So no rights that `authorize` returns could make it safe.
   if (caller.kind === "user") {
-    throw new ApiFailure(403, "forbidden", "rooms take only keys: users reach a room by joining its channel");
+    throw new ApiFailure(
+      403,
+      "forbidden",
+      "rooms accept only keys: users reach a room by joining its channel",
+    );
   }
 
   const topic = topicInPath(call, action);

@@ -36,7 +36,7 @@ export const operatorRoutes: Readonly<Record<OperatorAction, Route>> = {
 
 function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) => Promise<HttpAnswer>): Route {
   async function handle(call: Call): Promise<HttpAnswer> {
-    if (call.caller.kind === "user") throw new ApiFailure(403, "forbidden", "this request takes only keys");
+    if (call.caller.kind === "user") throw new ApiFailure(403, "forbidden", "this request accepts only keys");
 
     const rooms = storedRoomsOf(call.core.rooms, call.core.pubsub.history);
     return run(call, rooms).catch((cause: unknown) => {

@@ -102,7 +102,7 @@ export class UserLimiter {
     if (bytes <= payloadBytesMax) return;
 
     this.#reports.exceeded("api.payloadBytesMax");
-    throw tooLarge(`a payload has at most ${payloadBytesMax} bytes`);
+    throw tooLarge(`the payload is limited to ${payloadBytesMax} bytes`);
   }
 
   #take(rate: Rate, amount: number): void {

@@ -48,8 +48,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     const token = rights.token ?? guessToken(secret);
     if (token !== undefined && isRevoked(core, token)) return undefined;
     if (token === undefined) {
-      const fix =
-        "add token to the rights: without it, revocations do not apply and limits count for each token";
+      const fix = "add token to the rights: without it, revocations do not apply and limits apply per token";
       core.logger.warn("authorize names no user", { fix });
     }
 

@@ -29,10 +29,10 @@ const PAGE_KEYS_MAX = 1_000;
 /** What to change after a mistake of the application. The other refusals also happen without one. */
 const fixes: { readonly [Fault in PresenceFault]?: string } = {
   key_invalid: "the key must be a string, such as String(user.id)",
-  key_too_long: `the key must have at most ${KEY_BYTES_MAX} bytes`,
-  topic_too_long: `the topic must have at most ${TOPIC_CHARS_MAX} characters`,
+  key_too_long: `the key must be at most ${KEY_BYTES_MAX} bytes`,
+  topic_too_long: `the topic must be at most ${TOPIC_CHARS_MAX} characters`,
   meta_invalid: "the meta must be a JSON object",
-  meta_too_large: "track less data, or increase metaBytesMax of presence()",
+  meta_too_large: "track less data, or increase metaBytesMax in presence()",
   too_many_presences: "increase presencesPerChannelMax of presence()",
 };
 
@@ -143,7 +143,7 @@ export class NodePresence {
 
     const isFunction = typeof change === "function";
     const meta = isFunction
-      ? requireSync("the function given to update", change(presenceMeta(current)))
+      ? requireSync("the function passed to update", change(presenceMeta(current)))
       : change;
 
     // The function may have changed the presence itself.

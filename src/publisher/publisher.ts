@@ -202,7 +202,7 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 /** Proxies such as nginx decode and merge the slashes in a path. So a topic with a slash is also sent in the query, which they keep. */
 function topicPath(route: string, topic: string, params: Readonly<Record<string, string>> = {}): string {
   if (/\p{Surrogate}/u.test(topic))
-    throw new TypeError("the topic has half of a surrogate pair, which no URL can carry");
+    throw new TypeError("the topic contains half of a surrogate pair, which no URL can carry");
 
   const query = new URLSearchParams(params);
   // In a path, `..` could lead to another route.
@@ -221,7 +221,7 @@ function toJsonMessage({ topic, event, payload }: Message): Message {
 function requireJson(payload: unknown): unknown {
   // JSON would turn bytes into an object with a key for each of them.
   if (ArrayBuffer.isView(payload) || payload instanceof ArrayBuffer) {
-    throw new TypeError("the HTTP API takes a JSON object as the payload, not bytes");
+    throw new TypeError("the HTTP API accepts a JSON object as the payload, not bytes");
   }
   return payload;
 }

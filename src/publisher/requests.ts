@@ -91,7 +91,7 @@ function baseOf(given: string | URL): string {
 function initOf({ body, idempotencyKey }: ApiRequest, key: string | undefined): RequestInit {
   // Otherwise `fetch` would put the key into the message of its error.
   if (key === undefined || !VISIBLE_ASCII.test(key)) {
-    throw new TypeError("key must be a key of the HTTP API, without spaces and line breaks");
+    throw new TypeError("key must be a key of the HTTP API, without spaces or line breaks");
   }
 
   const headers: Record<string, string> = { authorization: `Bearer ${key}` };

@@ -322,7 +322,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
   open(topic: string): RoomMaintenance | Reply {
     const host = this.#host;
-    if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+    if (host === undefined) throw new SimurghError("endpoint_state", "rooms require a started endpoint");
 
     const route = this.routes.require(topic);
     if (!host.peers.haveCommonStore) return failures.noCommonStore;
@@ -412,7 +412,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** What the commands of operators need of this node. */
   adminHost(): AdminHost {
     const host = this.#host;
-    if (host === undefined) throw new SimurghError("endpoint_state", "rooms need a started endpoint");
+    if (host === undefined) throw new SimurghError("endpoint_state", "rooms require a started endpoint");
     if (this.isFenced) throw new SimurghError("room_unavailable", "an older node has another store");
 
     const { clock, ids, pacer } = this.context;

@@ -47,7 +47,7 @@ export async function connectFirst<Server, Link>(
 /** Resolves when the broker has done some work. Rejects with `engine_unreachable` if that takes too long. */
 export async function answered(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
   if (!(await settlesWithin(clock, limitMs, work)))
-    throw new SimurghError("engine_unreachable", "the broker does not answer");
+    throw new SimurghError("engine_unreachable", "the broker is not responding");
 }
 
 function codeOf(error: unknown): string {

@@ -84,7 +84,7 @@ export function originPasses({ origin: rule, path, logger }: OriginPolicy, hands
 
 function advice(rule: OriginRule, handshake: Handshake): { readonly expected: string; readonly fix: string } {
   if (typeof rule === "function") {
-    return { expected: "true", fix: "checkOrigin must return true, and no promise" };
+    return { expected: "true", fix: "checkOrigin must return true, not a promise" };
   }
 
   if (typeof rule === "object") {

@@ -57,15 +57,15 @@ function fixOf(reason: TokenRefusal, cookie: string | undefined): string | undef
     case "revoked":
       return "the user must sign in again; a new token needs an issue time: iat, or issuedAtS of the verifier";
     case "invalid":
-      return "the user may have signed out; otherwise check the secret and the session store of the verifier";
+      return "the user may have signed out; otherwise check the verifier's secret and session store";
     case "too_large":
-      return "increase tokenBytesMax in the auth of the socket";
+      return "increase tokenBytesMax in the socket's auth";
     case "ambiguous":
       if (cookie === undefined) return undefined;
       return "browsers always send cookies: do not set cookie if clients also send a token";
     case "missing":
       if (cookie === undefined)
-        return "set the token in the client: token of simurgh/client, authToken of phoenix.js";
+        return "set the token in the client: token in simurgh/client, authToken in phoenix.js";
       return `the client must send the cookie "${cookie}"; it is used only if the page has the same origin`;
     default:
       return undefined;
@@ -133,7 +133,7 @@ function accept(
   if (id !== undefined && typeof id !== "string") return refuseAndLog(mount, "id returned no text");
   // The id is the topic on which the connection hears `disconnect`.
   if (id !== undefined && mount.pubsub.names.isInternal(id)) {
-    return refuseAndLog(mount, "id must not begin with phx_: give it a prefix, such as user:");
+    return refuseAndLog(mount, "id must not start with phx_: give it a prefix, such as user:");
   }
 
   // Tokens can be revoked by the id of the socket, which was not known when the token was checked.

@@ -9,7 +9,7 @@ export type PathMatcher = (path: string) => Readonly<Record<string, string>> | u
 
 /** Compiles a mount path. Throws `endpoint_config_invalid` when it does not begin with a slash. */
 export function compilePath(pattern: string): PathMatcher {
-  if (!pattern.startsWith("/")) throw invalid(`path ${JSON.stringify(pattern)} must begin with "/"`);
+  if (!pattern.startsWith("/")) throw invalid(`path ${JSON.stringify(pattern)} must start with "/"`);
 
   const whole = pathOf(pattern);
   const wanted = whole.split("/");

@@ -43,7 +43,7 @@ export function duplicateHandle(server: Server, { count, onHandle, onError }: Du
     if (hasStarted) return;
     end();
     onError(
-      new Error(`a helper process has not started within ${START_MS_MAX} ms: check the limit of threads`),
+      new Error(`a helper process did not start within ${START_MS_MAX} ms: check the limit of threads`),
     );
   }
 

@@ -27,7 +27,7 @@ const readLoop = loopTimes();
 export function processMetrics(longestTurnMs: number): readonly Metric[] {
   const { user, system } = process.cpuUsage();
   return [
-    gauge("simurgh_build_info", "Always 1. The labels tell the versions.", [{ labels: build, value: 1 }]),
+    gauge("simurgh_build_info", "Always 1. The labels contain the versions.", [{ labels: build, value: 1 }]),
     counter("simurgh_cpu_seconds_total", "CPU time of the process.", (user + system) / 1e6),
     gauge("simurgh_resident_memory_bytes", "Resident memory of the process.", process.memoryUsage.rss()),
     counter(

@@ -18,5 +18,5 @@ export function warnSeparateWorkers(logger: Logger): void {
 /** Undefined unless this process is such a worker. */
 export function whyHealthPortIsTaken(): string | undefined {
   if (!cluster.isWorker) return undefined;
-  return "workers cannot share a healthPort; leave it out, or give each worker a port that no other has, even during a reload";
+  return "workers cannot share a healthPort; leave it out, or give each worker a unique port, even during a reload";
 }

@@ -133,7 +133,7 @@ function createChannel(connection: Connection, topic: string) {
     /** The first call of `useChannel`. */
     onStatus() {
       throw new TypeError(
-        "components need a client of simurgh/client: give it the transport webSocketTo(endpoint)",
+        "components need a client from simurgh/client: give it the transport webSocketTo(endpoint)",
       );
     },
     async state() {

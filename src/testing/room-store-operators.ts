@@ -48,7 +48,7 @@ const SOME_ROOMS = Array.from({ length: 20 }, (_, index) => `room:${index}`).sor
 
 /** The requirements of the optional methods `list` and `eraseLog`. */
 export const operatorChecks: Readonly<Record<string, Check>> = {
-  "names its rooms in pages, on any node, if it has `list`": async (first, second) => {
+  "lists its rooms in pages, on any node, if it has `list`": async (first, second) => {
     if (first.list === undefined) return;
     assert.deepEqual(await listAll([first], "", 1_000), []);
 
@@ -76,7 +76,7 @@ export const operatorChecks: Readonly<Record<string, Check>> = {
     }
   },
 
-  "names rooms that are rewritten between all pages, if it has `list`": async (first, second) => {
+  "lists rooms that are rewritten between all pages, if it has `list`": async (first, second) => {
     if (first.list === undefined) return;
 
     let writes = await createAll(first, SOME_ROOMS);
@@ -129,7 +129,7 @@ export const operatorChecks: Readonly<Record<string, Check>> = {
     await assertInLog(first, 0, [other]);
   },
 
-  "erases the entries of a room that was removed or has begun anew, if it has `eraseLog`": async (
+  "erases the entries of a room that was removed or recreated, if it has `eraseLog`": async (
     first,
     second,
   ) => {

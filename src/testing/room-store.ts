@@ -38,7 +38,7 @@ const checks: Readonly<Record<string, Check>> = {
     assert.deepEqual(await store.due(0, SOME_TIME_MS, 10), []);
   },
 
-  "shows each write to all nodes at once": async (first, second) => {
+  "shows each write to all nodes immediately": async (first, second) => {
     let write: RoomWrite | undefined;
     for (let round = 0; round < 10; round++) {
       const [writer, reader] = round % 2 === 0 ? [first, second] : [second, first];
@@ -123,7 +123,7 @@ const checks: Readonly<Record<string, Check>> = {
     assert.ok((await dueRooms(first, 0, 19)).length > 0, "the room is not due");
   },
 
-  "decides for each room alone": async (first, second) => {
+  "decides for each room independently": async (first, second) => {
     const rooms = Array.from({ length: 40 }, (_, index) => `room:${index}`);
     const existing = await Promise.all(rooms.slice(0, 20).map((room) => commit(first, undefined, { room })));
 
@@ -273,5 +273,5 @@ export function roomStoreCases(open: OpenRoomStores): RoomStoreCase[] {
   const differs = (): Promise<void> =>
     withStores(([one]) => withStores(async ([other]) => assert.notEqual(one.identity, other.identity)));
 
-  return [...cases, { name: "has another identity than a store with other data", run: differs }];
+  return [...cases, { name: "has a different identity from a store with other data", run: differs }];
 }

@@ -13,7 +13,7 @@ export class TestedEndpoint {
 
   static of(endpoint: object, caller: string): TestedEndpoint {
     if (!(endpoint instanceof EndpointCore))
-      throw new TypeError(`${caller} needs an endpoint that createEndpoint returned`);
+      throw new TypeError(`${caller} requires an endpoint returned by createEndpoint`);
 
     const found = tested.get(endpoint) ?? new TestedEndpoint(endpoint);
     tested.set(endpoint, found);

@@ -30,7 +30,7 @@ export async function readDocument(room: { state(): Promise<unknown> }): Promise
   const state = await room.state();
   if (state === undefined) return undefined;
   if (!isStoredDocument(state))
-    throw new TypeError("readDocument needs a room whose channel uses withDocument");
+    throw new TypeError("readDocument requires a room whose channel uses withDocument");
 
   return docOf(state);
 }
@@ -78,7 +78,7 @@ function record<Result>(doc: Y.Doc, change: (doc: Y.Doc) => Result): { result: R
   // One transaction makes one update, unless observers of the application edit, too.
   const updates: Uint8Array[] = [];
   doc.on("update", (update: Uint8Array) => updates.push(update));
-  const result = doc.transact(() => requireSync("the function given to editDocument", change(doc)));
+  const result = doc.transact(() => requireSync("the function passed to editDocument", change(doc)));
 
   if (hasGaps() && !hadGaps)
     throw new TypeError("editDocument cannot store an update that builds on edits which the document lacks");
@@ -117,6 +117,8 @@ function requireOk(reply: Reply): void {
 
 function failure(reply: Reply): SimurghError {
   const { reason = reply.status } = Object(reply.response);
-  const hint = isFailure(reply, failures.unknownAction) ? "; it needs a channel that uses withDocument" : "";
+  const hint = isFailure(reply, failures.unknownAction)
+    ? "; it requires a channel that uses withDocument"
+    : "";
   return new SimurghError("room_unavailable", `editDocument failed: ${reason}${hint}`, { cause: reply });
 }

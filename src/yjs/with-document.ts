@@ -153,7 +153,7 @@ function bytesOf(loaded: Y.Doc | Uint8Array): Uint8Array {
   // Version 2 begins with a zero, which version 1 reads as "no content". An empty document of version 1 is just two zeros.
   if (loaded[0] === 0 && loaded.length > 2) {
     throw new TypeError(
-      "load must return the bytes of Y.encodeStateAsUpdate. For those of Y.encodeStateAsUpdateV2, return Y.convertUpdateFormatV2ToV1(bytes)",
+      "load must return the bytes of Y.encodeStateAsUpdate. For bytes from Y.encodeStateAsUpdateV2, return Y.convertUpdateFormatV2ToV1(bytes)",
     );
   }
   return loaded;

@@ -32,7 +32,7 @@ export async function runLoadCommand(file: string | undefined, flags: LoadFlags)
   const abort = new AbortController();
   onStopSignals((signal, count) => {
     if (count > 1) process.exit(interrupted);
-    process.stderr.write(`${signal}: ending the run early; repeat to stop without a report\n`);
+    process.stderr.write(`${signal}: ending the run early; send it again to stop without a report\n`);
     abort.abort();
   });
   const stopKeepAwake = flags.keepAwake ? keepAwake() : undefined;
@@ -65,7 +65,7 @@ function run(
         ...(join === undefined ? {} : { join }),
         signal,
         onListening: (port) =>
-          process.stderr.write(`waiting for ${flags.remoteWorkers} workers at port ${port}\n`),
+          process.stderr.write(`waiting for ${flags.remoteWorkers} workers on port ${port}\n`),
         onProgress: (progress) => view.show(progress),
         onEvent: (event) => view.event(event),
       });

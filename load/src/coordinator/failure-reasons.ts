@@ -13,10 +13,10 @@ const advice: readonly (readonly [failure: RegExp, text: string])[] = [
   [/EMFILE/, "Each client needs an open file: raise the limit with ulimit -n."],
   [/EADDRNOTAVAIL/, "All local ports are in use: connect from more addresses with --source."],
   [/status (200|404)/, "Does the URL have the path of the socket, such as /socket?"],
-  [/status 40[13]/, "Does the server need a token? A scenario can have one for each client in tokens."],
+  [/status 40[13]/, "Does the server need a token? Set tokens in the scenario to give each client its own."],
   [/connect: (closed|ECONNRESET)/, "Does the server need wss://?"],
   [/WRONG_VERSION_NUMBER/, "Does the server need ws://?"],
-  [/CERT|VERIFY/, "Set NODE_EXTRA_CA_CERTS to the file with the certificate of the server."],
+  [/CERT|VERIFY/, "Set NODE_EXTRA_CA_CERTS to the server's certificate file."],
 ];
 
 /** The end of a reason: the most frequent failure whose name matches, and what to do about it. */
@@ -35,8 +35,10 @@ export function failureReasons(run: RunFacts, asserts: readonly AssertResult[]):
   // An assertion about a metric replaces the default check of that metric.
   const isAsserted = (metric: string) => asserts.some(({ text }) => text.split(/[^\w.]/)[0] === metric);
   return [
-    ...(ended === "interrupted" ? ["The run was interrupted. The figures cover the time until then."] : []),
-    ...(ended === "workers lost" ? ["A worker was lost. Its clients are missing since then."] : []),
+    ...(ended === "interrupted"
+      ? ["The run was interrupted. The figures cover the run up to that point."]
+      : []),
+    ...(ended === "workers lost" ? ["A worker was lost. Its clients are missing from that point on."] : []),
     ...shortfalls(run).flatMap(([metric, reason]) => (isAsserted(metric) ? [] : [reason])),
     ...(ended === "done" ? skippedEvents(plan) : []),
     ...failedHooks.map((hook) => `A hook failed: ${hook}.`),
@@ -99,6 +101,6 @@ function skippedEvents({ hooks, storms, durationMs }: LoadPlan): string[] {
   return planned
     .filter(({ atMs }) => atMs >= durationMs)
     .map(({ name, atMs }) => {
-      return `"${name}" did not run, because it was planned after ${atMs / 1_000} s, but publishing ended after ${durationMs / 1_000} s.`;
+      return `"${name}" did not run, because it was scheduled at ${atMs / 1_000} s, but publishing ended after ${durationMs / 1_000} s.`;
     });
 }

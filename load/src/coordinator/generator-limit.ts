@@ -30,13 +30,13 @@ export function generatorLimit({
 }: GeneratorFacts): Pick<RunResult, "limit" | "text"> {
   const reasons: string[] = [];
   const cpu = shareBeyond(watches, (one) => one.cpu >= cpuMax);
-  if (cpu > busyShareMax) reasons.push(`a worker used a full core in ${percent(cpu)} of the time`);
+  if (cpu > busyShareMax) reasons.push(`a worker used a full core for ${percent(cpu)} of the time`);
   const loop = shareBeyond(watches, (one) => one.loopP99Ms >= loopP99MsMax);
   const isIdle = [...watches.values()].every((ticks) => ticks.every((one) => one.cpu < cpuLittle));
   const starved = isIdle ? ", although its CPU usage was low: other programs used the core" : "";
   if (loop > busyShareMax) {
     reasons.push(
-      `the event loop of a worker was delayed by ${loopP99MsMax} ms or more in ${percent(loop)} of the time${starved}`,
+      `the event loop of a worker was delayed by ${loopP99MsMax} ms or more for ${percent(loop)} of the time${starved}`,
     );
   }
   const lag = sendLag?.p99 ?? 0;

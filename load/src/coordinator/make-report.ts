@@ -111,7 +111,7 @@ function warningsOf({ collector, pool }: RunFacts): string[] {
   const errorUs = Math.max(0, ...pool.workers.map(({ clockErrorUs }) => clockErrorUs));
   if (errorUs > 0) {
     warnings.push(
-      `Latencies between different machines can have an error of ${Math.ceil(errorUs)} µs, because their clocks differ.`,
+      `Latencies between different machines can be off by ${Math.ceil(errorUs)} µs, because their clocks differ.`,
     );
   }
   return warnings;

@@ -46,7 +46,7 @@ export function proveEachOther(
       if (!answered) {
         if (version !== linkVersion) {
           const fix = "use the same release of phoenix-load on all machines";
-          return end(`the peer has version ${String(version)}, expected ${linkVersion}: ${fix}`);
+          return end(`the peer uses version ${String(version)}, expected ${linkVersion}: ${fix}`);
         }
         answered = true;
         link.send({ proof: prove(secret, side, String(theirs)) });

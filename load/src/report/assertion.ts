@@ -57,7 +57,7 @@ export function parseAssertion(text: string): Assertion | string {
   if (known === undefined || subject === undefined) {
     const stat = statOf(name);
     if (stat !== undefined)
-      return `the latency that ${name} is of: ${latencyNames.map((one) => `${one}.${stat}`).join(", ")}`;
+      return `a latency name before ${name}: ${latencyNames.map((one) => `${one}.${stat}`).join(", ")}`;
     return `a counter (${counterNames.join(", ")}), ${gaugeNames.join(", ")}, or a latency (${latencyNames.join(", ")}) with one of .${distributionStats.join(" .")}`;
   }
   const compare = Object.keys(comparisons).find(

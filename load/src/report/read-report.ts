@@ -7,7 +7,7 @@ import { type LoadReport, reportVersion } from "./report.js";
 export async function readReport(file: string): Promise<LoadReport> {
   const value = parseJson(file, await readTextFile(file));
   if (!isReport(value)) {
-    const wanted = `a report of phoenix-load, version ${reportVersion}`;
+    const wanted = `a phoenix-load report, version ${reportVersion}`;
     throw new LoadError(`${file}: expected ${wanted}`);
   }
   return value;

@@ -17,7 +17,7 @@ export async function checkReportFile(file: string): Promise<void> {
   );
   if (!isFolder) throw new LoadError(`${file}: there is no folder ${folder}`);
   await access(found === undefined ? folder : file, constants.W_OK).catch((cause) => {
-    throw new LoadError(`${file} cannot be written: no permission`, { cause });
+    throw new LoadError(`${file} cannot be written: permission denied`, { cause });
   });
 }
 

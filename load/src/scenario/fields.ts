@@ -168,7 +168,7 @@ export class Fields {
     const value = this.#values[name] ?? [];
     const list: unknown[] = Array.isArray(value) ? value : [value];
     const texts = list.filter((item): item is string => typeof item === "string" && item !== "");
-    if (texts.length !== list.length) this.fault(name, "a text or a list of texts");
+    if (texts.length !== list.length) this.fault(name, "a string or a list of strings");
     return texts;
   }
 
@@ -176,7 +176,7 @@ export class Fields {
   lines(name: string): string[] {
     const value = this.#values[name] ?? [];
     const list: unknown[] = Array.isArray(value) ? value : [value];
-    if (!list.every((item) => typeof item === "string")) this.fault(name, "a text or a list of texts");
+    if (!list.every((item) => typeof item === "string")) this.fault(name, "a string or a list of strings");
     return list.flatMap((item) => String(item).split("\n")).flatMap((line) => line.trim() || []);
   }
 

@@ -22,7 +22,7 @@ export async function readTextFile(file: string): Promise<string> {
   try {
     return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
   } catch (error) {
-    throw invalid(`${file} is not a text in UTF-8: save it with this encoding`, error);
+    throw invalid(`${file} is not UTF-8 text: save it with this encoding`, error);
   }
 }
 

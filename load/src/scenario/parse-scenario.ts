@@ -134,12 +134,12 @@ type RoomSettings = Required<RoomPlan>;
 function roomOf(topics: Fields): RoomSettings | undefined {
   if (!topics.has("room")) return undefined;
   if (!isRecord(topics.raw("room"))) {
-    topics.fault("room", "{ views: false } if all clients see the same state, or else { views: true }");
+    topics.fault("room", "{ views: false } if all clients see the same state, otherwise { views: true }");
     return { views: false, diffs: true };
   }
 
   const room = topics.within("room", ["views", "diffs"]);
-  if (!room.has("views")) room.fault("views", "false if all clients see the same state, or else true");
+  if (!room.has("views")) room.fault("views", "false if all clients see the same state, otherwise true");
   if (topics.flag("history", false))
     topics.fault("history", "false, because the clients of a room do not resume");
   return { views: room.flag("views", false), diffs: room.flag("diffs", true) };
@@ -198,11 +198,14 @@ function payloadOf(publish: Fields, needsStamp: boolean) {
   const expected = placeholderFault(payload);
   if (expected !== undefined) publish.fault("payload", expected);
   if (needsStamp && !hasStamp(payload)) {
-    const stamp = '{stamp} in a text that the server broadcasts, or the value "{message}"';
+    const stamp = '{stamp} in a string that the server broadcasts, or the value "{message}"';
     publish.fault("payload", `${stamp} (to measure only replies, set publish.expect to "reply")`);
   }
   if (publish.has("bytes") && !hasMessage(payload)) {
-    publish.fault("bytes", 'no size, because the payload has no "{message}" (use a text such as {text:100})');
+    publish.fault(
+      "bytes",
+      'no size, because the payload has no "{message}" (use a string such as {text:100})',
+    );
   }
   return payload;
 }

@@ -61,7 +61,7 @@ export function placeholderFault(payload: Json): string | undefined {
 function expectedForm(kind: string, given: string): string | undefined {
   if (kind === "choice") {
     const isValid = given !== "" && !given.includes("{");
-    return isValid ? undefined : "plain texts such as {choice:red|green}";
+    return isValid ? undefined : "plain strings such as {choice:red|green}";
   }
 
   const range = rangeOf(given);

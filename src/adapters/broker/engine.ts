@@ -126,7 +126,7 @@ export class BrokerEngine implements PubSubAdapter {
     if (data.length > bytesMax) {
       const isOwnLimit = bytesMax === this.#settings.limits.messageBytesMax;
       const limit = isOwnLimit ? "limits.messageBytesMax of the engine" : "the limit of the broker";
-      const message = `the message needs ${data.length} bytes, more than ${bytesMax}, which is ${limit}`;
+      const message = `the message is ${data.length} bytes, more than ${bytesMax}, which is ${limit}`;
       throw new SimurghError("payload_too_large", message);
     }
 
@@ -284,7 +284,7 @@ export class BrokerEngine implements PubSubAdapter {
 
     if (this.#run === run) run.access.onRefused();
     const fix = /NOPERM|permission/i.test(reason)
-      ? `allow this user all names that begin with ${this.#membershipName.slice(0, -1)}`
+      ? `grant this user access to all names that start with ${this.#membershipName.slice(0, -1)}`
       : "check the quota and the limits of the broker; this node is ready again when the broker accepts its commands";
     run.host.logger.error(message, { operation, reason, fix });
   }

@@ -174,7 +174,7 @@ export class Membership {
     this.#owesAnnouncement = true;
 
     if (node !== this.#host.nodeName) this.#host.changed({ type: "node_up", node });
-    else this.#host.logger.error("duplicate node name", { node, fix: "give each node its own name" });
+    else this.#host.logger.error("duplicate node name", { node, fix: "give each node a unique name" });
   }
 
   #remove(node: string, reason: string): void {

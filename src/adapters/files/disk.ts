@@ -123,7 +123,7 @@ async function writeAndClose(file: number, path: string, text: string): Promise<
     // One call, so that the appends of several processes do not mix.
     const { bytesWritten } = await writeText(file, text);
     if (bytesWritten < Buffer.byteLength(text))
-      throw new Error(`${path} was written in part: is the disk full?`);
+      throw new Error(`${path} was only partly written: is the disk full?`);
 
     await syncData(file);
   } finally {

@@ -314,7 +314,7 @@ class FileRooms implements RoomStore {
   async #requireFolder(): Promise<void> {
     if (await hasStore(this.#root)) return;
     throw new Error(
-      `the store in ${this.#root} is gone: put it back, or restart the nodes to begin an empty one`,
+      `the store in ${this.#root} is gone: put it back, or restart the nodes to start with an empty one`,
     );
   }
 

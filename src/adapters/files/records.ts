@@ -103,7 +103,7 @@ export class RoomFolder {
       const content = await unlessMissing(() => read(this.pathOf(head)));
       if (content !== undefined) return content;
     }
-    throw new Error(`the record that ${this.#headFolder} names is missing`);
+    throw new Error(`the record that ${this.#headFolder} points to is missing`);
   }
 
   /** Writes a record that is not committed yet. */

@@ -24,7 +24,7 @@ export function local(): PubSubAdapter {
     unsubscribe: () => {},
     publish: () => {},
     history(listener, limits) {
-      assert(host !== undefined, "history needs a started engine");
+      assert(host !== undefined, "history requires a started engine");
       return new MemoryHistory(host, listener, limits);
     },
     nodes: () => [],

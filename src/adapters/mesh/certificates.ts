@@ -82,7 +82,7 @@ export class Certificates {
       fix:
         this.#read === undefined
           ? "renew it and restart the node, or set tls to a function that reads the files"
-          : "renew it; the node reads it again by itself",
+          : "renew it; the node reloads it automatically",
     };
     if (isExpired) logger.error("mesh certificate has expired: new links fail", fields);
     else logger.warn("mesh certificate expires soon", fields);

@@ -8,12 +8,12 @@ const fixes: Readonly<Record<string, string>> = {
   version:
     "upgrade one release at a time, so 0.3 to 0.4 first, or stop the old nodes before you start the new ones",
   secret: "give all nodes the same secret",
-  duplicate_name: "give each node another name: --name, or the option name of createEndpoint",
+  duplicate_name: "give each node a unique name with --name or createEndpoint's name option",
   name_unexpected: "correct the name before the @ in the list of peers",
-  links_full: "increase limits.linksMax of the mesh",
+  links_full: "increase the mesh's limits.linksMax",
   refused:
-    "if that node has died, start it again; otherwise check where it listens: --host and --mesh-port, or the option listen of its mesh",
-  "not a mesh peer": "connect only nodes to the port of the mesh, either all with tls or none",
+    "if that node has died, start it again; otherwise check where it listens: --host and --mesh-port, or its mesh's listen option",
+  "not a mesh peer": "only nodes may connect to the mesh port, and either all or none of them must use tls",
 };
 
 /** The name of an authenticated node; otherwise its address. An incoming connection has a random port. */

@@ -232,7 +232,7 @@ export class LinkManager implements LinkOwner {
     if (isAlone && !this.#wasAlone)
       logger.warn("no other mesh node answers: this node serves clients alone", {
         seconds: settings.timing.aloneAfterMs / 1_000,
-        fix: "if other nodes run, check the network, the peers and the discovery of this node",
+        fix: "if other nodes are running, check the network and this node's peers and discovery settings",
       });
     this.#wasAlone = isAlone;
   }

@@ -185,7 +185,10 @@ class Mesh implements MeshAdapter {
 
   history(listener: HistoryListener, limits?: Partial<HistoryLimits>): HistoryStore {
     const run = this.#run;
-    assert(run !== undefined && run.context.history === undefined, "the mesh has to run, without a history");
+    assert(
+      run !== undefined && run.context.history === undefined,
+      "the mesh must be running and must not already have a history",
+    );
     const store = new MemoryHistory(run.context, listener, limits, {
       send: (peer, frame) => run.manager.links.get(peer)?.sendFrame(encodeFrame(kinds.history, frame)),
       frameBytesMax: this.#settings.limits.frameBytesMax,

@@ -19,8 +19,8 @@ function requireFitting(topic: string, data: Uint8Array, frameBytesMax: number):
   throw new SimurghError(
     "payload_too_large",
     topicBytes > topicBytesMax
-      ? `the topic has ${topicBytes} bytes, more than ${topicBytesMax}`
-      : `the message needs ${size} bytes, more than ${frameBytesMax}`,
+      ? `the topic is ${topicBytes} bytes, more than ${topicBytesMax}`
+      : `the message is ${size} bytes, more than ${frameBytesMax}`,
   );
 }
 
@@ -30,7 +30,7 @@ function drop({ counters, log }: MeshContext, link: InterestedPeer, size: number
 
   const { peerName: node, frameBytesMax } = link;
   if (size - lengthBytes > frameBytesMax) {
-    const fix = "set the same limits.frameBytesMax for the mesh of all nodes";
+    const fix = "set the same limits.frameBytesMax in every node's mesh options";
     log.warn("message too large for another node", { node, size, frameBytesMax, fix });
     return;
   }

@@ -26,7 +26,7 @@ const reasons: Readonly<Record<string, string>> = {
   ENOTFOUND: "name not found",
   EAI_AGAIN: "no answer from the name server",
   ERR_SSL_WRONG_VERSION_NUMBER: "the other node does not use tls",
-  ERR_TLS_CERT_ALTNAME_INVALID: "the certificate has another name: set tls.serverName",
+  ERR_TLS_CERT_ALTNAME_INVALID: "the certificate is for a different name: set tls.serverName",
 };
 
 function reasonOf(error: NodeJS.ErrnoException): string {

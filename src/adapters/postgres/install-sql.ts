@@ -14,7 +14,7 @@ const payloadBytesMax = 1_000_000;
 /** Checks the name of a schema, so that it needs no quotes. Throws `endpoint_config_invalid`. */
 export function requireSchema(name: string): string {
   if (/^[a-z_][a-z0-9_]{0,62}$/.test(name)) return name;
-  throw invalid(`schema must have lower-case letters, digits and _ only, not ${JSON.stringify(name)}`);
+  throw invalid(`schema must contain only lowercase letters, digits and _, not ${JSON.stringify(name)}`);
 }
 
 /**

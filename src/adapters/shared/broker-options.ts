@@ -82,7 +82,8 @@ export function parseAddress(given: string, schemes: readonly string[], port: nu
     // The error may contain the password.
   }
 
-  const hint = text === "" ? "it is empty" : "encode special characters of the password, such as # as %23";
+  const hint =
+    text === "" ? "it is empty" : "URL-encode special characters in the password, for example # as %23";
   const expected = `${schemes.join("// or ")}//host:${port}`;
   throw invalidOption(`the address of a server is invalid; expected ${expected}; ${hint}`);
 }
@@ -103,7 +104,7 @@ export function resolveBrokerOptions(options: BrokerOptions, own: object = {}) {
   const { prefix = brokerPrefix, secret } = options;
   if (!isBrokerPrefix(prefix)) {
     throw invalidOption(
-      "prefix must be at most 64 letters, digits, - and _, in parts with single dots between",
+      "prefix must be at most 64 letters, digits, - and _, optionally separated by single dots",
     );
   }
   if (secret !== undefined && Buffer.byteLength(secret) < secretBytesMin)

@@ -5,7 +5,7 @@ export function readCursor(cursor: string, pattern: RegExp): string[] {
   const match = pattern.exec(cursor);
   if (match !== null) return match.slice(1);
 
-  throw new RangeError("the cursor is invalid: pass that of the page before, or none");
+  throw new RangeError("the cursor is invalid: pass the one from the previous page, or none");
 }
 
 /** The epoch of a store as 12 hexadecimal digits, by which a list notices that its cursor is from before a restart. */

@@ -9,7 +9,7 @@ export const STORE_FORMAT = 1;
 /** Throws `endpoint_config_invalid`. */
 export function requirePrefix(prefix: string): void {
   if (isBrokerPrefix(prefix)) return;
-  throw invalid("prefix must be at most 64 letters, digits, - and _, in parts with single dots between");
+  throw invalid("prefix must be at most 64 letters, digits, - and _, optionally separated by single dots");
 }
 
 /** Throws `store_unusable` if this release does not know the format. */
@@ -27,7 +27,7 @@ export function unusable(store: string, reason: string, cause?: unknown): Simurg
 export function noStoreWith(store: string, prefix: string): SimurghError {
   return unusable(
     store,
-    `the server has no rooms or history with the prefix ${prefix}; use the address and the prefix of the nodes`,
+    `the server has no rooms or history with the prefix ${prefix}; use the same address and prefix as the nodes`,
   );
 }
 

@@ -50,7 +50,7 @@ export function isSignedBy(key: KeyObject, alg: JwtAlgorithm, text: string, sign
   }
 
   const { modulusLength = rsaBitsMin } = key.asymmetricKeyDetails ?? {};
-  if (modulusLength < rsaBitsMin) throw new TypeError(`an RSA key needs at least ${rsaBitsMin} bits`);
+  if (modulusLength < rsaBitsMin) throw new TypeError(`an RSA key must be at least ${rsaBitsMin} bits`);
 
   const data = Buffer.from(text);
   if (alg.startsWith("Ed")) return verify(null, data, key, signature);

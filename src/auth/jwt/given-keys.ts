@@ -15,7 +15,7 @@ export function secretKeys(
     // RFC 7518, section 3.2: at least the bytes of the digest.
     const min = Number(algorithm.slice(2)) / 8;
     if (keys.some(({ symmetricKeySize = 0 }) => symmetricKeySize < min))
-      throw invalidOption(`${algorithm} needs secrets of at least ${min} bytes`);
+      throw invalidOption(`${algorithm} requires secrets of at least ${min} bytes`);
   }
   return keys;
 }

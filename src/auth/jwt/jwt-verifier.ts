@@ -47,23 +47,23 @@ export function createJwtVerifier(rules: JwtRules, around: JwtSurroundings): Tok
 const NOT_A_TOKEN =
   'the client must send a JSON Web Token: no opaque access token, and no "Bearer" before it';
 const ENCRYPTED =
-  "it is encrypted, as the sessions of Auth.js are: decrypt it in a verifier of your own, or send a signed one";
-const UNSIGNED = "it has no signature, as those of the Firebase emulator: read it in a verifier of your own";
-const WRONG_KEY = "none of the verifier's keys has signed it: check publicKeys or jwksUrl";
+  "it is encrypted, like Auth.js sessions: decrypt it in a custom verifier, or send a signed one";
+const UNSIGNED = "it has no signature, as those of the Firebase emulator: read it in a custom verifier";
+const WRONG_KEY = "none of the verifier's keys signed it: check publicKeys or jwksUrl";
 
 function wrongSecret(secrets: readonly KeyObject[]): string {
   const hasStrayCharacter = secrets.some((key) => /^["'\s]|["'\s]$/.test(key.export().toString("latin1")));
   if (hasStrayCharacter)
     return "the option secret begins or ends with a quote, a space or a line end: remove it";
-  return 'the option secret has not signed it; if the issuer decodes its secret, use Buffer.from(secret, "base64")';
+  return 'it was not signed with the configured secret; if the issuer decodes its secret, use Buffer.from(secret, "base64")';
 }
 
 const fixes: { readonly [Reason in TokenRefusal]?: string } = {
-  wrong_issuer: "the option issuer must equal the claim iss, including a slash at its end",
-  wrong_audience: "the option audience must be in the claim aud; with false, tokens need none",
+  wrong_issuer: "the issuer option must equal the iss claim, including any trailing slash",
+  wrong_audience: "the option audience must be in the claim aud; set it to false to skip this check",
   wrong_claim:
-    "it needs an exp, unless expiryRequired is false; exp, iat and nbf are numbers, sub and jti text",
-  not_yet_valid: "iat and nbf are in seconds; if they are, the clock of the issuer is ahead",
+    "it needs an exp, unless expiryRequired is false; exp, iat and nbf must be numbers, and sub and jti strings",
+  not_yet_valid: "iat and nbf must be in seconds; if they are, the clock of the issuer is ahead",
 };
 
 function refused(reason: TokenRefusal, fix = fixes[reason]): Verification {

@@ -89,7 +89,7 @@ async function matchingKeys(
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof errors.JWKSInvalid)
-    return `${error.message}: jwksUrl must be the jwks_uri in the openid-configuration of the issuer`;
+    return `${error.message}: jwksUrl must be the jwks_uri in the issuer's openid-configuration`;
 
   const { message, cause } = error;
   if (!(cause instanceof Error)) return message;

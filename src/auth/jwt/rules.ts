@@ -15,12 +15,12 @@ export function readRules(options: JwtOptions) {
   const { secret, publicKeys: given, jwksUrl, issuer, audience, type, clockToleranceS = 5 } = known;
 
   const hasPublic = given !== undefined || jwksUrl !== undefined;
-  if (!secret && !hasPublic) throw invalidOption("there is no key: give secret, publicKeys or jwksUrl");
+  if (!secret && !hasPublic) throw invalidOption("there is no key: set secret, publicKeys or jwksUrl");
   if (given !== undefined && jwksUrl !== undefined)
-    throw invalidOption("give publicKeys or jwksUrl, not both");
+    throw invalidOption("set publicKeys or jwksUrl, not both");
   // A public issuer signs tokens for many audiences with the keys of one URL.
   if (jwksUrl !== undefined && (issuer === undefined || audience === undefined))
-    throw invalidOption("jwksUrl needs issuer and audience; false allows any");
+    throw invalidOption("jwksUrl requires issuer and audience; false allows any");
   if (!Number.isFinite(clockToleranceS) || clockToleranceS < 0)
     throw invalidOption("clockToleranceS must be a number of at least 0");
 

@@ -86,7 +86,7 @@ export function createPhoenixToken(options: PhoenixTokenOptions): PhoenixToken {
       const signed = `${head}.${pack(data, signedAtMs, maxAgeSeconds).toString("base64url")}`;
       const token = `${signed}.${signatureOf(signed, keys[0])}`;
       if (token.length <= tokenBytesMax) return token;
-      throw new SimurghError("token_data_invalid", `the token would have more than ${tokenBytesMax} bytes`);
+      throw new SimurghError("token_data_invalid", `the token would exceed ${tokenBytesMax} bytes`);
     },
     verify(token, { maxAgeSeconds } = {}) {
       if (Number.isNaN(maxAgeSeconds))
@@ -124,7 +124,7 @@ function pack(data: Json, signedAtMs: number, maxAgeSeconds: number): Buffer {
     if (!Number.isFinite(signedAtMs)) throw new RangeError("signedAtSeconds must be finite");
     return encodeTuple([JSON.parse(JSON.stringify(data)), signedAtMs, maxAgeSeconds]);
   } catch (cause) {
-    throw new SimurghError("token_data_invalid", "JSON cannot write the data of the token", { cause });
+    throw new SimurghError("token_data_invalid", "the token's data cannot be serialized as JSON", { cause });
   }
 }
 

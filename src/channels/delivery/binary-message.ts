@@ -110,7 +110,7 @@ export function checkField(name: string, text: string): void {
   const bytes = Buffer.byteLength(text);
   if (bytes <= FIELD_BYTES_MAX) return;
 
-  const limit = `a binary message allows ${FIELD_BYTES_MAX}`;
+  const limit = `a binary message is limited to ${FIELD_BYTES_MAX}`;
   throw new SimurghError("field_too_long", `${name} has ${bytes} bytes, ${limit}`);
 }
 

@@ -20,7 +20,7 @@ export function toJson(value: unknown): string {
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     const fix = why.endsWith("BigInt") ? ": convert it with String(…)" : "";
-    throw new SimurghError("payload_not_json", `the payload cannot be written as JSON: ${why}${fix}`, {
+    throw new SimurghError("payload_not_json", `the payload cannot be serialized as JSON: ${why}${fix}`, {
       cause,
     });
   }

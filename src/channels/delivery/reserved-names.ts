@@ -22,7 +22,7 @@ export function isReserved(name: string): boolean {
 export function checkRoomEvent(event: string): void {
   if (event !== GAP_EVENT) return;
 
-  const message = `${GAP_EVENT} tells a page that it has missed something, and cannot be sent in a room`;
+  const message = `${GAP_EVENT} tells a page that it missed something, and cannot be sent in a room`;
   throw new SimurghError("name_reserved", message);
 }
 
@@ -59,7 +59,7 @@ export class ReservedNames {
   /** Throws `name_reserved` unless the application may use the topic. */
   checkTopic(topic: string): void {
     if (this.isInternal(topic)) {
-      throw new SimurghError("name_reserved", "topics that begin with phx_ belong to the nodes");
+      throw new SimurghError("name_reserved", "topics that start with phx_ are reserved for the nodes");
     }
   }
 

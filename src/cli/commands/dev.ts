@@ -25,15 +25,15 @@ const SILENCE_MS_MAX = 2_000;
 export function addDev(program: Command): void {
   program
     .command("dev")
-    .summary("run one node, and restart it when a file changes")
+    .summary("run one node and restart it when a file changes")
     .description(
-      "Runs an application on one node. Restarts the node when a source file changes that is in the folder of the application, or that it imports.",
+      "Runs an application on one node. Restarts the node when a source file changes in the application's folder or among its imports.",
     )
     .argument("[app]", "the module of the application", "./app.js")
     .addOption(portOption("port for clients"))
     .option(
       "--fresh",
-      "begin without rooms after each restart: use the memory store, and leave stored rooms alone",
+      "start with no rooms after every restart: use the memory store and leave stored rooms untouched",
     )
     .action(dev);
 }

@@ -21,7 +21,7 @@ async function run(port: number, request: ControlRequest): Promise<void> {
 }
 
 export function addNodes(program: Command): void {
-  addCommand(program, "nodes", "list the nodes of a running fleet", "Lists the nodes of `simurgh up`.")
+  addCommand(program, "nodes", "list the nodes in a running fleet", "Lists the nodes of `simurgh up`.")
     .option("--json", "print an array of {name, pid, port, stage, connections, ready}")
     .action(async ({ port, json }: { port: number; json?: boolean }) => {
       const rows = (await requestFleet(port, { command: "nodes" })) as NodeRow[]; // The answer to this request.
@@ -46,9 +46,9 @@ const drainHelp = `
 The node gets no new connections. Its clients are disconnected gradually and reconnect to other nodes. Then the node stops
 and is not restarted.
 
-Ctrl-C ends this command, but not the drain. To keep the node, use --cancel.
+Ctrl-C exits this command, but the drain continues. To keep the node, use --cancel.
 
-Exit codes: 0 the node was drained, or the drain was cancelled; 1 the command failed, or the node died during the drain.
+Exit codes: 0 the node was drained, or the drain was canceled; 1 the command failed, or the node died during the drain.
 
 Examples:
   simurgh drain n2@127.0.0.1
@@ -63,12 +63,12 @@ interface DrainOptions {
 
 export function addDrain(program: Command): void {
   const about = "Drains a node of `simurgh up` and removes it.";
-  addCommand(program, "drain", "drain and remove a node of a running fleet", about, drainHelp)
+  addCommand(program, "drain", "drain and remove a node from a running fleet", about, drainHelp)
     .argument("<name>", "name of the node; see `simurgh nodes`", fleetNodeName)
     .addOption(
       secondsOption("--timeout <seconds>", "maximum duration; then the remaining connections are closed", 30),
     )
-    .option("--cancel", "cancel the drain; the node continues")
+    .option("--cancel", "cancel the drain; the node keeps running")
     .option("--force", "drain the node even if it is the last ready one")
     .action(async (name: string, { port, timeout, cancel, force = false }: DrainOptions) => {
       if (!cancel) return run(port, { command: "drain", name, limitMs: timeout * 1_000, force });
@@ -79,8 +79,8 @@ export function addDrain(program: Command): void {
 }
 
 const deployHelp = `
-Replaces the nodes one by one: starts a new node, waits until it gets requests, then drains the old one. New nodes have new
-names, and use the working directory and environment of this command. A variable that is not set keeps its value.
+Replaces the nodes one by one: starts a new node, waits until it receives requests, then drains the old one. New nodes have new
+names and use the working directory and environment of this command. A variable that is not set keeps its value.
 
 A deploy is refused if a variable would change the engine, store, store folder, prefix, memory or health port. On the mesh,
 a new SIMURGH_SECRET takes three deploys: see "Change the secret" in docs/commands.md.
@@ -88,7 +88,7 @@ a new SIMURGH_SECRET takes three deploys: see "Change the secret" in docs/comman
 If a new node fails, it is removed, the old one stays, and the deploy stops. To roll back the nodes
 that were already replaced, deploy the old application.
 
-Ctrl-C ends this command, but not the deploy.
+Ctrl-C exits this command, but the deploy continues.
 
 Exit codes: 0 all nodes were replaced; 1 the deploy was refused, or it failed and the message lists the new and old nodes.
 
@@ -96,7 +96,7 @@ Examples:
   simurgh deploy
   simurgh deploy ./release-2/app.js`;
 
-const readyAbout = "maximum time until a new node is ready (default: as for `simurgh up`)";
+const readyAbout = "maximum time until a new node is ready (default: same as `simurgh up`)";
 
 interface DeployOptions {
   readonly port: number;
@@ -107,11 +107,11 @@ interface DeployOptions {
 
 export function addDeploy(program: Command): void {
   const about = "Deploys an application to the fleet of `simurgh up` without downtime.";
-  addCommand(program, "deploy", "replace the nodes of a running fleet, one by one", about, deployHelp)
-    .argument("[app]", "the module of the application (default: the same path as before)")
+  addCommand(program, "deploy", "replace a running fleet's nodes one by one", about, deployHelp)
+    .argument("[app]", "the application module (default: the same path as before)")
     .addOption(secondsOption("--ready-timeout <seconds>", readyAbout))
     .addOption(
-      secondsOption("--settle <seconds>", "time that a new node must run before the old one drains", 1),
+      secondsOption("--settle <seconds>", "how long a new node must run before the old one drains", 1),
     )
     .addOption(drainTimeoutOption())
     .action(deploy);
@@ -136,15 +136,15 @@ async function deploy(app: string | undefined, options: DeployOptions): Promise<
   const names = ignoredByEarlierUp(context.env).join(", ");
   if (names === "") return;
   writeErr(
-    `simurgh: warning: simurgh up is of release 0.4 or older, and has ignored any change of ${names}. For a change, start simurgh up again\n`,
+    `simurgh: warning: simurgh up is from release 0.4 or older and has ignored any change of ${names}. To apply a change, start simurgh up again\n`,
   );
 }
 
 const scaleHelp = `
-New nodes get new clients at once, and existing clients within about a minute. To shrink the fleet, the nodes with the
+New nodes get new clients immediately and existing clients within about a minute. To shrink the fleet, the nodes with the
 fewest clients are drained.
 
-Ctrl-C ends this command, but not the change. A fleet with --autoscale rejects this command.
+Ctrl-C exits this command, but scaling continues. A fleet with --autoscale rejects this command.
 
 Exit codes: 0 the fleet has that size; 1 a node did not start, or was not drained completely.
 
@@ -153,7 +153,7 @@ Example:
 
 export function addScale(program: Command): void {
   const about = "Starts or drains nodes of `simurgh up` until the fleet has the given size.";
-  addCommand(program, "scale", "set the number of nodes of a running fleet", about, scaleHelp)
+  addCommand(program, "scale", "set the number of nodes in a running fleet", about, scaleHelp)
     .argument("<nodes>", "number of nodes", wholeNumber(1, nodesMax))
     .addOption(drainTimeoutOption())
     .action((size: number, { port, drainTimeout }: { port: number; drainTimeout: number }) =>

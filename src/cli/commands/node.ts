@@ -20,11 +20,11 @@ import {
 import { loopback } from "../support/ports.js";
 
 const help = `
-Without --host, --port and --health-port, the node uses what the application passes to "listen". --host auto is all
+Without --host, --port and --health-port, the node uses what the application passes to "listen". --host auto means all
 addresses on Fly.io, Railway, Render, Heroku, Cloud Run and ECS, and loopback elsewhere.
 
 The node connects to other nodes if you set --discover, --peers or --mesh-port. All nodes need the same secret. With
---discover, the default port is a free one. With --discover or a broker, the default name is random.
+--discover, a free port is chosen by default. With --discover or a broker, the default name is random.
 
 SIGTERM or Ctrl-C drains the node, then stops it. A second signal ends the drain. A second Ctrl-C does not wait for
 running handlers.
@@ -42,10 +42,9 @@ const discoverAbout =
 const hostAbout = `address for clients and for other nodes, or auto (default: ${loopback})`;
 
 const noticeAbout =
-  "time that a draining node still takes requests: more than the load balancer's check interval times the failures it needs (default: 1.5)";
+  "how long a draining node keeps accepting requests; must exceed the load balancer's check interval times its failure threshold (default: 1.5)";
 
-const idleAbout =
-  "for a broker that charges by the command or byte: time between the signs of life of an idle node";
+const idleAbout = "heartbeat interval of an idle node, for brokers that charge per command or byte";
 
 export function addNode(program: Command): void {
   const command = program

@@ -12,7 +12,7 @@ export interface StoreOptions {
 }
 
 const help = `
-It reads the address of the store from the same variable as "simurgh node".
+It reads the store's address from the same variable as "simurgh node".
 
 Example:
   DATABASE_URL=postgresql://… simurgh restored --store postgres`;
@@ -25,7 +25,7 @@ export function withStoreOptions(command: Command): Command {
   return command
     .addOption(withVariable(store, variables.store))
     .addOption(prefixOption())
-    .option("--schema <name>", "the schema of the tables in PostgreSQL", defaultSchema);
+    .option("--schema <name>", "the PostgreSQL schema that contains the tables", defaultSchema);
 }
 
 export function addRestored(program: Command): void {

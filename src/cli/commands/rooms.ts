@@ -24,7 +24,7 @@ import { countsOf, exportToOutput, importFrom, openInput, readState } from "../r
 import { type StoreOptions, withStoreOptions } from "./restored.js";
 
 const help = `
-These commands read the address of the store from the same variable as "simurgh node". The nodes can keep running.
+These commands read the store's address from the same variable as "simurgh node". The nodes can keep running.
 
 Examples:
   simurgh rooms list "game:*" --store files
@@ -32,7 +32,7 @@ Examples:
   simurgh rooms export --store files > rooms.jsonl
   DATABASE_URL=postgresql://… simurgh rooms import rooms.jsonl --store postgres`;
 
-const PATTERN = "a topic, or its beginning followed by *";
+const PATTERN = "a topic, or a prefix followed by *";
 const anyWhole = wholeNumber(0, Number.MAX_SAFE_INTEGER);
 
 interface Options extends StoreOptions {
@@ -55,24 +55,22 @@ interface EraseOptions extends Options, Pick<ListOptions, "idleFor"> {
 export function addRooms(program: Command): void {
   const family = program
     .command("rooms")
-    .description("work on the rooms in a store")
+    .description("manage the rooms in a store")
     .addHelpText("afterAll", help);
   const add = (name: string, about: string) => withStoreOptions(family.command(name).description(about));
   const addWithJson = (name: string, about: string) => add(name, about).option("--json", "print JSON");
 
   addWithJson("list", "list rooms, a page at a time")
     .argument("[pattern]", PATTERN, "*")
-    .option("--limit <count>", "the most rooms of the page", wholeNumber(1, PAGE_MAX), 100)
+    .option("--limit <count>", "maximum number of rooms per page", wholeNumber(1, PAGE_MAX), 100)
     .option("--cursor <cursor>", "continue after the page that printed this cursor")
     .option("--given-up", "only rooms with timers or tasks that were given up")
-    .addOption(
-      idleForOption("only rooms that have had no commit for this time, and have no members, timers or tasks"),
-    )
+    .addOption(idleForOption("only rooms with no commit for this long and no members, timers or tasks"))
     .action(list);
 
   addWithJson("show", "show the state, members, timers and tasks of a room")
     .argument("<topic>")
-    .option("--state", "print only the state, as set takes it")
+    .option("--state", "print only the state, in the format that set accepts")
     .action(show);
 
   add("export", "print rooms as JSON Lines")
@@ -81,39 +79,39 @@ export function addRooms(program: Command): void {
       withRooms(options, (rooms) => exportToOutput(rooms, pattern)),
     );
 
-  addWithJson("import", "store the rooms of an export")
-    .argument("<file>", "the export, or - for the standard input")
+  addWithJson("import", "import rooms from an export")
+    .argument("<file>", "the export file, or - for stdin")
     .option("--pattern <pattern>", `only these rooms: ${PATTERN}`)
-    .option("--replace", "overwrite the rooms that the store has already")
+    .option("--replace", "overwrite rooms that already exist in the store")
     .action(importFile);
 
   addWithJson("set", "replace the state of a room")
     .argument("<topic>")
-    .argument("<file>", "the new state as JSON, or - for the standard input")
+    .argument("<file>", "the new state as JSON, or - for stdin")
     .option(
       "--state-version <version>",
-      "the version of the new state (default: that of the stored one)",
+      "the version of the new state (default: the stored state's version)",
       anyWhole,
     )
-    .option("--if-revision <revision>", "fail if the room has another revision by now", anyWhole)
+    .option("--if-revision <revision>", "fail if the room has moved on from this revision", anyWhole)
     .action(set);
 
-  addWithJson("erase", "remove a room, its log and its history for good")
+  addWithJson("erase", "permanently remove a room, its log and its history")
     .argument("<topic>", "one topic; with --idle-for, a pattern")
-    .addOption(idleForOption("erase all rooms that list selects with this option; their history stays"))
+    .addOption(idleForOption("erase all rooms that list selects with this option; their history is kept"))
     .addOption(new Option("--dry-run", "with --idle-for: only print the topics").conflicts("yes"))
     .option("--yes", "with --idle-for: erase the rooms; this cannot be undone, and idle does not run")
     .action(erase);
 
-  addWithJson("retry", "start timers and tasks again that were given up")
+  addWithJson("retry", "retry timers and tasks that were given up")
     .argument("<pattern>", PATTERN)
-    .option("--name <name>", "only those of this name")
+    .option("--name <name>", "only those with this name")
     .option("--key <key>", "only those with this key")
     .action(retry);
 
   add(
     "format",
-    "Shows or switches the format of large rooms. Format 2 stores only their changes. Simurgh 0.3.0 needs format 1.",
+    "Shows or switches the format of large rooms. Format 2 stores only their changes. Simurgh 0.3.0 requires format 1.",
   )
     .summary("show or switch the format of large rooms")
     .addArgument(new Argument("[format]", "the format to switch to").choices(["1", "2"]))
@@ -215,7 +213,7 @@ function erase(topic: string, options: EraseOptions, command: Command): Promise<
   }
 
   if (!dryRun && !yes)
-    command.error("error: add --dry-run to see the rooms, or --yes to erase them for good");
+    command.error("error: add --dry-run to see the rooms, or --yes to erase them permanently");
   return withRooms(options, (rooms) => eraseIdle(rooms, topic, idleFor, options));
 }
 
@@ -274,7 +272,7 @@ async function showOrSwitch(host: AdminHost, wanted: string | undefined): Promis
   if (setting === undefined)
     throw new SimurghError(
       "store_unusable",
-      "no node of this release has used the rooms of this store: deploy first",
+      "no node of this release has used the rooms in this store: deploy first",
     );
   if (wanted === undefined) return String(setting.value.roomFormat);
 

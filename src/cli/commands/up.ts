@@ -65,8 +65,8 @@ While the fleet runs:
   simurgh drain NAME         drain and remove a node
   simurgh deploy             replace all nodes, one by one
 
-The secret of the cluster is random by default. So is the token of the dashboard, if only this machine can connect. The
-nodes listen on loopback: nodes on other machines cannot connect to them.`;
+The cluster secret is random by default. So is the dashboard token, if only this machine can connect. The
+nodes listen on loopback, so nodes on other machines cannot connect to them.`;
 
 const hostAbout = "address for clients; localhost: only this machine can connect";
 const balancerAbout = "load balancer; auto: HAProxy if it is installed, otherwise the embedded one";
@@ -94,7 +94,7 @@ export function addUp(program: Command): void {
     .addOption(choiceOption("--balancer <kind>", balancerAbout, ["auto", "embedded", "haproxy"]))
     .addOption(secondsOption("--ready-timeout <seconds>", "maximum time until a node is ready", 30))
     .option("--connections-max <count>", connectionsAbout, wholeNumber(1, 1_000_000))
-    .option("--autoscale <min..max>", "set the number of nodes by load, such as 2..6", readBounds)
+    .option("--autoscale <min..max>", "scale the number of nodes with load, such as 2..6", readBounds)
     .option("--policy <file>", "JSON file with the policy for --autoscale; see docs/autoscaling.md")
     .addHelpText("after", help)
     .action(async (app: string, options: UpOptions) => {

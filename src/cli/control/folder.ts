@@ -11,7 +11,7 @@ const pathBytesMax = 97;
 /** The variable that moves the folders of fleets. */
 export const FOLDER_VARIABLE = isWindows ? "LOCALAPPDATA" : "TMPDIR";
 
-const advice = `set ${FOLDER_VARIABLE} to a short path that only this user can write to, also for the other commands`;
+const advice = `set ${FOLDER_VARIABLE} to a short path that only this user can write to, and use it for the other commands too`;
 
 /** 0 on systems without user ids. */
 const userId = () => process.getuid?.() ?? 0;

@@ -34,7 +34,7 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
 
     switch (request.command) {
       case "drain":
-        if (running !== undefined) throw refused(`simurgh ${running} is running; wait until it ends`);
+        if (running !== undefined) throw refused(`simurgh ${running} is running; wait for it to finish`);
         return drainNode(fleet, fleet.find(request.name), { ...request, progress });
       case "cancel-drain":
         return cancelDrain(fleet, request.name);
@@ -48,7 +48,7 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
         if (isAutoscaled) throw refused("the fleet was started with --autoscale, which sets its size");
         return exclusively("scale", () => scaleFleet(fleet, request.size, { ...request, progress }));
       default:
-        throw refused("unknown command; the fleet may run another version of simurgh");
+        throw refused("unknown command; the fleet may be running a different version of simurgh");
     }
   };
 

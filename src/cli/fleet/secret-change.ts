@@ -7,7 +7,7 @@ const { secret: SECRET, acceptedSecrets: ACCEPTED } = variables;
 
 const LAST_STEP = `${SECRET}=NEW ${ACCEPTED}= simurgh deploy`;
 
-const STEPS = `Change the secret in three deploys, each after the one before is complete:
+const STEPS = `Change the secret in three deploys, each after the previous one is complete:
   ${SECRET}=OLD ${ACCEPTED}=NEW simurgh deploy
   ${SECRET}=NEW ${ACCEPTED}=OLD simurgh deploy
   ${LAST_STEP}
@@ -28,7 +28,7 @@ export function secretProblem({ settings, releasesInUse }: Running, next: Releas
   }
 
   if (hasFurther && !next.readsAcceptedSecrets)
-    return `nodes of Simurgh 0.4 or older ignore ${ACCEPTED}. Deploy a later release, or set the variable to an empty value`;
+    return `nodes running Simurgh 0.4 or older ignore ${ACCEPTED}. Deploy a later release, or set the variable to an empty value`;
 
   // Each side of a link proves its own secret.
   const accepts = (one: Release, other: Release) =>
@@ -47,7 +47,7 @@ export function notesBefore({ settings, releasesInUse, release: last }: Running,
   const isEarlier = own === settings.startEnv[SECRET] || own === secretOf(settings, last);
   const change = isEarlier
     ? `${SECRET} goes back to an earlier value`
-    : `${SECRET} changes; set it for the next start of simurgh up, too`;
+    : `${SECRET} changes; set it for the next start of simurgh up too`;
   if (settings.engine === "mesh") return [change];
 
   return [change, "old and new nodes are two clusters: live messages between them are lost"];
@@ -57,7 +57,7 @@ export function notesBefore({ settings, releasesInUse, release: last }: Running,
 export function notesAfter(settings: FleetSettings, release: Release): string[] {
   if (settings.engine !== "mesh" || furtherSecrets(settings, release).length === 0) return [];
 
-  return [`the nodes also accept ${ACCEPTED}; the last step of a change ends that: ${LAST_STEP}`];
+  return [`the nodes also accept ${ACCEPTED}; to stop that, run the last step of the change: ${LAST_STEP}`];
 }
 
 function secretOf({ randomSecret }: FleetSettings, { env }: Release): string {

@@ -33,7 +33,7 @@ export function extraStopMsOf({ handlersMs = 0 }: AppEndpoint): number {
 }
 
 const fixes = {
-  drain: "raise --drain-timeout, or --timeout of simurgh drain",
+  drain: "raise --drain-timeout, or --timeout for simurgh drain",
   stop: "raise the option drain.handlersMs",
 };
 

@@ -58,7 +58,7 @@ export class ListenWait {
 
   #warn(): void {
     this.#logger.warn("still waiting for the application to call endpoint.listen", {
-      fix: "if it never does, call that instead of app.listen, and pass the request listener as the option http",
+      fix: "if it never does, call that instead of app.listen, and pass the request listener as the http option",
     });
   }
 }

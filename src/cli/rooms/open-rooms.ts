@@ -26,7 +26,7 @@ type Work = (host: AdminHost) => Promise<void>;
 /** Rejects if no node has used the store: an export from a wrong address must not pass for a backup. `advice` ends the message. */
 export async function withUsedStore(options: StoreOptions, work: Work, advice = ""): Promise<void> {
   if (options.store === "files" && !existsSync(join(storeFolder(), "store"))) {
-    const fix = `run the command in the folder of the nodes, or set ${variables.storeFolder}`;
+    const fix = `run the command in the nodes' folder, or set ${variables.storeFolder}`;
     throw new SimurghError("store_unusable", `there is no store in ${storeFolder()}: ${fix}${advice}`);
   }
 
@@ -34,7 +34,7 @@ export async function withUsedStore(options: StoreOptions, work: Work, advice = 
   await withStore(store, async (host) => {
     if (await isUsed(host.store)) return work(host);
 
-    const fix = "use the address and the prefix of the nodes";
+    const fix = "use the same address and prefix as the nodes";
     throw new SimurghError("store_unusable", `no node has kept rooms in this store: ${fix}${advice}`);
   });
 }
@@ -94,7 +94,7 @@ async function waitForNode({ store, clock }: AdminHost, requestKey: string): Pro
     const [tag] = await store.tags([requestKey]);
     if (tag === undefined) return;
   }
-  writeErr("no node has answered: if the engine keeps the history, the next running node erases it\n");
+  writeErr("no node responded: if the engine keeps the history, the next running node erases it\n");
 }
 
 /** Nodes of 0.3.0 store no format. */

@@ -13,7 +13,7 @@ export interface AsyncApiSource {
 const description = `The messages that clients can send with the Phoenix Channels protocol. The address of a channel is its topic, the name of a message is its event.
 Of the events that the server sends, only those with the state of a room are listed. Replies and other events have no schemas.`;
 
-const version = { type: "integer", description: "Grows with each change of the state, within one epoch." };
+const version = { type: "integer", description: "Increases with every state change within an epoch." };
 
 /** The messages of each channel with state. Only TypeScript knows the type of the state itself. */
 const roomMessages = [
@@ -28,9 +28,9 @@ const roomMessages = [
         version,
         epoch: {
           type: "string",
-          description: "Changes when the room begins anew, or may have lost changes.",
+          description: "Changes when the room is recreated or may have lost changes.",
         },
-        recovered: { type: "boolean", description: "False: the client has missed broadcasts or changes." },
+        recovered: { type: "boolean", description: "False: the client missed broadcasts or changes." },
       },
     },
   },

@@ -57,7 +57,7 @@ function ownAddresses(): ReadonlySet<string> {
 function whyAlone(kind: string, name: string, found: ReadonlySet<string>): string | undefined {
   const own = ownAddresses();
   if ([...found].every((address) => own.has(address)))
-    return `if other nodes run, ${name} needs a record for each of them`;
+    return `if other nodes are running, ${name} needs a record for each of them`;
 
   if (found.size > 1) return undefined;
   return kind === "kubernetes"

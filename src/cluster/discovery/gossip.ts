@@ -50,7 +50,7 @@ function aloneFix(host: string): string {
   const why = /^(127\.|::1$|localhost$)/.test(host)
     ? "this node listens only on its own machine: set --host, or listen.host of the mesh, to its address"
     : "this network does not forward multicast, like most clouds and container networks: use dns or peers";
-  return `if other nodes run, ${why}`;
+  return `if other nodes are running, ${why}`;
 }
 
 const signatureBytes = 32;

@@ -11,12 +11,12 @@ const actions: Readonly<
 > = {
   drain: {
     ask: (node) =>
-      `Drain ${node}? Its clients move to other nodes, and it takes no new ones until you resume it.`,
+      `Drain ${node}? Its clients move to other nodes, and it accepts no new ones until you resume it.`,
     done: (node) => `${node} drains.`,
   },
   resume: { done: (node) => `${node} takes clients again.` },
   disconnect: {
-    ask: (id) => `Disconnect ${id}? The client may connect again.`,
+    ask: (id) => `Disconnect ${id}? The client can reconnect.`,
     done: (id, clients) =>
       clients === 0 ? `No client has the socket id ${id}.` : `Disconnected ${clientsText(clients)}.`,
   },
@@ -24,8 +24,8 @@ const actions: Readonly<
     ask: (user) => `Revoke all tokens of user ${user}? The user must sign in again.`,
     done: (user, clients) =>
       clients === 0
-        ? `No client is connected with a token of ${user}. Tokens issued until now are revoked.`
-        : `Revoked the tokens of ${user}, and disconnected ${clientsText(clients)}.`,
+        ? `No client is connected with a token of ${user}. Tokens issued so far are revoked.`
+        : `Revoked the tokens of ${user} and disconnected ${clientsText(clients)}.`,
   },
   publish: {
     done: (topic, clients) =>
@@ -92,7 +92,7 @@ export class Actions {
         if ("node" in fields) show(output, done(target, 0));
       })
       .receive("error", ({ reason }) => fail(`Refused: ${reason}.`))
-      .receive("timeout", () => fail("No answer. It is not known whether it was done."));
+      .receive("timeout", () => fail("No response. The action may or may not have completed."));
   }
 }
 

@@ -8,7 +8,7 @@ export function showRooms(rooms: FleetRooms | undefined): void {
   if (rooms === undefined) return;
 
   const rateText = (perSecond: number) => `${perSecond < 100 ? perSecond : countText(perSecond)}\u00a0/s`;
-  showList("busiest-rooms", rooms.busiest, rateText, "No action in the last seconds.");
+  showList("busiest-rooms", rooms.busiest, rateText, "No actions in the last few seconds.");
   showList("largest-rooms", rooms.largest, countText, "No room is in use.");
 }
 

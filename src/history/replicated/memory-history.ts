@@ -86,7 +86,7 @@ export class MemoryHistory extends TopicCopies implements HistoryStore {
     return new Promise((resolve, reject) => {
       const bytesMax = this.#messageBytesMax;
       if (message.data.length > bytesMax)
-        throw new SimurghError("payload_too_large", `a message with history can have ${bytesMax} bytes`);
+        throw new SimurghError("payload_too_large", `a message with history is limited to ${bytesMax} bytes`);
 
       const key = keyOf(topic, message);
       this.#own.add(key);

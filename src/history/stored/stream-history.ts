@@ -89,9 +89,15 @@ export abstract class StreamHistory implements HistoryStore {
     const { server, sizes, clock, limits } = this.#settings;
     const { messageBytesMax, queueBytesMax } = sizes;
     if (data.length > messageBytesMax)
-      throw new SimurghError("payload_too_large", `a message with history can have ${messageBytesMax} bytes`);
+      throw new SimurghError(
+        "payload_too_large",
+        `a message with history is limited to ${messageBytesMax} bytes`,
+      );
     if (this.#waitingBytes + data.length > queueBytesMax)
-      throw new SimurghError("engine_unreachable", `more than ${queueBytesMax} bytes wait for ${server}`);
+      throw new SimurghError(
+        "engine_unreachable",
+        `more than ${queueBytesMax} bytes are queued for ${server}`,
+      );
 
     const deadlineMs = clock.monotonic() + Math.min(pushMs, limits.ttlMs / 4);
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);

@@ -79,7 +79,7 @@ export async function eraseOnlyHistory(
 function refusePattern(topic: string): void {
   if (topic.endsWith("*"))
     throw invalidInput(
-      "erase takes one topic, not a pattern: list the rooms and erase each, or select idle rooms",
+      "erase accepts one topic, not a pattern: list the rooms and erase each, or select idle rooms",
     );
 }
 

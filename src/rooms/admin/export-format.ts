@@ -87,7 +87,7 @@ export function parseLine(line: string, nowMs: number): ImportedRoom {
     jobs = [],
   } = fields;
   if (requireWhole("format", format) > EXPORT_FORMAT)
-    throw invalidInput("the line has a later format: upgrade Simurgh");
+    throw invalidInput("the line is in a newer format: upgrade Simurgh");
 
   requireFields("a line", fields, FIELDS);
   requireExactJson(line);

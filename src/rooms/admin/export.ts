@@ -34,6 +34,6 @@ export async function* exportRooms(host: AdminHost, pattern: string): AsyncItera
   } while (cursor !== undefined);
 
   if (unreadable.length === 0) return;
-  const summary = `the export lacks ${unreadable.length} of the rooms, and has all others`;
+  const summary = `the export lacks ${unreadable.length} of the rooms, but contains all the others`;
   throw new SimurghError("store_refused", [summary, ...unreadable.slice(0, NAMED_MAX)].join("\n  "));
 }

@@ -54,7 +54,7 @@ export function requireArray(name: string, value: unknown): readonly unknown[] {
 
 export function requireTopic(value: unknown): string {
   const topic = requireText("topic", value);
-  if (isSystemKey(topic)) throw invalidInput(`${topic} belongs to the nodes, and is no topic of a room`);
+  if (isSystemKey(topic)) throw invalidInput(`${topic} belongs to the nodes and is not a room topic`);
   return topic;
 }
 

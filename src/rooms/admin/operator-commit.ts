@@ -89,7 +89,7 @@ function write(
 ): Promise<boolean> {
   const text = JSON.stringify(encode(record));
   if (Buffer.byteLength(text) > (store.recordBytesMax ?? Number.POSITIVE_INFINITY))
-    throw invalidInput(`the room is too large: this store takes ${store.recordBytesMax} bytes`);
+    throw invalidInput(`the room is too large: this store is limited to ${store.recordBytesMax} bytes`);
 
   // An operator ends a room only by erasing it.
   const commit = { ...silentCommit(record, base?.tag), erasesRoom: record.status === "ended" };

@@ -17,7 +17,7 @@ export const ROOMS_AT_ONCE = 20;
 const SEARCH_MS = 1_000;
 
 const UNNAMED =
-  "a room has no readable topic: its file is damaged, or Simurgh 0.3.0 has stored only a hash, until the room's next change";
+  "a room has no readable topic: its file is damaged, or Simurgh 0.3.0 stored only a hash, until the room's next change";
 
 /** An open room, or a room of final tasks. */
 export interface FoundRoom {

@@ -34,7 +34,7 @@ export async function* linesOf(input: ImportInput): AsyncIterable<Buffer> {
 
 /** Throws `room_input_invalid`. Trimming also removes a byte order mark, which joined files have in the middle. */
 export function textOf(line: Buffer): string {
-  if (line.length > LINE_BYTES_MAX) throw invalidInput(`the line has more than ${LINE_BYTES_MAX} bytes`);
+  if (line.length > LINE_BYTES_MAX) throw invalidInput(`the line is longer than ${LINE_BYTES_MAX} bytes`);
   if (!isUtf8(line)) throw invalidInput("the line is damaged, or not saved as UTF-8");
 
   return line.toString().trim();

@@ -20,7 +20,7 @@ export async function setState(
   const { record } = await commitAsOperator(host, topic, async (base, { version, tag }) => {
     if (base?.status !== "open") return undefined;
     if (ifRevision !== undefined && base.revision !== ifRevision)
-      throw new SimurghError("room_changed", `${topic} has revision ${base.revision} by now: read it again`);
+      throw new SimurghError("room_changed", `${topic} is now at revision ${base.revision}: read it again`);
 
     // Nodes tell the age of an outbox by the time of its record.
     const passedMs = base.outbox.length > 0 ? 0 : Math.max(nowMs - base.committedAtMs, 0);
@@ -42,5 +42,5 @@ export async function setState(
 }
 
 export function roomNotFound(topic: string): SimurghError {
-  return new SimurghError("room_not_found", `the room ${topic} has not begun, or has ended`);
+  return new SimurghError("room_not_found", `the room ${topic} has not been created or has ended`);
 }

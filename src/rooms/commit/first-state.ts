@@ -68,7 +68,7 @@ export class FirstState {
     };
 
     const cancelTimeout = this.#context.clock.after(LOAD_MS_MAX, () =>
-      fail(new Error(`the callback of state has not returned within ${LOAD_MS_MAX} ms`)),
+      fail(new Error(`the state callback has not returned within ${LOAD_MS_MAX} ms`)),
     );
     const load = { kind: "running", cancelTimeout } as const;
     this.#load = load;
@@ -80,7 +80,7 @@ export class FirstState {
 function toResult(returned: unknown): Json | Reply {
   if (!(returned instanceof Reply)) return toState(returned);
   if (returned.status === "ok")
-    throw new TypeError("the callback of state must return the state itself, or error(…)");
+    throw new TypeError("the state callback must return the state itself, or error(…)");
 
   return new Reply(returned.status, toState(returned.response ?? {}));
 }

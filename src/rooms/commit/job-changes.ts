@@ -130,7 +130,7 @@ export class JobChanges {
         name,
         key,
         attempts,
-        fix: "mend the cause, and run simurgh rooms retry within 7 days",
+        fix: "fix the cause, and run simurgh rooms retry within 7 days",
       });
       this.#fail(job);
       return;
@@ -217,7 +217,7 @@ export class JobChanges {
     if (lostAttempts >= LOST_ATTEMPTS_MAX) {
       logger.error("task dropped, because its node has failed in each of its last attempts", {
         ...fields,
-        fix: "check whether the task ends the process, exhausts its memory or blocks it",
+        fix: "check whether the task crashes the process, exhausts its memory or blocks it",
       });
       this.steps++;
       this.#fail({ ...job, lastError: LOST_NODE });

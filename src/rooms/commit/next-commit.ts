@@ -337,7 +337,7 @@ export class NextCommit {
       // The error below says what is wrong. A rejection would add nothing to it.
       onRejection(checked, () => {});
       throw new TypeError(
-        "the schema of an action must be synchronous: check the rest in a handler, and use ch.call",
+        "an action's schema must be synchronous: check the rest in a handler, and use ch.call",
       );
     }
 

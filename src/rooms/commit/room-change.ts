@@ -79,7 +79,7 @@ export class RoomChange implements UntypedRoom {
   remove(member: Pick<Member, "id">): void {
     const { leave } = this.#requireMembers("remove");
     const { left } = this.#open("remove");
-    if (typeof member?.id !== "string") throw new TypeError("room.remove takes one of room.members");
+    if (typeof member?.id !== "string") throw new TypeError("room.remove expects one of room.members");
 
     const leaving = this.#scene.members.get(member.id);
     if (leaving === undefined || left.includes(leaving)) return;
@@ -93,10 +93,10 @@ export class RoomChange implements UntypedRoom {
     checkRoomEvent(event);
     if (event.startsWith("phx_")) throw new TypeError(`a room cannot broadcast ${event}: phx_ is reserved`);
     if (event === roomEvents.state || event === roomEvents.diff) {
-      throw new TypeError(`a room cannot broadcast ${event}: clients would take it for the state`);
+      throw new TypeError(`a room cannot broadcast ${event}: clients would mistake it for the state`);
     }
     if (bytesOf(payload) !== undefined) {
-      throw new SimurghError("payload_not_object", "room.broadcast takes a JSON object, not bytes");
+      throw new SimurghError("payload_not_object", "room.broadcast accepts a JSON object, not bytes");
     }
 
     this.#open("broadcast").broadcasts.push({ event, payload: toObjectJson(payload) });
@@ -108,7 +108,7 @@ export class RoomChange implements UntypedRoom {
 
     const dueAtMs = delayMs <= 0 ? this.now : Math.ceil(this.now + this.#scene.lagMs + delayMs);
     if (typeof delayMs !== "number" || !Number.isSafeInteger(dueAtMs)) {
-      throw new TypeError(`room.after takes a number of milliseconds first, not ${delayMs}`);
+      throw new TypeError(`room.after expects a number of milliseconds first, not ${delayMs}`);
     }
 
     this.#add("after", { name: timer, key, dueAtMs, attempts: 0 });

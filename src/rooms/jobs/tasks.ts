@@ -77,7 +77,7 @@ export class Tasks {
       taskBudget.count--;
       this.#heldStates.release(attempt.state.held);
       attempt.state.release();
-      attempt.abort("the task was cancelled, or runs on another node");
+      attempt.abort("the task was canceled, or runs on another node");
     }
 
     for (const [lease, job] of own) {
@@ -175,7 +175,7 @@ class Attempt {
       topic: this.#host.topic,
       name: this.#job.name,
       fix: hasClonedDraft
-        ? "to keep a part of room.state, call structuredClone within task.update"
+        ? "to keep part of room.state, call structuredClone within task.update"
         : "copy a part of task.state before you change it, as toSorted does",
     });
     return true;

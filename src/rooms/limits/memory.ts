@@ -87,7 +87,7 @@ export class RoomMemory {
   }
 
   reportFullStore(): void {
-    const fix = "use a store on disk or a database, or let rooms end with idleMs";
+    const fix = "use a store on disk or a database, or let rooms expire with idleMs";
     this.#logger.warn("the store in memory is full", {
       limit: "rooms.memoryBytesMax",
       max: this.bytesMax,

@@ -108,7 +108,7 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
 
   if (changed === undefined) return result;
   throw new TypeError(
-    `the callback has set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
+    `the callback set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
       "make the new object with Object.create(null)",
   );
 }

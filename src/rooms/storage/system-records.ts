@@ -56,7 +56,7 @@ export async function replaceSystemRecord<Value>(
   // After a conflict, the record is read and written once more: an earlier write with an unknown outcome may have taken effect, or another
   // node may have removed the record.
   const written = (await write(base)) ?? (await write(await readSystemRecord(store, key)));
-  if (written === undefined) throw new Error(`the store has refused ${key} twice`);
+  if (written === undefined) throw new Error(`the store refused ${key} twice`);
   return written;
 }
 

@@ -40,8 +40,7 @@ export class NodeServer implements HttpServer {
     });
 
     this.#server.maxConnections = connectionsMax;
-    const fix =
-      "raise the number of open files that the process may have (ulimit -n); up to 256 of them are reserved";
+    const fix = "raise the limit on open files (ulimit -n); up to 256 of them are reserved";
     this.#server.on("drop", () => {
       core.guards.reports.exceeded("open files", { connectionsMax, fix });
     });

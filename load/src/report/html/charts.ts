@@ -36,7 +36,7 @@ const rateCharts: readonly RateChart[] = [
   },
   {
     title: "Lost deliveries per second, by cause",
-    about: "in the second in which the message was sent",
+    about: "by the time the message was sent",
     empty: "Nothing was lost.",
     style: "bars",
     lines: [
@@ -61,7 +61,7 @@ const rateCharts: readonly RateChart[] = [
   },
   {
     title: "Rates",
-    about: "actions of the clients per second",
+    about: "client actions per second",
     lines: [
       ["messages published", "c", "published"],
       ["connections opened", "b", "connects"],
@@ -88,7 +88,7 @@ function timeCharts(timeline: readonly TimelinePoint[]): Omit<ChartSpec, "xs">[]
   return [
     {
       title: `Latency of ${{ broadcast: "broadcasts", change: "changes", reply: "replies" }[main]}`,
-      about: "from the planned time of a message to each delivery; logarithmic",
+      about: "from a message's scheduled time to each delivery; logarithmic",
       format: "ms",
       log: true,
       wide: true,
@@ -117,7 +117,7 @@ function timeCharts(timeline: readonly TimelinePoint[]): Omit<ChartSpec, "xs">[]
     },
     {
       title: "Load generator: delay",
-      about: "the measured latencies can be too high by this delay; logarithmic",
+      about: "this delay can inflate the measured latencies; logarithmic",
       format: "ms",
       log: true,
       series: [

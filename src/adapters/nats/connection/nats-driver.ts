@@ -43,7 +43,8 @@ export const loadNats = (): Promise<typeof import("@nats-io/transport-node")> =>
 const probeTimeoutMinMs = 250;
 
 /** What helps if the server does not accept the login. */
-const loginHint = "check the login in the address; a credentials file needs the option client.authenticator";
+const loginHint =
+  "check the credentials in the address; a credentials file requires the client.authenticator option";
 
 /** Parses `host`, `host:port`, `nats://[user:pass@]host:port` or `nats://token@host:port`. `tls://` requires TLS. */
 export function parseServer(text: string): URL {

@@ -121,7 +121,7 @@ export class NatsLink implements BrokerLink {
   async #switchToWildcard(): Promise<void> {
     if (this.#usesWildcard) return;
     this.#usesWildcard = true;
-    const fix = "set max_subscriptions to more than the topics of a node";
+    const fix = "set max_subscriptions higher than the number of topics on a node";
     this.#handler.onRefused("subscription", `maximum subscriptions exceeded; ${fix}`);
 
     const topics = [...this.#subscriptions.keys()].filter((name) => topicName.test(name));

@@ -33,10 +33,7 @@ export async function eraseHistory(settings: NatsSettings, subject: string): Pro
       );
     });
     if (!isErased)
-      throw unusable(
-        "nats",
-        "the nodes write this topic without a pause; try again, or erase it through a node",
-      );
+      throw unusable("nats", "the nodes keep writing to this topic; try again, or erase it through a node");
   } catch (cause) {
     throw cannotOpen("nats", cause);
   } finally {

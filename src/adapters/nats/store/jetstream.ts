@@ -80,7 +80,7 @@ export function connectJetStream<Parts extends object>(
           if (!/no responders.*\$JS\.API/.test(reasonOf(cause))) throw cause;
           throw unusable(
             "nats",
-            "JetStream does not answer; start the server with --jetstream, and enable it for the account",
+            "JetStream is not responding; start the server with --jetstream, and enable it for the account",
           );
         }
       },
@@ -95,7 +95,7 @@ async function clientOf({ connection }: NatsLink): Promise<Client> {
   const version = connection.info?.version ?? "";
   const [major = 0, minor = 0] = version.split(".").map(Number);
   if (major < 2 || (major === 2 && minor < 9))
-    throw unusable("nats", `the server has version ${version}; upgrade it to 2.9 or later`);
+    throw unusable("nats", `the server runs version ${version}; upgrade it to 2.9 or later`);
 
   const { headers, createInbox } = await loadNats();
   // The library keeps the options of a connection, but its types do not say so.
@@ -142,7 +142,7 @@ class Streams {
 
     const [, format, id, epoch] = descriptionPattern.exec(config.description ?? "") ?? [];
     if (id === undefined)
-      throw unusable("nats", `the stream ${name} is not from Simurgh; choose another prefix`);
+      throw unusable("nats", `the stream ${name} was not created by Simurgh; choose another prefix`);
     requireKnownFormat("nats", Number(format));
     await requireSettings(client, config, wanted);
 
@@ -196,7 +196,7 @@ async function requireSettings(client: Client, config: StreamConfig, wanted: Str
 function dataLossRiskOf(config: StreamConfig, isSingleServer: boolean): string | undefined {
   if (config.storage !== "file") return `the stream ${config.name} is in memory; create it with file storage`;
   if (config.persist_mode === "async")
-    return `the stream ${config.name} answers before it writes; create it without persist_mode`;
+    return `the stream ${config.name} acknowledges writes before storing them; create it without persist_mode`;
   if (config.num_replicas > 1 || isSingleServer) return undefined;
   return `the stream ${config.name} is on one server, whose restarts this node cannot see; give it ${REPLICAS} replicas, or connect directly to that server`;
 }

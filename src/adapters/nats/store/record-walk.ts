@@ -51,7 +51,7 @@ export async function restOfRecords(scan: Scan, place: string): Promise<string[]
 
   throw new SimurghError(
     "store_refused",
-    "rooms are written faster than NATS lists them: see that the account allows a further consumer, and try again",
+    "rooms are written faster than NATS lists them: make sure the account allows another consumer, and try again",
   );
 }
 

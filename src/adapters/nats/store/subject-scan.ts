@@ -99,7 +99,7 @@ export class SubjectScan {
   }
 
   #pass(fullSubject: string, sequence: number): void {
-    assert(fullSubject.startsWith(this.#base), "NATS has delivered a message under another subject");
+    assert(fullSubject.startsWith(this.#base), "NATS delivered a message under a different subject");
     const subject = fullSubject.slice(this.#base.length + 1);
 
     if (this.#request.isWanted(subject)) this.#subjects.add(subject);

@@ -71,11 +71,11 @@ export const rowSecurityFix =
   "connect as the owner of the outbox without FORCE ROW LEVEL SECURITY, or as a role with BYPASSRLS";
 
 const unknownAuthority =
-  "name the certificate of its authority in the URL, as ?sslmode=verify-full&sslrootcert=FILE, or pass client: { ssl: { ca } }";
+  "specify its CA certificate in the URL, as ?sslmode=verify-full&sslrootcert=FILE, or pass client: { ssl: { ca } }";
 
 /** How PostgreSQL and PgBouncer refuse a connection without TLS. */
 const mayNeedTls = /no encryption|SSL off|SSL required/;
-const useTls = "if the server takes only TLS, add ?sslmode=verify-full to the URL";
+const useTls = "if the server requires TLS, add ?sslmode=verify-full to the URL";
 
 /** What to do about errors of PostgreSQL, by their code. */
 const fixes: Readonly<Partial<Record<string, string>>> = {
@@ -88,7 +88,7 @@ const fixes: Readonly<Partial<Record<string, string>>> = {
   SELF_SIGNED_CERT_IN_CHAIN: unknownAuthority,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: unknownAuthority,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: unknownAuthority,
-  ECONNREFUSED: "check that url is set, and that PostgreSQL runs there",
+  ECONNREFUSED: "check that url is set and that PostgreSQL is running there",
   ENOTFOUND: "check url; characters such as @ and / in its password must be URL-encoded",
   ERR_INVALID_URL: "characters such as # and / in the password must be URL-encoded",
 };

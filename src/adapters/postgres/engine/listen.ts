@@ -21,13 +21,13 @@ export interface Obstacle {
 
 const transactionMode: Obstacle = {
   reason: "notifications do not arrive, as through PgBouncer in transaction mode",
-  fix: "for less delay, connect directly, or through a pooler in session mode",
+  fix: "for lower latency, connect directly, or through a pooler in session mode",
 };
 
 function withoutTrial(cause: unknown): Obstacle {
   return {
     reason: `a second connection could not try notifications: ${reasonOf(cause)}`,
-    fix: "let the pooler allow one more connection, and restart this node",
+    fix: "let the pooler allow one more connection and restart this node",
   };
 }
 

@@ -26,7 +26,7 @@ function literal(text: string): string {
 const surrogates = /(?<!\\)((?:\\\\)*)\\ud[89a-f][0-9a-f]{2}/g;
 
 function toDatabaseJson(payload: unknown): string {
-  const fault = "a broadcast from a transaction takes a JSON object, not bytes";
+  const fault = "a broadcast from a transaction accepts a JSON object, not bytes";
   if (payload instanceof Uint8Array) throw new SimurghError("payload_not_object", fault);
   return toObjectJson(payload).replace(surrogates, "$1\\ufffd");
 }
@@ -75,7 +75,10 @@ async function send(
   // A method that returns no promise has built SQL, but has not run it.
   if (typeof Object(result).then !== "function") {
     const fix = `run "select ${schema}.broadcast(topic, event, payload)" with it instead`;
-    throw new SimurghError("transaction_unknown", `broadcast does not know this database client: ${fix}`);
+    throw new SimurghError(
+      "transaction_unknown",
+      `broadcast does not recognize this database client: ${fix}`,
+    );
   }
 
   await result;

@@ -81,7 +81,7 @@ export class OutboxReader {
       const messages = await this.#tables.adoptStranded();
       if (messages === 0) return;
 
-      const reason = "they were written while the trigger of the outbox was missing or disabled";
+      const reason = "they were written while the outbox trigger was missing or disabled";
       this.#host.logger.warn("messages of the outbox are sent late", { messages, reason });
     } catch (cause) {
       // A role without permission for this can still relay the other messages. A lost connection fails the next statement, too.

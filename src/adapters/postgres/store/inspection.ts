@@ -70,7 +70,7 @@ export async function inspect(pool: Pool, schema: string): Promise<Facts> {
 
   requireKnownFormat("postgres", Number(row.format));
   if (row.encoding !== "UTF8" && row.encoding !== "SQL_ASCII")
-    throw unusable("postgres", `the encoding of the database is ${row.encoding}: use one with UTF8`);
+    throw unusable("postgres", `the database encoding is ${row.encoding}: use one with UTF8`);
 
   return {
     name: row.name,
@@ -113,7 +113,7 @@ export async function inspectFirst(
     logger.warn("functions of the store are outdated", { reason, fix: installCommand(schema) });
     return facts;
   };
-  if (!createTables) return keepOld("an earlier release has installed them");
+  if (!createTables) return keepOld("an earlier release installed them");
 
   return install().catch((cause: unknown) => {
     if (errorClassOf(cause) === "unreachable") throw cause;
@@ -124,5 +124,5 @@ export async function inspectFirst(
 function dataLossRiskOf(row: FactsRow): string | undefined {
   const off = (["fsync", "synchronous_commit"] as const).filter((name) => row[name] === "off");
   if (off.length === 0) return undefined;
-  return `PostgreSQL answers before a commit is on disk; set ${off.join(" and ")} to on`;
+  return `PostgreSQL acknowledges commits before they are on disk; set ${off.join(" and ")} to on`;
 }

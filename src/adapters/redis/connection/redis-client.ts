@@ -43,7 +43,7 @@ const lacksPassword = /^NOAUTH/;
 
 /** What helps against an error. */
 const hints: readonly (readonly [error: RegExp, hint: string])[] = [
-  [/ECONNRESET|no answer/, "the server may need TLS (rediss://), or have none"],
+  [/ECONNRESET|no answer/, "the server may need TLS (rediss://), or may not support it"],
   [
     lacksPassword,
     "add the password to the url, as redis://:password@host; if it is there, set client.RESP to 2",
@@ -52,7 +52,7 @@ const hints: readonly (readonly [error: RegExp, hint: string])[] = [
   [/mismatch with protocol/, "a url with rediss:// uses TLS"],
   [
     /self.signed|unable to (verify|get)/i,
-    "set NODE_EXTRA_CA_CERTS to a file with the certificate of its authority. To accept any certificate, set " +
+    "set NODE_EXTRA_CA_CERTS to a file with its CA certificate. To accept any certificate, set " +
       "SIMURGH_REDIS_VERIFY=false for a command, or client.socket.rejectUnauthorized to false in a program",
   ],
 ];

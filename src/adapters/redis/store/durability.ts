@@ -28,11 +28,11 @@ export async function dataLossRiskOf(link: RedisLink): Promise<string | undefine
   for (const [name, safe] of Object.entries(safeSettings)) {
     const value = await readSetting(link, name);
     if (value === undefined)
-      return "Redis does not answer CONFIG GET, so it is not known to sync each write; allow this command";
+      return "Redis does not respond to CONFIG GET, so it is not known to sync each write; allow this command";
     if (value !== safe) wrong.push(`${name} to ${safe}`);
   }
 
   return wrong.length === 0
     ? undefined
-    : `Redis can forget writes that it has answered; set ${wrong.join(", ")}`;
+    : `Redis can lose writes that it has acknowledged; set ${wrong.join(", ")}`;
 }

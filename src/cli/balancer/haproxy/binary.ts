@@ -13,7 +13,7 @@ const systemFolders = ["/usr/local/sbin", "/usr/sbin", "/sbin", "/opt/homebrew/b
 
 /** Finds `haproxy` in `searchPath` or the system folders. Returns the reason if there is none that can be used. */
 export function findHaproxy(searchPath: string): { path: string; version: string } | string {
-  if (isWindows) return "haproxy does not run on Windows: use WSL for it";
+  if (isWindows) return "haproxy does not run on Windows: use WSL";
 
   const folders = [...searchPath.split(delimiter).filter(Boolean), ...systemFolders];
   const path = folders.map((folder) => join(folder, "haproxy")).find((candidate) => existsSync(candidate));
@@ -24,5 +24,5 @@ export function findHaproxy(searchPath: string): { path: string; version: string
   if (version === undefined) return `the version of ${path} cannot be read`;
 
   if (version.localeCompare(oldest, "en", { numeric: true }) >= 0) return { path, version };
-  return `${path} has version ${version}; ${oldest} or newer is needed`;
+  return `${path} is version ${version}; ${oldest} or newer is needed`;
 }

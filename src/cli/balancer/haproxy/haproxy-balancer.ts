@@ -34,7 +34,7 @@ const linesMax = 20;
 /** More clients would need more memory than most machines have. */
 const clientsDefault = 65_536;
 const allowFiles =
-  "allow more open files, two for each client: LimitNOFILE= of systemd, --ulimit nofile= of Docker";
+  "allow more open files, two for each client: LimitNOFILE= in systemd, --ulimit nofile= in Docker";
 
 /**
  * An HAProxy process with a generated config. The config has more servers than the fleet has nodes, and the nodes are set
