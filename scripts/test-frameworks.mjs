@@ -28,6 +28,7 @@ const loadTimeoutMs = 120_000;
 const stepTimeoutMs = 30_000;
 
 process.env.NEXT_TELEMETRY_DISABLED = "1";
+process.env.NUXT_TELEMETRY_DISABLED = "1";
 process.env.NG_CLI_ANALYTICS = "false";
 
 /** Packs the package. Returns the path of the archive. */
@@ -100,6 +101,27 @@ async function visit(server, mode, check) {
   }
 }
 
+/** @type {import("../test/frameworks/toolchains.mjs").Project["withTabs"]} */
+async function withTabs(count, check) {
+  const tabs = await Promise.all(Array.from({ length: count }, () => browser.newPage()));
+  const problems = tabs.map(problemsOf);
+
+  try {
+    for (const tab of tabs) tab.setDefaultTimeout(stepTimeoutMs);
+    await check(tabs);
+
+    // Chromium logs each attempt to reconnect while a node restarts.
+    const unexpected = problems
+      .flat()
+      .filter((text) => !/^WebSocket connection to '\S+\/socket\//.test(text));
+    assert.equal(unexpected.length, 0, "the console has errors or warnings");
+  } catch (error) {
+    throw new Error([error, ...problems.flat()].join("\n"));
+  } finally {
+    for (const tab of tabs) await tab.close();
+  }
+}
+
 /**
  * The address that a server prints when it is ready.
  *
@@ -156,7 +178,7 @@ for (const [name, { packages, template = "project", test }] of Object.entries(to
 
   try {
     await createProject(name, [...packages, archive], template);
-    await test({ run, visit });
+    await test({ run, visit, withTabs });
     console.log(`ok     ${name}`);
   } catch (error) {
     console.log(`FAILED ${name}: ${error instanceof Error ? error.message : error}`);

@@ -59,7 +59,7 @@ function fileOfGuide(/** @type {string} */ name) {
  * @param {string} before
  * @param {string} after
  */
-function edit(path, before, after) {
+export function edit(path, before, after) {
   writeFileSync(path, readFileSync(path, "utf8").replace(before, after));
 }
 
@@ -96,9 +96,12 @@ async function onThreeNodes(app, check) {
   });
 }
 
-function clientsOfNodes(/** @type {number} */ port) {
+const clientsOfNodes = (/** @type {number} */ port) => nodesOf(port).map((node) => node.connections);
+
+/** @returns {{ pid: number, ready: boolean, connections: number }[]} */
+export function nodesOf(/** @type {number} */ port) {
   const json = execFileSync(process.execPath, [main, "nodes", "--json", "--port", String(port)]);
-  return JSON.parse(String(json)).map((/** @type {{ connections: number }} */ node) => node.connections);
+  return JSON.parse(String(json));
 }
 
 /**
@@ -134,7 +137,7 @@ async function withCommand(args, check) {
 
 const urlOf = (/** @type {number} */ port) => `http://127.0.0.1:${port}`;
 
-async function freePort() {
+export async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = Object(server.address());
@@ -146,7 +149,7 @@ async function freePort() {
  * @param {string} what
  * @param {() => boolean | Promise<boolean>} condition can throw while it is not true
  */
-async function until(what, condition) {
+export async function until(what, condition) {
   const isTrue = async () => condition();
   for (const deadlineMs = Date.now() + 60_000; Date.now() < deadlineMs; await pause(100))
     if (await isTrue().catch(() => false)) return;

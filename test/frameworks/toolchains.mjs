@@ -1,6 +1,7 @@
 /** The bundlers and frameworks that `npm run test:frameworks` tries. Each gets its own copy of the folder `project`. */
 import assert from "node:assert/strict";
 import { checkBindings, checkEdits, checkRoom } from "./checks.mjs";
+import { checkGuide } from "./full-stack.mjs";
 import { checkNest, checkWorkspace } from "./servers.mjs";
 
 /**
@@ -10,6 +11,8 @@ import { checkNest, checkWorkspace } from "./servers.mjs";
  * @property {(command: string) => Promise<void>} run runs a command of an installed package
  * @property {(server: string, mode: "development" | "production", check: Check) => Promise<void>} visit starts a program of
  *   `project/servers` with its arguments, and opens its page
+ * @property {(count: number, check: (tabs: import("playwright-core").Page[]) => Promise<void>) => Promise<void>} withTabs opens
+ *   empty tabs, whose consoles must stay free of errors and warnings
  *
  * @typedef {object} Toolchain
  * @property {readonly string[]} packages
@@ -120,6 +123,13 @@ async function checkAngular(page) {
 const angular = ["core", "common", "compiler", "platform-browser"].map((name) => `@angular/${name}@latest`);
 const nest = ["core", "common", "platform-express"].map((name) => `@nestjs/${name}@latest`);
 
+/** SvelteKit 3 and the releases after Nuxt 4.4.5 require Node 22. */
+const isNode20 = process.versions.node.startsWith("20.");
+const sveltekit = isNode20
+  ? ["@sveltejs/kit@2", "@sveltejs/adapter-node@5"]
+  : ["@sveltejs/kit@latest", "@sveltejs/adapter-node@latest"];
+const nuxt = isNode20 ? "nuxt@4.4.5" : "nuxt@latest";
+
 /** @type {Readonly<Record<string, Toolchain>>} */
 export const toolchains = {
   vite5: vite(
@@ -167,6 +177,16 @@ export const toolchains = {
   },
   "next-turbopack": next("turbopack"),
   "next-webpack": next("webpack"),
+  sveltekit: {
+    template: "sveltekit",
+    packages: [...sveltekit, "@sveltejs/vite-plugin-svelte@7", "svelte@5", "vite@8", "tsx@latest"],
+    test: (project) => checkGuide(project, "SvelteKit", "npx vite dev"),
+  },
+  nuxt: {
+    template: "nuxt",
+    packages: [nuxt, "tsx@latest"],
+    test: (project) => checkGuide(project, "Nuxt", "npx nuxt dev"),
+  },
   webpack: bundler(
     ["webpack@latest", "webpack-cli@6", ...react],
     "webpack ./web/react.js --mode production --output-path out --output-filename page.js",

@@ -1,0 +1,1 @@
+<form method="POST"><button type="submit">Save</button></form>
