@@ -1,11 +1,13 @@
 /** Runs the lobby recipe and the room of the page about Colyseus as they are printed, on three nodes. */
 import { describe, expect, it, vi } from "vitest";
+import type { ClientChannel } from "../../src/client/channel.js";
+import type { AnyChannels, ChannelAt, ChannelsOf } from "../../src/client/types.js";
 import { connect } from "../support/manual/recipe-client.js";
 import { RecipeCluster } from "../support/manual/recipe-cluster.js";
 import { until } from "../support/wait.js";
 
-type Client = ReturnType<typeof connect>;
-type Channel = ReturnType<Client["channel"]>;
+type Client = ReturnType<typeof connect<AnyChannels>>;
+type Channel = ClientChannel<ChannelAt<ChannelsOf<AnyChannels>, string>>;
 type Page = {
   enterLobby(name: string, onReady: (gameId: string) => void): Promise<{ client: Client; lobby: Channel }>;
 };
