@@ -93,7 +93,7 @@ groups:
           summary: "Timers or tasks of rooms kept failing, and were given up"
           description: >-
             Find them with `simurgh rooms list --given-up`, and their errors with `simurgh rooms show`.
-            Mend the cause, and run `simurgh rooms retry` within seven days. This alert ends even if you do not.
+            Fix the cause and run `simurgh rooms retry` within seven days. This alert ends even if you do not.
       - alert: SimurghTimersLate
         # The death of one node makes timers late once, which is over before `for` is.
         expr: sum(increase(simurgh_rooms_late_timers_total[5m])) > 0

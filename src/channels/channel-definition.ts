@@ -502,12 +502,13 @@ export interface Channel<
   givenUp(run: (room: RoomOf<Stateful, Sends, Assigns>, job: GivenUp) => HandlerResult): this;
 
   /**
-   * Runs when the room ends by `idleMs`. Tasks that it starts outlive the room, with its last state. It cannot refuse.
+   * Runs when the room expires after `idleMs`. Tasks that it starts outlive the room, with its last state. It can't refuse.
    *
    * @example
    * ```ts
    * channel()
    *   .state(() => ({ votes: 0 }), { idleMs: 60_000 })
+   *   .join()
    *   .idle((room) => room.start("report"))
    *   .task("report", async ({ topic, state }) => console.log(topic, state.votes));
    * ```
