@@ -65,7 +65,7 @@ function run(
         ...(join === undefined ? {} : { join }),
         signal,
         onListening: (port) =>
-          process.stderr.write(`waiting for ${flags.remoteWorkers} workers on port ${port}\n`),
+          process.stderr.write(`waiting for ${flags.remoteWorkers} workers at port ${port}\n`),
         onProgress: (progress) => view.show(progress),
         onEvent: (event) => view.event(event),
       });

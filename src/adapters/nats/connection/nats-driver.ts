@@ -44,7 +44,7 @@ const probeTimeoutMinMs = 250;
 
 /** What helps if the server does not accept the login. */
 const loginHint =
-  "check the credentials in the address; a credentials file requires the client.authenticator option";
+  "check the credentials in the address; a credentials file requires the option client.authenticator";
 
 /** Parses `host`, `host:port`, `nats://[user:pass@]host:port` or `nats://token@host:port`. `tls://` requires TLS. */
 export function parseServer(text: string): URL {
