@@ -120,7 +120,9 @@ describe("the lobby", () => {
     ada.client.disconnect();
     await eventually(() => stateOf(bob.lobby).memberCount).toBe(1);
 
-    expect(await (await openTab(cluster, "Ada")).untilReady()).toBe(gameId);
+    const reloaded = await openTab(cluster, "Ada");
+    expect(await reloaded.untilReady()).toBe(gameId);
+    expect(reloaded.onReady.mock.lastCall?.[1]).toBe(reloaded.client);
   });
 
   it("ends a game that stays paused, and frees its players for the next", async () => {
