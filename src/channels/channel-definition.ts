@@ -452,7 +452,7 @@ export interface Channel<
   >;
 
   /**
-   * Defines what happens when a timer of `room.after` is due. It changes the room as an action does, once, also without clients.
+   * Defines a timer for `room.after`. It changes the room like an action, and fires once, even if no client is connected.
    *
    * @example
    * ```ts

@@ -267,7 +267,7 @@ export class TopicHistory {
   }
 
   #notify(subscriber: Subscriber, event: HistoryEvent): void {
-    // The client resumes every topic. So a listener of `onHistory` hears of a gap, also without `since`.
+    // The client resumes every topic. So a listener of `onHistory` hears of a gap, even without `since`.
     const isWanted = subscriber.since !== undefined || (!event.recovered && subscriber.hasHistoryListener);
     if (isWanted) subscriber.deliverHistoryEvent(event, this.#isNameTaken);
   }

@@ -31,7 +31,7 @@ const NO_RESUME: Resume = { since: undefined, client: undefined };
 /**
  * Connects a channel to the history: it stores the channel's broadcasts, and sends the client what it has missed.
  *
- * On a node with history, every channel has one, also without `.history(…)`. A channel can broadcast to any topic, and the channel of
+ * On a node with history, every channel has one, even without `.history(…)`. A channel can broadcast to any topic, and the channel of
  * another socket may keep the events of its own topic.
  */
 export class ChannelHistory extends HistoryAccess implements ChannelAttachment {

@@ -228,7 +228,7 @@ export class NodeHistory {
   }
 
   /**
-   * Delivers the kept events of a topic on this node, also without clients in the topic, until the returned function is
+   * Delivers the kept events of a topic on this node, even without clients in the topic, until the returned function is
    * called.
    */
   follow(topic: string): () => void {

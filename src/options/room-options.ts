@@ -11,7 +11,7 @@ export interface RoomOptions {
   readonly waitingMax: number;
   /** Maximum timers and tasks of one room. An action that adds more is refused. Default: 1,000. */
   readonly timersMax: number;
-  /** Maximum tasks that run on one node. Further ones wait, or start on another node. Default: 5,000. */
+  /** Maximum tasks that run on one node. Any more are queued, or start on another node. Default: 5,000. */
   readonly tasksMax?: number;
   /** Maximum rooms that one client can begin in a minute by joining them. Further joins are refused. Default: 300. */
   readonly newRoomsPerMinute?: number;

@@ -419,7 +419,7 @@ export class NodeRooms implements Watched, RequestListener {
     return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };
   }
 
-  /** Delivers the broadcasts of a topic's room on this node, also without clients, until the returned function is called. */
+  /** Delivers the broadcasts of a topic's room on this node, even without clients, until the returned function is called. */
   follow(topic: string): Cancel {
     let cancel: Cancel | undefined;
     const begin = (): void => {

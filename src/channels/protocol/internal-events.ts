@@ -7,7 +7,7 @@
  * - The heartbeat is answered with the limits of the socket. Limits that are off are missing.
  * - `phx_history` and `phx_position` replace `history` and `position`, which the application can then use.
  * - `phx_history` has `"name_taken":true` if the application keeps or intercepts an event `history` of its own.
- * - A join of a topic with history gets them also without `since`.
+ * - A join of a topic with history gets them even without `since`.
  * - `phx_history` with `since` in a joined topic requests kept messages again. The answer is the same as after a join: `for` is the
  *   ref of the request, and `count` messages follow.
  * - `access_token` renews the token only in the topic `phoenix`. In a channel it is an event of the application.

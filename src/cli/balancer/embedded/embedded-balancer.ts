@@ -11,7 +11,7 @@ import { type Member, Pool } from "./pool.js";
 export interface EmbeddedBalancerOptions {
   readonly listen: readonly Address[];
   readonly logger: Logger;
-  /** Maximum number of clients on all servers. Further ones get HTTP 503. Default: the servers' own limits. */
+  /** Maximum number of clients on all servers. Any more get HTTP 503. Default: the servers' own limits. */
   readonly connectionsMax?: number | undefined;
   /** Time in which a new server, or one that was down, reaches its weight, in milliseconds. Default 5,000. */
   readonly slowStartMs?: number;
