@@ -10,7 +10,7 @@ import type { NodeLinks } from "./node-links.js";
  */
 export const wireVersion = 1;
 
-/** Nodes listed. Any more are not listed, but exchange messages as usual. */
+/** The most nodes to list. Nodes beyond this limit still exchange messages as usual. */
 const nodesMax = 4_096;
 const announcementBytesMax = 2_048;
 /** A node without an announcement for this number of periods is removed. */

@@ -25,7 +25,7 @@ import { copyTo, publishTo } from "./publish.js";
 import { tcpNetwork } from "./tcp-network.js";
 import { encodeFrame, kinds } from "./wire.js";
 
-/** Maximum peers that discovery finds. Any more are ignored. */
+/** The most discovered peers to track. The rest are ignored. */
 const foundMax = 1_024;
 
 /** An address that the mesh knows, and the state of its link. */
