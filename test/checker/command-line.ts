@@ -27,7 +27,7 @@ Instead of what the seed chooses:
 Instead of the sources:
   --release 0.2.0    the nodes and simurgh/client of a release
   --client 0.2.0     simurgh/client of a release, or "current"
-  --from 0.5.0       begin with nodes of the last release, deploy, and roll back. There is no other fault
+  --from 0.6.0       begin with nodes of the last release, deploy, and roll back. There is no other fault
   --no-version-check a store that accepts every write, with which rooms must fail`;
 
 export interface Command {

@@ -9,7 +9,7 @@ import { streamOf } from "../../ai/chats.js";
 import { sdk6 as sdk } from "../../ai/sdks.js";
 import { answer, result, step, text } from "../../ai/streams.js";
 import { type Chat, openTab } from "../../support/ai/tabs.js";
-import { readStored, releasesWithChats } from "../../support/releases/releases.js";
+import { readStored, releasesWithChats, releasesWithRevocations } from "../../support/releases/releases.js";
 import { startFolder } from "../../support/stores/lasting-stores.js";
 
 const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 20_000 });
@@ -28,7 +28,9 @@ async function startOn(files: object, topic: string) {
     bodySchema: z.object({ model: z.string().default("small") }),
     browserTools: topic === "chat:output" ? ["find"] : [],
     answer: (_messages, { body }) =>
-      streamOf(answer(topic === "chat:approval" ? [result("a")] : [], step(text(body.model)))),
+      streamOf(
+        answer(["chat:approval", "chat:file"].includes(topic) ? [result("a")] : [], step(text(body.model))),
+      ),
   });
 
   const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
@@ -81,3 +83,18 @@ describe.each(releasesWithChats)("the chats of release %s", (version) => {
     expect(logger.error).not.toHaveBeenCalled();
   });
 });
+
+it.each(releasesWithRevocations)(
+  "a chat of release %s keeps its file, and goes on with its body",
+  async (version) => {
+    const { states, files } = JSON.parse(readStored(version, "chats.json"));
+    const { url } = await startOn(files, "chat:file");
+    const { chat } = openTab(sdk, url, "chat:file");
+
+    await eventually(() => [chat.status, chat.messages]).toEqual(["ready", states["chat:file"].messages]);
+    await chat.addToolApprovalResponse({ id: "may-a", approved: true });
+
+    await eventually(() => chat.lastMessage?.parts.at(-1)).toMatchObject({ text: "\nText large ends." });
+    expect(chat.messages[0]?.parts[0]).toMatchObject({ type: "file", url: "https://files.example/map.png" });
+  },
+);

@@ -51,6 +51,9 @@ export const releasesWithChats = releases.slice(releases.indexOf("0.4.0"));
 /** The releases that have `simurgh/yjs`. */
 export const releasesWithDocuments = releases.slice(releases.indexOf("0.5.0"));
 
+/** The releases that store revocations, and whose chats have files and request data. */
+export const releasesWithRevocations = releases.slice(releases.indexOf("0.6.0"));
+
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
   return readReleased(version, `stored/${file}`);
