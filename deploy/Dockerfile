@@ -4,6 +4,7 @@
 #
 # The first argument of the container is the module of the application. Default: "./dist/server.js".
 # For SIMURGH_STORE=postgres, the application needs "pg" in its dependencies.
+# The image gets the whole folder, so its .dockerignore must exclude .env and .git: see docs/guides/docker.md.
 ARG NODE_VERSION=24
 
 FROM node:${NODE_VERSION}-bookworm-slim AS build
@@ -13,6 +14,8 @@ RUN --mount=type=cache,target=/var/cache/npm npm ci --no-audit --no-fund --cache
 RUN npm run build
 # Removes the packages and benchmarks that only the build needs.
 RUN rm -rf bench && npm prune --omit=dev --no-audit --no-fund
+# It can hold the token of a private registry.
+RUN rm -f .npmrc
 
 FROM node:${NODE_VERSION}-bookworm-slim
 ENV NODE_ENV=production PORT=4000 HEALTH_PORT=4001

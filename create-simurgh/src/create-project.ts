@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { writeIgnoreFiles } from "./ignore-files.js";
 
 const template = fileURLToPath(new URL("../template", import.meta.url));
 const clone = fileURLToPath(new URL("../..", import.meta.url));
@@ -32,6 +33,7 @@ export function createProject(path: string, react: boolean): string {
   const hasReadme = existsSync(readme);
   mkdirSync(folder, { recursive: true });
   copyTemplate(folder, react);
+  for (const warning of writeIgnoreFiles(folder)) console.warn(`warning: ${warning}`);
   const file = packClone(folder) ?? copyArchive(folder);
 
   if (!hasReadme) edit(readme, (text) => text.replaceAll("my-app", packageName));
@@ -52,11 +54,6 @@ function copyTemplate(folder: string, react: boolean): void {
   const filter = (path: string) => !ofOtherPage.test(basename(path));
   cpSync(template, folder, { recursive: true, force: false, filter });
   if (!react) renameSync(join(folder, "plain.html"), join(folder, "index.html"));
-  // npm does not publish files with the name .gitignore.
-  for (const name of [".gitignore", ".dockerignore"]) {
-    if (!existsSync(join(folder, name)))
-      writeFileSync(join(folder, name), "node_modules/\ndist/\n.simurgh/\n");
-  }
 }
 
 /** Packs the clone that this program is in. Returns the name of the file. Undefined: the program is not in a clone. */

@@ -2,6 +2,8 @@ FROM node:24-slim AS build
 WORKDIR /app
 COPY . .
 RUN npm install && npm run build && npm prune --omit=dev
+# It can hold the token of a private registry.
+RUN rm -f .npmrc
 
 FROM node:24-slim
 ENV NODE_ENV=production

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { answerOf, payloadsOf } from "../../support/chat/chat-client.js";
 import { phoenixVariants } from "../../support/clients/phoenix-clients.js";
+import { readIgnore } from "../../support/deployment/ignore.js";
 import { ask, freePort } from "../../support/http.js";
 import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
 import { type Program, startProgram } from "../../support/program.js";
@@ -128,12 +129,30 @@ describe("create-simurgh", () => {
     });
   });
 
+  test("keeps secrets out of the repository and the image", async () => {
+    const folder = join(home, "secrets");
+    expect(await create("secrets")).toMatchObject({ code: 0, stderr: "" });
+    const secrets = [".env", ".env.production", "src/.env.local"];
+
+    await runIn(folder, "git", ["init"]);
+    const { stdout } = await runIn(folder, "git", ["check-ignore", ...secrets, "src/server.ts"]);
+    expect(stdout.trim().split("\n")).toEqual(secrets);
+
+    const isIgnored = readIgnore(readFileSync(join(folder, ".dockerignore"), "utf8"));
+    expect([...secrets, ".git/config", "src/server.ts"].filter((path) => !isIgnored(path))).toEqual([
+      "src/server.ts",
+    ]);
+  });
+
   test("keeps the files of a new repository", async () => {
     const folder = join(home, "cloned");
     mkdirSync(join(folder, ".git"), { recursive: true });
     const own = "not that of my-app";
     for (const name of ["README.md", "LICENSE", ".gitignore"]) writeFileSync(join(folder, name), own);
-    expect(await create("cloned")).toMatchObject({ code: 0 });
+    expect(await create("cloned")).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/\.gitignore.*\.env/),
+    });
     for (const name of ["README.md", "LICENSE", ".gitignore"])
       expect(readFileSync(join(folder, name), "utf8")).toBe(own);
     expect(existsSync(join(folder, "src/server.ts"))).toBe(true);
