@@ -4,7 +4,9 @@ import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { Clock } from "../shared/clock.js";
 import { stackOf } from "../shared/errors.js";
+import { isRecord } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
+import { meansNo, requireSync } from "../shared/result.js";
 import type { SocketAuth } from "./auth-options.js";
 import { claimsHasher } from "./claims-hash.js";
 import type { EndpointAuth } from "./endpoint-auth.js";
@@ -14,7 +16,7 @@ import {
   permissionFault,
   permissionListFault,
 } from "./permissions.js";
-import type { TokenRefusal, VerifiedToken } from "./token.js";
+import type { TokenRefusal, Verification, VerifiedToken } from "./token.js";
 
 /** The part of a token that a connection keeps. Without the claims, to save memory. */
 export interface Credential {
@@ -81,7 +83,7 @@ export function mountAuth(
     user: string | undefined,
   ) => {
     try {
-      const granted = permissionsOfTopic(topic);
+      const granted = requireSync("permissions of a topic", permissionsOfTopic(topic));
       const fault = permissionListFault(granted, user);
       if (fault === undefined) return granted;
 
@@ -135,16 +137,32 @@ export function mountAuth(
     if (text !== undefined && text.length > tokenBytesMax) return { ok: false, reason: "too_large" };
 
     try {
-      const verified = text === undefined ? undefined : await verifier.verify(text);
-      if (verified?.ok === false) return verified;
+      if (text === undefined) return await check(undefined, socketId);
 
-      return await check(verified?.token, socketId);
+      const verified = readVerification(await verifier.verify(text));
+      return verified.ok ? await check(verified.token, socketId) : verified;
     } catch (cause) {
       return { ok: false, reason: "unavailable", cause };
     }
   };
 
   return { path, settings, warningLeadMs, clock, counters, logger, admitsTokens, verify, revokes };
+}
+
+/** A verifier in plain JavaScript can return anything, such as `null` for a session that it hasn't found. */
+function readVerification(result: unknown): Verification {
+  const fields = Object(result);
+  const { ok, token, reason, fix } = fields;
+
+  const isAccepted = "ok" in fields ? ok : isRecord(token) && !meansNo(result);
+  if (isAccepted) return { ok: true, token };
+  if (ok === false && typeof reason === "string") return fields;
+
+  return {
+    ok: false,
+    reason: "invalid",
+    fix: fix ?? "verify must return { ok: true, token } or { ok: false, reason }",
+  };
 }
 
 function requireValidSettings(path: string, settings: SocketAuth): void {

@@ -10,11 +10,10 @@ import {
   isPromise,
   type MaybePromise,
   OK,
-  Refuse,
   type Reply,
-  Stop,
   toReply,
 } from "../shared/result.js";
+import { checkAdmissionResult } from "./admission-result.js";
 import type { TerminateReason } from "./channel-types.js";
 import type { Payload } from "./delivery/broadcast.js";
 import { Refusal } from "./delivery/refusal.js";
@@ -42,13 +41,7 @@ export function callJoin({ topic, route, context, session }: Callee, params: unk
   session.mount.blocking.check(route, phx.join, startedMs);
 
   return andThen<HandlerResult, Reply>(returned, (result) => {
-    if (result instanceof Stop || result instanceof Refuse) {
-      throw new TypeError("join must return error(…) instead of stop(…) or refuse(…)");
-    }
-    if (result === false) {
-      const fix = "return error(…) to refuse the client";
-      session.mount.logger.warn("client joined with false", { topic, fix });
-    }
+    checkAdmissionResult("join", result, topic, session.mount.logger);
     return toReply(result) ?? OK;
   });
 }

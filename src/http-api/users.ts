@@ -3,7 +3,7 @@ import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { requireList } from "../options/option-checks.js";
-import type { MaybePromise } from "../shared/result.js";
+import { isTrue, type MaybePromise } from "../shared/result.js";
 import { type ApiAction, requireActions, type UserCaller } from "./caller.js";
 import { notReady } from "./failure.js";
 import { guessToken } from "./guess-token.js";
@@ -80,8 +80,7 @@ function compileRule<Args extends readonly [name: string, ...more: string[]]>(
   rule: readonly string[] | ((...args: Args) => boolean),
   user: string,
 ): (...args: Args) => boolean {
-  // Plain JavaScript can return a promise, which must not count as a yes.
-  if (typeof rule === "function") return (...args) => rule(...args) === true;
+  if (typeof rule === "function") return (...args) => isTrue(rule(...args));
 
   // The patterns are not checked: a `*` before the end may be text of a user, and matches only itself.
   const patterns = requireList(option, rule);

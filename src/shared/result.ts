@@ -97,6 +97,12 @@ export function requireSync<T>(callback: string, value: T): T {
   throw new TypeError(`${callback} must return its value, not a promise`);
 }
 
+/** Reads the answer of a check. A promise is a no, because its result would come too late. */
+export function isTrue(answer: unknown): boolean {
+  onRejection(answer, () => {});
+  return answer === true;
+}
+
 /** Throws `payload_not_json` for a promise, which JSON would write as `{}`. */
 export function requireAwaited(value: unknown): void {
   if (!isPromise(value)) return;
@@ -164,5 +170,19 @@ export const OK_ALONE = new Reply("ok", undefined);
 export function toReply(result: unknown): Reply | undefined {
   if (result instanceof Reply) return result;
   if (result instanceof Error) return error(result);
+  if (result instanceof Refuse) return error({ reason: result.reason ?? "refused" });
   return result === undefined ? undefined : new Reply("ok", result);
+}
+
+/** Whether a result is one of the objects that some callback refuses with. No other callback may take it for a yes. */
+export function meansNo(result: unknown): boolean {
+  if (result instanceof Reply) return result.status !== "ok";
+  return (
+    result instanceof Error || result instanceof Refuse || result instanceof Stop || isFailedResponse(result)
+  );
+}
+
+/** Other frameworks refuse with a `Response`. Not `instanceof`, because Node loads all of `fetch` when that class is first used. */
+export function isFailedResponse(result: unknown): boolean {
+  return Object.prototype.toString.call(result) === "[object Response]" && !Object(result).ok;
 }

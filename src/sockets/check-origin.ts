@@ -1,6 +1,6 @@
 import { invalid, requireList } from "../options/option-checks.js";
 import type { Logger } from "../shared/logger.js";
-import { onRejection } from "../shared/result.js";
+import { isTrue } from "../shared/result.js";
 import { type Handshake, header } from "./connect-request.js";
 import { type OriginParts, type OriginRule, originAllowed, parseOrigin } from "./origin.js";
 
@@ -29,14 +29,8 @@ export function compileOrigin(setting: CheckOrigin, host: string | undefined): O
     return host === undefined ? "host" : [compileEntry(host.includes("//") ? host : `//${host}`)];
   }
   if (setting === "same") return "same";
-  if (typeof setting === "function") return (origin) => allows(setting(origin));
+  if (typeof setting === "function") return (origin) => isTrue(setting(origin));
   return requireList("checkOrigin", setting).map(compileEntry);
-}
-
-/** Refuses if the check is asynchronous, because its result would come too late. */
-function allows(answer: unknown): boolean {
-  onRejection(answer, () => {});
-  return answer === true;
 }
 
 function compileEntry(entry: string): OriginParts {

@@ -6,7 +6,7 @@ import { negotiateVsn, type Vsn } from "../channels/protocol/vsn.js";
 import { traced, traces } from "../metrics/tracing.js";
 import { stackOf } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
-import { andThen, type MaybePromise, Refuse, Reply, requireSync } from "../shared/result.js";
+import { andThen, type MaybePromise, meansNo, Refuse, Reply, requireSync } from "../shared/result.js";
 import { originPasses } from "./check-origin.js";
 import { ConnectArgument } from "./connect-info.js";
 import { type Handshake, type Params, queryOf } from "./connect-request.js";
@@ -122,7 +122,7 @@ function accept(
     return refuseAndLog(mount, "connect refused it", { kind: "refused", answer, reason: reasonOf(assigns) });
   }
 
-  const isError = assigns instanceof Reply || assigns instanceof Error;
+  const isError = assigns instanceof Reply || meansNo(assigns);
   if (typeof assigns !== "object" || assigns === null || isError) {
     throw new TypeError("connect must return an object of assigns, or refuse(…)");
   }

@@ -1,3 +1,4 @@
+import { checkAdmissionResult } from "../../channels/admission-result.js";
 import { LEAVE_AFTER_MS, type RoomDefinition } from "../../channels/room-definition.js";
 import { type Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
@@ -117,8 +118,10 @@ export class MemberChanges {
     const enter = this.#writer.definition.members?.enter;
     const member = visibleOf(newcomer);
 
-    return this.#room.change({ kind: "enter", member }, (room) =>
-      requireSync("enter", enter?.(room, member)),
-    );
+    return this.#room.change({ kind: "enter", member }, (room) => {
+      const result = requireSync("enter", enter?.(room, member));
+      checkAdmissionResult("enter", result, room.topic, this.#context.logger);
+      return result;
+    });
   }
 }
