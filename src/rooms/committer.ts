@@ -15,7 +15,13 @@ import { hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
 import type { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state/state.js";
-import { dropsSnapshots, inStoreFormat, isLarge } from "./storage/record-format.js";
+import {
+  dropsSecret,
+  dropsSnapshots,
+  inStoreFormat,
+  isLarge,
+  mayHaveLeftSnapshots,
+} from "./storage/record-format.js";
 import type { RoomStorage } from "./storage/room-storage.js";
 import type { WritePolicy } from "./write-policy.js";
 
@@ -57,6 +63,8 @@ export class Committer {
   readonly #host: RoomHost;
   /** Whether timers, tasks or the outbox need a commit, even if no operation waits. */
   #hasDueWork = false;
+  /** The tag of this node's last commit, once that has left no unused snapshots. */
+  #cleanTag: string | undefined = undefined;
 
   constructor(room: CommittedRoom, host: RoomHost, parts: CommitterParts) {
     this.#room = room;
@@ -244,12 +252,15 @@ export class Committer {
   /** Resolves with undefined if `base` is no longer the record in the store. */
   async #compareAndSwap(base: RoomRecord | undefined, proposal: Proposal): Promise<Written | undefined> {
     const { policy, storage } = this.#parts;
-    const { context, endedRooms, leases, store } = this.#host;
+    const { context, endedRooms, leases } = this.#host;
 
     if (proposal.hasLeases) await leases.hold();
     if (base !== undefined && isLastRecord(base)) await endedRooms.keep(this.#room.topic, base);
 
-    const mayUseChanges = base?.status === "open" && isLarge(proposal.record, store);
+    const mayUseChanges =
+      base?.status === "open" &&
+      isLarge(proposal.record) &&
+      !dropsSecret(base, proposal.record, this.#room.definition);
     const record = mayUseChanges ? await inStoreFormat(base, proposal, storage, this.#host) : proposal.record;
 
     const entry = await policy.watch(storage.write(base, record, proposal.commit));
@@ -258,6 +269,10 @@ export class Committer {
     // Without an operation in the queue, this node would withdraw its claim before the alarm asks again.
     this.#hasDueWork ||= proposal.hasLeases;
     context.counters.conflicts_total++;
+
+    // The winner may have deleted data that this attempt has just put into a snapshot.
+    const hasNewSnapshot = base !== undefined && record.derivation?.snapshot.version === base.version;
+    if (hasNewSnapshot) await storage.removeSnapshots(base);
     return undefined;
   }
 
@@ -269,7 +284,7 @@ export class Committer {
     { record, entry }: Written,
   ): Promise<void> {
     const { historySender, messenger, policy, replica, storage } = this.#parts;
-    const { context, peers, pubsub, store } = this.#host;
+    const { context, peers, pubsub } = this.#host;
     const { counters, memory, pacer } = context;
     const { commit, changes } = proposal;
 
@@ -291,7 +306,15 @@ export class Committer {
       policy.withdrawClaim();
       historySender.send(record.outbox);
     });
-    if (base !== undefined && dropsSnapshots(base, record, store)) await storage.removeSnapshots(record);
+
+    if (base !== undefined && this.#mayHaveUnusedSnapshots(base, record))
+      await storage.removeSnapshots(record);
+    this.#cleanTag = record.tag;
+  }
+
+  #mayHaveUnusedSnapshots(base: RoomRecord, record: RoomRecord): boolean {
+    if (dropsSnapshots(base, record, this.#room.definition)) return true;
+    return base.tag !== this.#cleanTag && mayHaveLeftSnapshots(base);
   }
 
   /** Notes the replies of new commits, whichever node has written them. */

@@ -166,7 +166,8 @@ describe("a room of a few kilobytes, in a store outside of the process", () => {
 
   it.each([
     [2, 1],
-    [5, 2],
+    [15, 1],
+    [17, 2],
   ])("of %i KB stores a small change in format %i", async (cards, format) => {
     const node = await open(cards);
     await act(node, "count", 1);
@@ -175,14 +176,14 @@ describe("a room of a few kilobytes, in a store outside of the process", () => {
   });
 
   it("takes no snapshots that would each serve only a few commits", async () => {
-    const node = await open(10);
+    const node = await open(17);
 
     for (let n = 0; n < 5; n++) await act(node, "edit", n);
     expect(await stored()).toEqual({ format: 1, snapshots: 0 });
   });
 
   it("takes no snapshots while small and large changes take turns, and one after some small ones", async () => {
-    const node = await open(5);
+    const node = await open(17);
     await act(node, "repaint", 0);
     const formats = [];
 
@@ -197,12 +198,47 @@ describe("a room of a few kilobytes, in a store outside of the process", () => {
   });
 
   it("keeps no snapshot with old data after a commit that rewrites it", async () => {
-    const node = await open(5);
+    const node = await open(17);
     await act(node, "count", 1);
     expect(await stored()).toEqual({ format: 2, snapshots: 1 });
 
     await act(node, "repaint", 1);
     await pass(50);
+    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
+  });
+});
+
+describe("a snapshot that a failure has left behind", () => {
+  it("is removed by the next commit, if its removal has failed", async () => {
+    let canRemove = false;
+    const around: Around = (request, method) =>
+      method === "remove" && !canRemove ? Promise.reject(new Error("away")) : request();
+    const node = await cluster().start(boards, { store: storeWith({ isNew: true }, around) });
+    await fill(node);
+
+    await act(node, "resize", 5);
+    await pass(1_000);
+    expect(await stored()).toEqual({ format: 1, snapshots: 2 });
+
+    canRemove = true;
+    await act(node, "count", 1);
+    await pass(50);
+    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
+  });
+
+  it("is removed by its writer, if that has lost to another", async () => {
+    const gate = deferred();
+    const around: Around = (request, method, key) =>
+      method === "write" && key === slotKey(topic, 0) ? gate.promise.then(request) : request();
+    const node = await cluster().start(boards, { store: storeWith({ isNew: true }, around) });
+    await act(node, "resize", 40);
+
+    const slow = call(node, { kind: "count", n: 1 });
+    await pass(50);
+    await settled(node.endpoint.storedRooms.set(topic, emptyBoard()));
+    gate.resolve();
+
+    expect(await settled(slow)).toMatchObject(OK);
     expect(await stored()).toEqual({ format: 1, snapshots: 0 });
   });
 });

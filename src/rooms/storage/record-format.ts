@@ -1,28 +1,41 @@
+import { isDeepStrictEqual } from "node:util";
+import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Proposal } from "../commit/next-commit.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { sizeOf } from "../state/state-size.js";
-import type { RoomStore } from "../store.js";
 import type { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX } from "./store-format.js";
 
-/**
- * A state of up to this size stays in its record. Above it, snapshots write far fewer bytes for about the same CPU time. The limit is
- * higher for a store in this process, where writes are free and snapshots take memory.
- */
-const SMALL_STATE_BYTES = { outside: 2_500, inProcess: 16_000 };
+/** A state of up to this size stays in its record. Snapshots would write fewer bytes, but keep what the application has deleted. */
+const SMALL_STATE_BYTES = 16_000;
 
-export function isLarge({ status, state }: RoomRecord, { heapBytes }: RoomStore): boolean {
-  const smallBytes = heapBytes === undefined ? SMALL_STATE_BYTES.outside : SMALL_STATE_BYTES.inProcess;
-  return status === "open" && sizeOf(state).jsonBytes > smallBytes;
+/** Release 0.6 took snapshots of states above this size. */
+const SNAPSHOT_BYTES_MIN = 2_500;
+
+export function isLarge({ status, state }: RoomRecord): boolean {
+  return status === "open" && sizeOf(state).jsonBytes > SMALL_STATE_BYTES;
+}
+
+/** Whether a commit removes or replaces the room's secret. Its record then has the whole state, because earlier changes have the secret. */
+export function dropsSecret(base: RoomRecord, record: RoomRecord, { secretField }: RoomDefinition): boolean {
+  if (secretField === undefined) return false;
+
+  const secret = Object(base.state)[secretField];
+  return secret !== undefined && !isDeepStrictEqual(secret, Object(record.state)[secretField]);
 }
 
 /** Whether a room's snapshots are of no use after a commit. They can have data that the application has deleted. */
-export function dropsSnapshots(base: RoomRecord, record: RoomRecord, store: RoomStore): boolean {
+export function dropsSnapshots(base: RoomRecord, record: RoomRecord, definition: RoomDefinition): boolean {
   if (base.derivation !== undefined) return record.derivation === undefined;
 
   // A writer may have stored a snapshot, and died before its record.
-  return isLarge(base, store) && !isLarge(record, store);
+  return isLarge(base) && (!isLarge(record) || dropsSecret(base, record, definition));
+}
+
+/** Whether the writer of this record may have left snapshots behind, if it failed right after its commit. */
+export function mayHaveLeftSnapshots({ derivation, state }: RoomRecord): boolean {
+  return derivation === undefined && sizeOf(state).jsonBytes > SNAPSHOT_BYTES_MIN;
 }
 
 /** The next record of a large room: in format 2 if the store allows that and it is cheaper, and otherwise as it is. */

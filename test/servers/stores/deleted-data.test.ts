@@ -1,0 +1,80 @@
+/** What an application deletes is gone from a dump of the whole store. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
+import { psql } from "../../support/postgres/postgres.js";
+import { loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
+import { storedOptions, thisRelease } from "../../support/releases/stored-app.js";
+import { requireServer } from "../../support/servers.js";
+import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
+
+const phone = "+1 202 555 0100";
+
+async function startStore({ name, start, open }: LastingStore, bytes: number) {
+  const server = await start();
+  onTestFinished(() => server.end());
+  if (name === "postgres") await psql(server.address, thisRelease.installSql());
+
+  async function startNode(release: ReleaseWithStores) {
+    const profile = release
+      .channel()
+      .state(() => ({ notes: "x".repeat(bytes), phone }))
+      .join()
+      .action("set", z.string(), (room, text) => {
+        room.state.phone = text;
+      });
+    const endpoint = release.createEndpoint({
+      ...storedOptions,
+      sockets: { "/socket": release.socket().channel("profile", profile) },
+      store: open(release, server.address),
+      logger: release.lineLogger({ level: "error" }),
+    });
+    await endpoint.listen({ host: "127.0.0.1", port: 0 });
+    onTestFinished(() => endpoint.stop());
+
+    async function set(...texts: string[]): Promise<void> {
+      for (const text of texts)
+        expect(await endpoint.room("profile").call("set", text)).toMatchObject({ status: "ok" });
+    }
+    return { endpoint, set };
+  }
+
+  return { startNode, hasPhone: async () => (await server.dump()).includes(phone) };
+}
+
+for (const lasting of lastingStores) {
+  const { name, program } = lasting;
+
+  describe.skipIf(program !== undefined && requireServer(program).missing)(`deleted data in ${name}`, () => {
+    it.each([3_000, 12_000])("leaves a room of %i bytes at once", async (bytes) => {
+      const { startNode, hasPhone } = await startStore(lasting, bytes);
+      const { set } = await startNode(thisRelease);
+
+      await set("", phone);
+      expect(await hasPhone()).toBe(true);
+      await set("");
+      await expect.poll(hasPhone, { timeout: 10_000 }).toBe(false);
+    });
+
+    it("leaves a small room of 0.6.0 at its next commit", async () => {
+      const { startNode, hasPhone } = await startStore(lasting, 6_000);
+      const old = await startNode(await loadRelease("0.6.0"));
+      await old.set(phone, "");
+      await old.endpoint.stop();
+      expect(await hasPhone()).toBe(true);
+
+      await (await startNode(thisRelease)).set("");
+      await expect.poll(hasPhone, { timeout: 10_000 }).toBe(false);
+    });
+
+    it("leaves a large room when its state is set again", async () => {
+      const { startNode, hasPhone } = await startStore(lasting, 30_000);
+      const { endpoint, set } = await startNode(thisRelease);
+      await set(phone, "");
+      expect(await hasPhone()).toBe(true);
+
+      const { state, revision } = (await endpoint.storedRooms.show("profile")) ?? expect.fail("no room");
+      await endpoint.storedRooms.set("profile", state, { ifRevision: revision });
+      await expect.poll(hasPhone, { timeout: 10_000 }).toBe(false);
+    });
+  });
+}
