@@ -13,7 +13,7 @@ export interface ChatState<Message> {
 /** The state, with the fields that only this package uses. Their prefix keeps them apart from the application's. */
 export interface StoredChat extends ChatState<Message> {
   /** Kept while the latest answer can still be retried or continued. Clients don't get this field. */
-  answerRequest?: RequestData;
+  answerRequest?: StoredRequest;
   /** The ids of the latest calls whose input was invalid. In version 7 of the SDK, they look like calls whose tool has thrown. */
   answerInvalidCalls?: string[];
   /** Set if the model has finished with a call of one of the `browserTools`. Pages don't know which tools those are. */
@@ -24,6 +24,11 @@ export interface StoredChat extends ChatState<Message> {
 export interface RequestData {
   body?: object;
   metadata?: unknown;
+}
+
+export interface StoredRequest extends RequestData {
+  /** The `Caller` of the question. Release 0.6 stored none. */
+  asker?: { readonly user?: string; readonly client?: string };
 }
 
 /** What this package reads of a `UIMessage`. It passes all other fields on. */

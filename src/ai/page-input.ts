@@ -3,7 +3,7 @@
 import { type Checked, check } from "../channels/schema.js";
 import { RoomChange } from "../rooms/commit/room-change.js";
 import { shortened } from "../rooms/commit/stored-reply.js";
-import { error, Reply, requireSync } from "../shared/result.js";
+import { error, meansNo, Reply, requireSync } from "../shared/result.js";
 import { isLargeFile, type Message, type Part, type RequestData, reasons } from "./chat-state.js";
 import type { ChatRoom } from "./conversation.js";
 import type { Attachment, CheckedField, Settings } from "./options.js";
@@ -44,13 +44,13 @@ export function readQuestion(room: ChatRoom, payload: unknown, settings: Setting
   return checked instanceof Reply ? checked : JSON.parse(JSON.stringify({ ...question, metadata: checked }));
 }
 
-/** Keeps the data of a request for `answer`, or returns its refusal. A request that continues an answer adds to the `earlier` data. */
-export function storeRequest(
+/** The data of a request on top of the `earlier` data, or its refusal. */
+export function readRequest(
   room: ChatRoom,
   given: unknown,
-  earlier: RequestData | undefined,
+  earlier: RequestData,
   settings: Settings,
-): Reply | undefined {
+): RequestData | Reply {
   const { body, metadata } = fieldsOf(given);
   if (body !== undefined && typeof body !== "object") return error({ reason: "invalid body" });
 
@@ -60,11 +60,7 @@ export function storeRequest(
 
   // A schema gets a copy, because it may change its input.
   const checked = parseRequest(JSON.parse(JSON.stringify(request)), settings);
-  if (checked instanceof Reply) return checked;
-
-  if (Object.keys(request).length > 0) room.state.answerRequest = request;
-  else delete room.state.answerRequest;
-  return undefined;
+  return checked instanceof Reply ? checked : request;
 }
 
 /** The output of the schemas, or their refusal. As in an HTTP route, a missing body is an empty one. */
@@ -147,8 +143,8 @@ function readFile(
     mediaType,
     ...(typeof filename === "string" && { filename }),
   };
-  const isAccepted = requireSync("acceptFile", settings.acceptFile(file, room.topic));
-  return isAccepted ? { type: "file", ...file } : fileNotAllowed;
+  const verdict = requireSync("acceptFile", settings.acceptFile(file, room.topic));
+  return verdict && !meansNo(verdict) ? { type: "file", ...file } : fileNotAllowed;
 }
 
 function warnOnce(room: ChatRoom, message: string, option: string, { missedOptions }: Settings): void {

@@ -13,7 +13,8 @@ import {
 } from "./chat-state.js";
 import { answerTask, bytesOfChat, type ChatRoom, interrupt, partsToContinue } from "./conversation.js";
 import { type AnswerOptions, type AnswerRefusal, readSettings, type Settings } from "./options.js";
-import { fieldsOf, invalidPayload, readQuestion, storeRequest } from "./page-input.js";
+import { fieldsOf, invalidPayload, readQuestion } from "./page-input.js";
+import { inheritedBy, storeRequest } from "./request-data.js";
 import {
   refuseClosedTool,
   storeDecisions,
@@ -96,9 +97,7 @@ function ask(room: ChatRoom, payload: unknown, settings: Settings): HandlerResul
   if (last !== undefined && last.id === previousId && Array.isArray(outputs))
     storeOutputs(last.parts, outputs, settings);
 
-  // An answer that has failed before its first word is not in the room, so its retry arrives as the same question.
-  const isRetry = room.state.answer === "failed" && last?.id === question.id;
-  const earlier = isRetry ? room.state.answerRequest : undefined;
+  const earlier = inheritedBy(question, room);
   interrupt(room, "stopped");
 
   const { messages } = room.state;

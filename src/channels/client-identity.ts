@@ -25,6 +25,17 @@ export function clientKeyOf({ path, userId, name }: ClientIdentity): string {
   return keyOf([path, userId, name]);
 }
 
+/** Who has called an action: the key of a user, or else of a client. An anonymous client has neither. */
+export interface Caller {
+  readonly user?: string;
+  readonly client?: string;
+}
+
+export function callerOf(client: ClientIdentity): Caller {
+  if (client.userId !== undefined) return { user: clientKeyOf({ ...client, name: undefined }) };
+  return client.name === undefined ? {} : { client: clientKeyOf(client) };
+}
+
 /** Stands for a push with an id. It is the same each time that the client retries the push, and differs for all other pushes. */
 export function pushKeyOf(
   client: ClientIdentity,

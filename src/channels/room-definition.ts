@@ -44,7 +44,10 @@ export interface RoomDefinition {
   readonly idle: ((room: UntypedRoom) => unknown) | undefined;
   readonly givenUp: ((room: UntypedRoom, job: GivenUp) => unknown) | undefined;
   readonly view: ((state: unknown, assigns: object, viewer?: Viewer) => unknown) | undefined;
-  /** A field of the state that neither clients nor `view` get. For packages such as `simurgh/ai`, which leave `view` to the application. */
+  /**
+   * A field of the state with one user's secret, for packages such as `simurgh/ai`. Neither clients nor `view` get it, the store keeps no
+   * earlier value of it, and the room's actions learn who their caller is.
+   */
   readonly secretField: string | undefined;
   readonly actions: ReadonlyMap<string, ActionDefinition>;
   readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;

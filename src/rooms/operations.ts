@@ -1,3 +1,4 @@
+import type { Caller } from "../channels/client-identity.js";
 import type { UntypedRoom } from "../channels/room-definition.js";
 import { countPartsIn } from "../limits/message-memory.js";
 import type { CallOptions } from "./room-types.js";
@@ -38,6 +39,8 @@ export interface ActionCall extends Identified {
   readonly from: "channel" | "server";
   /** The id of the member that calls the action. The action runs only while that member is in the room. */
   readonly member?: string | undefined;
+  /** Only in a room with a `secretField`. Undefined for calls of the server, and from nodes of 0.6. */
+  readonly caller?: Caller | undefined;
   readonly only?: CallOptions["only"];
 }
 

@@ -77,7 +77,7 @@ export interface Member<Assigns = object> {
   readonly id: string;
   /** The user of the socket, if it has one. */
   readonly user?: string;
-  /** A JSON copy of the assigns with which the member has entered. */
+  /** A JSON copy of the assigns that the member entered with. It never changes, so don't use it for permissions. */
   readonly assigns: Readonly<Assigns>;
   /** False while the room waits for the member to return. */
   readonly isConnected: boolean;

@@ -1,6 +1,7 @@
 import { ActionRunner, type BatchedChannel } from "../../channels/action-runner.js";
 import type { AttachedChannel, ChannelAttachment } from "../../channels/attachment.js";
 import type { Crash } from "../../channels/call.js";
+import { callerOf } from "../../channels/client-identity.js";
 import type { Payload } from "../../channels/delivery/broadcast.js";
 import { Refusal } from "../../channels/delivery/refusal.js";
 import { HistoryAccess } from "../../channels/history-access.js";
@@ -278,6 +279,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       assigns: channel.context.assigns,
       epoch: this.#epoch,
       member: isInRoom ? this.#entry.memberOf(channel) : undefined,
+      caller: channel.callbacks.room?.secretField === undefined ? undefined : callerOf(channel.client),
     };
   }
 

@@ -327,7 +327,7 @@ export class NextCommit {
   }
 
   /** Throws what the schema throws. */
-  #runAction({ name, payload, assigns, member: memberId }: ActionCall): MaybePromise<Reply> {
+  #runAction({ name, payload, assigns, member: memberId, caller }: ActionCall): MaybePromise<Reply> {
     const action = this.#writer.definition.actions.get(name);
     if (action === undefined) return failures.unknownAction;
 
@@ -353,8 +353,8 @@ export class NextCommit {
       return refusal;
     }
 
-    const caller = memberId === undefined ? undefined : this.#room.members.get(memberId);
-    const member = caller && visibleOf(caller);
+    const stored = memberId === undefined ? undefined : this.#room.members.get(memberId);
+    const member = stored && visibleOf(stored);
 
     let runs = 0;
     const callback = (room: UntypedRoom): unknown => {
@@ -365,7 +365,8 @@ export class NextCommit {
       return action.run(room, value, JSON.parse(assigns));
     };
 
-    const change = () => this.#change({ kind: "action", name, input: [payload], assigns, member }, callback);
+    const change = () =>
+      this.#change({ kind: "action", name, input: [payload], assigns, member, caller }, callback);
 
     // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
     const needsPause =

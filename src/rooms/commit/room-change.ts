@@ -1,3 +1,4 @@
+import type { Caller } from "../../channels/client-identity.js";
 import { bytesOf, toObjectJson } from "../../channels/delivery/payload.js";
 import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
 import { roomEvents } from "../../channels/protocol/room.js";
@@ -35,6 +36,7 @@ export interface Scene {
   readonly lagMs: number;
   readonly members: ReadonlyMap<string, RoomMember>;
   readonly member: Member | undefined;
+  readonly caller: Caller | undefined;
 }
 
 /** The `room` that one callback gets. It only records the effects: the working copy decides whether they are applied. */
@@ -62,6 +64,12 @@ export class RoomChange implements UntypedRoom {
   /** The node's logger, for the actions that packages such as `simurgh/ai` add to a channel. */
   static loggerOf(room: object): Logger {
     if (#context in room) return room.#context.logger;
+    throw new TypeError("not the room of an action");
+  }
+
+  /** For the same actions. See `ActionCall.caller`. */
+  static callerOf(room: object): Caller | undefined {
+    if (#scene in room) return room.#scene.caller;
     throw new TypeError("not the room of an action");
   }
 

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import type { Caller } from "../../channels/client-identity.js";
 import { bytesOf, toJson } from "../../channels/delivery/payload.js";
 import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
@@ -76,6 +77,7 @@ export interface ChangeOptions {
   readonly assigns?: string;
   /** `room.member`. */
   readonly member?: Member | undefined;
+  readonly caller?: Caller | undefined;
   /** Gives the callback a plain copy, even of a large state. Default: false. */
   readonly needsCopy?: boolean | undefined;
   /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
@@ -199,11 +201,12 @@ export class WorkingCopy {
       input = [],
       assigns = "{}",
       member,
+      caller,
       needsCopy = false,
       lagMs = this.#context.clock.lagMsMax,
     } = options;
     const { definition, topic, nowMs } = this.#next;
-    const scene = { definition, topic, nowMs, lagMs, members: this.members, member };
+    const scene = { definition, topic, nowMs, lagMs, members: this.members, member, caller };
 
     const before = this.state === undefined ? this.#firstState() : this.state;
     if (before === failures.loadCrashed && kind !== "state") return failures.crashed;
