@@ -238,10 +238,10 @@ export class EndpointCore {
     const ofChannels = sockets.flatMap(({ routes }) =>
       routes.flatMap(([, route]) => (route.callbacks.presence ? presenceFor(route.callbacks.presence) : [])),
     );
-    this.presences = presencesOf([...(options.presence ?? []), ...new Set(ofChannels)], context);
-
     const guards = createGuards(options, context);
     this.guards = guards;
+    this.presences = presencesOf([...(options.presence ?? []), ...new Set(ofChannels)], context, guards);
+
     const { store } = options;
     const authContext = { ...context, clock: clusterClock, work: guards.closings };
     const storageContext = store && store.name !== "memory" && { ...authContext, store, rooms };
@@ -587,7 +587,11 @@ export class EndpointCore {
   }
 }
 
-function presencesOf(definitions: readonly object[], context: TrackerContext): EndpointCore["presences"] {
+function presencesOf(
+  definitions: readonly object[],
+  context: TrackerContext,
+  guards: NodeGuards,
+): EndpointCore["presences"] {
   const running = new Map<PresenceDefinition, NodePresence>();
   for (const definition of definitions.map(definitionOf)) {
     const { name, settings } = definition;
@@ -595,7 +599,7 @@ function presencesOf(definitions: readonly object[], context: TrackerContext): E
       throw invalid(`two presences are named ${name}: give each its own name`);
     }
     settings.warnings.logTo(context.logger);
-    running.set(definition, new NodePresence(settings, context));
+    running.set(definition, new NodePresence(settings, context, guards.presences));
   }
   return running;
 }

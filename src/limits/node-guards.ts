@@ -9,6 +9,7 @@ import { compileProxies, limitConnections } from "./connection-limiter.js";
 import { LimitReports } from "./limit-reports.js";
 import { MessageMemory } from "./message-memory.js";
 import { PermitQueue } from "./permit-queue.js";
+import { PresenceMemory } from "./presence-memory.js";
 import { createWorkQueue } from "./work-queue.js";
 
 export interface GuardOptions {
@@ -36,6 +37,7 @@ export function createGuards(options: GuardOptions, node: BudgetNode & { readonl
     connections: limitConnections(limits, reports, compileProxies(options.trustedProxies)),
     buffers: new BufferBudget(limits.bufferedBytesMax, node),
     messages: new MessageMemory(options.memoryBytes),
+    presences: new PresenceMemory(reports, options.memoryBytes),
     handshakes: new PermitQueue("handshake", limits, clock, reports),
     joins: new PermitQueue("join", limits, clock, reports),
     /** Closes the channels of disconnected clients. Thousands may disconnect at once. */

@@ -4,6 +4,12 @@ import type { ListSnapshot } from "./list-snapshot.js";
 /** The least time between two messages to a reader. */
 const INTERVAL_MS = 50;
 
+/**
+ * A reader that is behind keeps its list in memory, where no limit counts the outdated metas. If some are large, it gets the current list
+ * after this time anyway, and the limits for slow clients apply.
+ */
+const SKIP_MS_MAX = 10_000;
+
 /** Computes something once for all readers of a round that have the same list and `format`. */
 export type Share = <Result>(format: string, compute: () => Result) => Result;
 
@@ -33,6 +39,8 @@ export class ListFeeds {
   readonly #clock: Clock;
   readonly #takeSnapshot: (topic: string) => ListSnapshot;
   readonly #feeds = new Map<string, Feed>();
+  /** Since when each reader has skipped rounds. Monotonic. */
+  readonly #skippingSinceMs = new WeakMap<ListReader, number>();
 
   constructor(clock: Clock, takeSnapshot: (topic: string) => ListSnapshot) {
     this.#clock = clock;
@@ -91,6 +99,12 @@ export class ListFeeds {
     feed.cancelRound = this.#clock.after(delayMs, () => this.#sendRound(topic, feed));
   }
 
+  #maySkip(reader: ListReader, nowMs: number): boolean {
+    const sinceMs = this.#skippingSinceMs.get(reader) ?? nowMs;
+    this.#skippingSinceMs.set(reader, sinceMs);
+    return nowMs - sinceMs < SKIP_MS_MAX || reader.seen?.hasLargeMetas !== true;
+  }
+
   #sendRound(topic: string, feed: Feed): void {
     feed.cancelRound = undefined;
     feed.sentAtMs = this.#clock.monotonic();
@@ -101,10 +115,11 @@ export class ListFeeds {
 
     for (const reader of feed.readers) {
       if (reader.seen === list) continue;
-      if (reader.isBehind) {
+      if (reader.isBehind && this.#maySkip(reader, feed.sentAtMs)) {
         this.#scheduleRound(topic, feed);
         continue;
       }
+      this.#skippingSinceMs.delete(reader);
 
       const byFormat = results.get(reader.seen) ?? new Map<string, unknown>();
       results.set(reader.seen, byFormat);

@@ -4,15 +4,15 @@ import type { AttachedChannel } from "../channels/attachment.js";
 import { Broadcast } from "../channels/delivery/broadcast.js";
 import { shared } from "../channels/delivery/payload.js";
 import {
+  byKey,
   clientPresenceEvents,
   type OthersPayload,
-  presenceDiff,
   presenceEvents,
 } from "../channels/protocol/presence.js";
 import { diffBetween } from "./delivery.js";
 import type { ListReader, Share } from "./list-feeds.js";
-import { type ClockOf, ListSnapshot } from "./list-snapshot.js";
-import { patchBetween } from "./patch.js";
+import { type ClockOf, ListSnapshot, stateToEncode } from "./list-snapshot.js";
+import { patchOfList } from "./patch.js";
 
 abstract class ChannelReader implements ListReader {
   seen: ListSnapshot | undefined = undefined;
@@ -47,7 +47,10 @@ export class PhoenixReader extends ChannelReader {
 
   #diffOf(seen: ListSnapshot, list: ListSnapshot): Broadcast | undefined {
     const diff = diffBetween(seen.entries, list.entries);
-    return diff && Broadcast.of(this.channel.topic, presenceEvents.diff, presenceDiff(diff));
+    if (diff === undefined) return undefined;
+
+    const payload = { joins: stateToEncode(byKey(diff.joins)), leaves: stateToEncode(byKey(diff.leaves)) };
+    return Broadcast.of(this.channel.topic, presenceEvents.diff, payload);
   }
 
   #deliver(diff: Broadcast): void {
@@ -82,7 +85,7 @@ export class CompactReader extends ChannelReader {
   }
 
   #payloadOf(seen: ListSnapshot, list: ListSnapshot): OthersPayload {
-    const patch = patchBetween(seen.newestMetas(this.#clockOf), list.newestMetas(this.#clockOf)) ?? {};
+    const patch = patchOfList(seen.newestEntries(this.#clockOf), list.newestEntries(this.#clockOf));
     const payload = list.count.keys === seen.count.keys ? { patch } : { patch, count: list.count.keys };
 
     shared(payload);

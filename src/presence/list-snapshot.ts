@@ -1,12 +1,13 @@
 import { shared } from "../channels/delivery/payload.js";
-import { presenceState } from "../channels/protocol/presence.js";
-import { type JsonObject, put } from "../shared/json.js";
+import { presenceMeta } from "../channels/protocol/presence.js";
+import type { JsonObject } from "../shared/json.js";
 import type { Entry, KeyedEntries } from "./state/entry.js";
+import { isLarge } from "./state/text-entry.js";
 import type { Count } from "./state/topic-index.js";
 
 export type ClockOf = (meta: JsonObject) => number;
 
-/** What the clients of a topic may know of its presences at one moment. */
+/** What the clients of a topic may know of its presences at one moment. It holds no parsed meta. */
 export class ListSnapshot {
   static readonly empty = new ListSnapshot(new Map(), { keys: 0, metas: 0 }, false);
 
@@ -15,7 +16,7 @@ export class ListSnapshot {
   /** Whether `entries` may be only a part of the topic. */
   readonly isLarge: boolean;
   #state: object | undefined;
-  #newestMetas: JsonObject | undefined;
+  #newestEntries: ReadonlyMap<string, Entry> | undefined;
 
   constructor(entries: KeyedEntries, count: Count, isLarge: boolean) {
     this.entries = entries;
@@ -25,20 +26,32 @@ export class ListSnapshot {
 
   /** The payload of `presence_state`, encoded once. */
   get state(): object {
-    this.#state ??= shared(presenceState(this.entries));
+    this.#state ??= shared(stateToEncode(this.entries));
     return this.#state;
   }
 
-  /** One meta for each key. `clockOf` MUST be the same in all calls. */
-  newestMetas(clockOf: ClockOf = () => 0): JsonObject {
-    if (this.#newestMetas !== undefined) return this.#newestMetas;
+  get hasLargeMetas(): boolean {
+    return [...this.entries.values()].some((entries) => entries.some(isLarge));
+  }
+
+  /** One entry for each key. `clockOf` MUST be the same in all calls. */
+  newestEntries(clockOf: ClockOf = () => 0): ReadonlyMap<string, Entry> {
+    if (this.#newestEntries !== undefined) return this.#newestEntries;
 
     const newer = (one: Entry, other: Entry): Entry =>
       clockOf(other.meta) >= clockOf(one.meta) ? other : one;
-    const metas = {};
-    for (const [key, entries] of this.entries) put(metas, key, entries.reduce(newer).meta);
+    const newest = new Map<string, Entry>();
+    for (const [key, entries] of this.entries) newest.set(key, entries.reduce(newer));
 
-    this.#newestMetas = metas;
-    return metas;
+    this.#newestEntries = newest;
+    return newest;
   }
+}
+
+/** Has the same JSON as `presenceState`, but each meta is parsed only while it is being encoded. */
+export function stateToEncode(entries: KeyedEntries): object {
+  const state: Record<string, object> = Object.create(null);
+  for (const [key, list] of entries)
+    state[key] = { metas: list.map((entry) => ({ toJSON: () => presenceMeta(entry) })) };
+  return state;
 }

@@ -1,4 +1,5 @@
 import { presenceDiff, presenceEvents, presenceMeta } from "../channels/protocol/presence.js";
+import type { PresenceMemory } from "../limits/presence-memory.js";
 import { stackOf } from "../shared/errors.js";
 import { randomText } from "../shared/random.js";
 import { andThen, isPromise, type MaybePromise, onRejection, requireSync } from "../shared/result.js";
@@ -17,6 +18,7 @@ import { Replacements } from "./replacements.js";
 import type { PresenceSettings } from "./settings.js";
 import type { Entry, KeyedEntries } from "./state/entry.js";
 import { copyMeta } from "./state/meta.js";
+import { heapBytesOf } from "./state/text-entry.js";
 import type { Count, PresenceDiff, TopicDiff, TopicIndex } from "./state/topic-index.js";
 import { TopicMetas } from "./topic-metas.js";
 import { PRESENCE_PREFIX, Tracker, type TrackerContext } from "./tracker.js";
@@ -66,6 +68,8 @@ export class NodePresence {
   readonly feeds: ListFeeds;
   /** Undefined unless clients set the metas. */
   readonly replacements: Replacements | undefined;
+  /** Undefined unless clients set the metas. */
+  readonly memory: PresenceMemory | undefined;
   readonly #context: TrackerContext;
   readonly #tracker: Tracker;
   readonly #delivery: Delivery;
@@ -77,7 +81,8 @@ export class NodePresence {
   /** For each topic whose results wait for a promise: settles when the last of them is applied. */
   readonly #lastByTopic = new Map<string, Promise<void>>();
 
-  constructor(settings: PresenceSettings, context: TrackerContext) {
+  constructor(settings: PresenceSettings, context: TrackerContext, memory?: PresenceMemory) {
+    this.memory = settings.isSetByClients ? memory : undefined;
     this.settings = settings;
     this.#context = context;
     this.#tracker = new Tracker(settings.name, settings.tracker, context, (diff) => this.#changed(diff));
@@ -114,7 +119,7 @@ export class NodePresence {
   /** Adds a presence, which is removed when the channel ends. */
   track(channel: TrackedChannel, topic: string, key: string, meta: unknown): PresenceResult {
     const { metaBytesMax, presencesPerChannelMax } = this.settings;
-    const tracked = this.#presencesOf(channel);
+    const tracked = this.presencesOf(channel);
 
     if (topic.length > TOPIC_CHARS_MAX) return this.#refuse(topic, "topic_too_long");
     if (typeof key !== "string") return this.#refuse(topic, "key_invalid");
@@ -122,7 +127,7 @@ export class NodePresence {
     if (!channel.alive) return this.#refuse(topic, "channel_ended");
     if (this.#context.pubsub.names.isInternal(topic)) return this.#refuse(topic, "unauthorized");
     if (!channel.mayTrack(topic)) return this.#refuse(topic, "unauthorized");
-    if (this.#find(channel, topic, key) !== undefined) return this.#refuse(topic, "already_tracked");
+    if (this.find(channel, topic, key) !== undefined) return this.#refuse(topic, "already_tracked");
     if (tracked.length >= presencesPerChannelMax) return this.#refuse(topic, "too_many_presences");
 
     const copy = copyMeta(meta, metaBytesMax);
@@ -138,7 +143,7 @@ export class NodePresence {
   /** Replaces the meta of a presence. `change`: the new meta, or a function that computes it from the current one. */
   update(channel: TrackedChannel, topic: string, key: string, change: unknown): PresenceResult {
     if (!channel.alive) return this.#refuse(topic, "channel_ended");
-    let current = this.#find(channel, topic, key);
+    let current = this.find(channel, topic, key);
     if (current === undefined) return this.#refuse(topic, "nopresence");
 
     const isFunction = typeof change === "function";
@@ -147,14 +152,14 @@ export class NodePresence {
       : change;
 
     // The function may have changed the presence itself.
-    current = this.#find(channel, topic, key);
+    current = this.find(channel, topic, key);
     if (current === undefined) return this.#refuse(topic, "nopresence");
 
     const copy = copyMeta(meta, this.settings.metaBytesMax);
     if (typeof copy === "string") return this.#refuse(topic, copy);
 
     const updated = this.#tracker.own.add(topic, key, copy, current);
-    const entries = this.#presencesOf(channel).map((entry) => (entry === current ? updated : entry));
+    const entries = this.presencesOf(channel).map((entry) => (entry === current ? updated : entry));
     this.#channels.set(channel, entries);
     this.#tracker.settle();
     return { ok: true, ref: updated.ref };
@@ -163,7 +168,7 @@ export class NodePresence {
   /** Adds or replaces a presence in the channel's own topic. */
   set(channel: TrackedChannel, key: string, meta: object): PresenceResult {
     const { topic } = channel;
-    const isTracked = this.#find(channel, topic, key) !== undefined;
+    const isTracked = this.find(channel, topic, key) !== undefined;
     return isTracked ? this.update(channel, topic, key, meta) : this.track(channel, topic, key, meta);
   }
 
@@ -172,7 +177,7 @@ export class NodePresence {
   }
 
   untrack(channel: TrackedChannel, topic: string, key: string): void {
-    const tracked = this.#find(channel, topic, key);
+    const tracked = this.find(channel, topic, key);
     this.#untrack(channel, (entry) => entry === tracked);
   }
 
@@ -252,16 +257,16 @@ export class NodePresence {
     return { ok: false, reason };
   }
 
-  #presencesOf(channel: TrackedChannel): readonly Entry[] {
+  presencesOf(channel: TrackedChannel): readonly Entry[] {
     return this.#channels.get(channel) ?? [];
   }
 
-  #find(channel: TrackedChannel, topic: string, key: string): Entry | undefined {
-    return this.#presencesOf(channel).find((entry) => entry.key === key && entry.topic === topic);
+  find(channel: TrackedChannel, topic: string, key: string): Entry | undefined {
+    return this.presencesOf(channel).find((entry) => entry.key === key && entry.topic === topic);
   }
 
   #untrack(channel: TrackedChannel, isEnded: (entry: Entry) => boolean): void {
-    const tracked = this.#presencesOf(channel);
+    const tracked = this.presencesOf(channel);
     const ended = tracked.filter(isEnded);
     if (ended.length === 0) return;
 
@@ -275,6 +280,9 @@ export class NodePresence {
   #changed(diff: PresenceDiff): void {
     const { handleMetas, isSetByClients } = this.settings;
     for (const [topic, changes] of diff) {
+      if (this.memory !== undefined)
+        this.memory.bytes += heapBytesOf(changes.joins) - heapBytesOf(changes.leaves);
+
       // Now, because the delivery reads the presences, which must match the diffs that it has received.
       const isSent = this.#delivery.push(topic, changes);
       if (isSent && isSetByClients) this.feeds.changed(topic);

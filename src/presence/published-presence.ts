@@ -11,6 +11,8 @@ import type { NodePresence } from "./node-presence.js";
 import { getsPhoenixEvents, PresenceDefinition } from "./presence.js";
 import type { Claim } from "./replacements.js";
 import { clientSettings } from "./settings.js";
+import type { Entry } from "./state/entry.js";
+import { heapBytesOf, isLarge } from "./state/text-entry.js";
 
 /** 66 bits. Each change of a presence is sent with its key. */
 const KEY_LENGTH = 11;
@@ -161,13 +163,37 @@ export class PublishedPresence implements ChannelAttachment {
   }
 
   #set(channel: AttachedChannel, key: string, meta: object): Reply | undefined {
+    const before = this.#node.find(channel, channel.topic, key);
     const result = this.#node.set(channel, key, meta);
-    if (result.ok) return undefined;
+    if (result.ok) return this.#checkMemory(channel, key, before);
 
     const tooLarge = `presence above ${this.#node.settings.metaBytesMax} bytes`;
     const reasons: ClientPresence["reasons"] = { meta_too_large: tooLarge, ...this.#declared.reasons };
     return error({ reason: reasons[result.reason] ?? result.reason });
   }
+
+  /**
+   * Refuses only a large value that has grown, so that nobody can block the cursors of others. The value is set already, but readers and
+   * other nodes get changes only in a later turn.
+   */
+  #checkMemory(channel: AttachedChannel, key: string, before: Entry | undefined): Reply | undefined {
+    const entry = this.#node.find(channel, channel.topic, key);
+    if (!isLarge(entry) || kilobytesOf(entry) <= kilobytesOf(before)) return undefined;
+
+    let connectionBytes = 0;
+    for (const joined of channel.session.channels) {
+      const published = joined.attachment(PublishedPresence);
+      if (published !== undefined) connectionBytes += heapBytesOf(published.#node.presencesOf(joined));
+    }
+
+    const reason = this.#node.memory?.refusalOf(channel.topic, connectionBytes);
+    return reason === undefined ? undefined : error({ reason });
+  }
+}
+
+/** Rounded, so that another digit in a position rarely counts as growth. */
+function kilobytesOf(entry: Entry | undefined): number {
+  return entry === undefined ? 0 : Math.ceil(heapBytesOf([entry]) / 1_000);
 }
 
 /** As with a handler that returns nothing, only a push with an id gets the reply `ok`. */

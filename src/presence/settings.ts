@@ -4,6 +4,7 @@ import type { OptionTable } from "../options/option-tables.js";
 import { LateWarnings, readOptions } from "../options/read-options.js";
 import { defaultPolicy, type TopicPolicy } from "./delivery.js";
 import type { PresenceNode, PresenceSetup, PresenceTopicOptions } from "./presence-types.js";
+import { asText } from "./state/text-entry.js";
 import { trackerDefaults } from "./tracker.js";
 
 /** The options of `presence(…)` without the types of the application. */
@@ -74,7 +75,11 @@ export function resolveSettings(options: ErasedOptions) {
 export function clientSettings(options: ErasedOptions): PresenceSettings {
   const settings = resolveSettings(options);
   // Clients send a value every 50 ms, so more messages between the nodes would mostly cost CPU time.
-  return { ...settings, isSetByClients: true, tracker: { ...settings.tracker, flushMs: 50 } };
+  return {
+    ...settings,
+    isSetByClients: true,
+    tracker: { ...settings.tracker, flushMs: 50, entryForm: asText },
+  };
 }
 
 function policyOf(pattern: string, given: PresenceTopicOptions, logger: LateWarnings): TopicPolicy {

@@ -10,6 +10,7 @@ import { type Changes, type Message, noProgress, parseMessage } from "./state/me
 import { OwnPresences } from "./state/own-presences.js";
 import { PresenceReplica } from "./state/replica.js";
 import { nameOf, type ReplicaId, replicaId } from "./state/replica-id.js";
+import { asTextIfCostly } from "./state/text-entry.js";
 import { type PresenceDiff, TopicIndex } from "./state/topic-index.js";
 
 /** Prefix of the topics that trackers use between nodes. */
@@ -40,6 +41,7 @@ export const trackerDefaults = {
   removalsMax: 10_000,
   /** Time that a key stays listed after its last presence was removed. */
   leaveDelayMs: 0,
+  entryForm: asTextIfCostly,
 };
 
 export type TrackerOptions = Readonly<typeof trackerDefaults>;
@@ -96,8 +98,8 @@ export class Tracker implements Subscriber {
     this.#topic = `${PRESENCE_PREFIX}${name}`;
 
     this.#leaveDelay = new LeaveDelay(options.leaveDelayMs, clock, (entries) => this.#expire(entries));
-    this.topics =
-      options.leaveDelayMs > 0 ? new TopicIndex((entry) => this.#leaveDelay.add(entry)) : new TopicIndex();
+    const onLinger = (entry: Entry): void => this.#leaveDelay.add(entry);
+    this.topics = new TopicIndex(options.leaveDelayMs > 0 ? onLinger : undefined, options.entryForm);
 
     const salt = randomText(random, 6, "base64url");
     this.#self = replicaId(pubsub.nodeName, clock.now(), salt);

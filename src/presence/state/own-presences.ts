@@ -38,14 +38,14 @@ export class OwnPresences {
   /** Adds a presence. `before`: the presence with the same topic and key that it replaces. */
   add(topic: string, key: string, meta: JsonObject, before?: Entry): Entry {
     this.#clock += 1;
-    const entry = {
-      topic: this.#all.shared(topic),
+    const entry = this.#all.compacted({
+      topic,
       key,
       clock: this.#clock,
       ref: this.#refPrefix + this.#clock.toString(36).padStart(8, "0"),
       prevRef: before?.ref,
       meta,
-    };
+    });
 
     this.#entries.set(entry.clock, entry);
     this.#all.add(entry);

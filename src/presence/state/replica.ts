@@ -53,7 +53,7 @@ export class PresenceReplica {
       const isKnown = obsolete.delete(received.clock);
       if (isKnown) continue;
 
-      const entry = { ...received, topic: this.#all.shared(received.topic) };
+      const entry = this.#all.compacted(received);
       this.#entries.set(entry.clock, entry);
       this.#all.add(entry);
     }

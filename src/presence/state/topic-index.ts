@@ -1,5 +1,6 @@
 import { lowerBound } from "../../shared/lower-bound.js";
 import type { Entry, KeyedEntries } from "./entry.js";
+import { asTextIfCostly, type EntryForm } from "./text-entry.js";
 
 /** The changes of a topic. No ref is in both lists. An update is a join and a leave with the same key. */
 export interface TopicDiff {
@@ -38,22 +39,24 @@ export class TopicIndex {
   /** Removed entries that stay listed. Each is the only entry of its key. */
   readonly #lingering = new Set<Entry>();
   readonly #onLinger: ((entry: Entry) => void) | undefined;
+  readonly #form: EntryForm;
 
   /**
    * With `onLinger`, the last entry of a key stays listed after its removal, until the key gets a new entry or `expire` is called.
    * `onLinger` is called with each such entry.
    */
-  constructor(onLinger?: (entry: Entry) => void) {
+  constructor(onLinger?: (entry: Entry) => void, form = asTextIfCostly) {
     this.#onLinger = onLinger;
+    this.#form = form;
   }
 
   get topicCount(): number {
     return this.#topics.size;
   }
 
-  /** The stored string for `topic`, so that all entries share one string. */
-  shared(topic: string): string {
-    return this.#topics.get(topic)?.name ?? topic;
+  /** An entry as it should be added. All entries of a topic share one string for its name. */
+  compacted(entry: Entry): Entry {
+    return this.#form({ ...entry, topic: this.#topics.get(entry.topic)?.name ?? entry.topic });
   }
 
   /** Returns what has changed since the previous call. */
