@@ -5,7 +5,7 @@ import * as simurgh from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
-import { loadRelease, type ReleaseWithStores, releasesWithMembers } from "../support/releases/releases.js";
+import { loadRelease, type ReleaseWithStores } from "../support/releases/releases.js";
 import { until } from "../support/wait.js";
 
 const noise = (seed: unknown) => createHash("sha256").update(String(seed)).digest("base64url");
@@ -168,7 +168,7 @@ describe("a client that returns to a room", () => {
     expect(sent.join()).not.toContain("blocks");
   });
 
-  it.each(releasesWithMembers)(
+  it.each(["0.4.0", "0.5.0"])(
     "gets the whole state from release %s, whose join sees no hashes",
     async (version) => {
       const release = await loadRelease<ReleaseWithStores>(version);

@@ -1,5 +1,5 @@
 /** No right outlives the token that granted it: with real processes, and only by what clients see. */
-import { writeFileSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Channel } from "phoenix";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -13,7 +13,7 @@ import { ask } from "../../support/http.js";
 import { codeBlocks } from "../../support/manual/code-blocks.js";
 import { fixture, startProgram } from "../../support/program.js";
 import { Relay } from "../../support/relay.js";
-import { lastRelease, moduleOf } from "../../support/releases/releases.js";
+import { moduleOf } from "../../support/releases/releases.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
@@ -155,6 +155,26 @@ describe.each([inFiles, ...storesWithServers])("a revocation in $name", (store) 
   });
 });
 
+it("a restore undoes later revocations, until all earlier tokens are revoked", async () => {
+  const [live, backup] = [testFolder(), testFolder()];
+  const startOn = (folder: string) => startNode({ TEST_STORE: "files", TEST_ADDRESS: folder });
+  const ada = tokenOf("ada", { iat: Math.floor(Date.now() / 1_000) - 60 });
+
+  const first = await startOn(live);
+  cpSync(live, backup, { recursive: true });
+  await first.publisher.revoke({ user: "ada" }, { wait: true });
+  await first.kill();
+
+  const restored = await startOn(backup);
+  expect(await restored.statusOf(ada)).toBe(101);
+  await restored.publisher.revoke({ issuedBefore: new Date() }, { wait: true });
+  await restored.kill();
+
+  const next = await startOn(backup);
+  expect(await next.statusOf(ada)).toBe(401);
+  await until(async () => (await next.statusOf(tokenOf("omar"))) === 101, "a new token is admitted");
+});
+
 describe.each(storesWithServers)("while $name is silent", (store) => {
   it("nodes without rooms start, admit and revoke, and catch up afterwards", async () => {
     const { env, relay } = await startStore(store);
@@ -184,11 +204,11 @@ describe.each(storesWithServers)("while $name is silent", (store) => {
 });
 
 describe.each(storesWithServers.filter(({ name }) => name === "PostgreSQL"))("on $name alone", (store) => {
-  it("a new node stores the revocations of the last release, which takes the records for no rooms", async () => {
+  it("a new node stores the revocations of release 0.5.0, which takes the records for no rooms", async () => {
     const env = { ...(await startStore(store)).env, TEST_ENGINE: "1", TEST_ROOMS: "1" };
     const [ada, omar] = [tokenOf("ada"), tokenOf("omar")];
 
-    const old = await startNode({ ...env, RELEASE: moduleOf(lastRelease) });
+    const old = await startNode({ ...env, RELEASE: moduleOf("0.5.0") });
     await old.publisher.revoke({ user: "ada" });
     await expect(old.publisher.revoke({ user: "lee" }, { wait: true })).rejects.toMatchObject({
       status: 202,
