@@ -1,6 +1,7 @@
 /** The server holds no Yjs document between edits, so it checks what an update alone can show. That leaves out ids that are used twice. */
 
 import * as Y from "yjs";
+import { type MeasuredUpdate, measureUpdate, TooLarge } from "./decoded-size.js";
 import { fromBase64 } from "./protocol.js";
 
 /** An update that can be stored. */
@@ -9,6 +10,8 @@ export interface CheckedUpdate {
   readonly update: string;
   /** The characters and items that it deletes. */
   readonly deletedLength: number;
+  /** What it adds to a decoded document. Infinity: too much to check it. Nodes of 0.6 leave this out. */
+  readonly heapBytes?: number;
 }
 
 /** Undefined unless `update` is the base64 of a Yjs update that changes something. */
@@ -17,20 +20,23 @@ export function checkUpdate(update: unknown): CheckedUpdate | undefined {
 
   const decoded = decode(update);
   if (decoded === undefined) return undefined;
+  if (decoded instanceof TooLarge) return { update, deletedLength: 0, heapBytes: Number.POSITIVE_INFINITY };
 
-  const { structs, ds } = decoded;
+  const { structs, ds, heapBytes } = decoded;
   const deletions = [...ds.clients.values()].flat();
   // Whatever begins with two zeros reads as an empty update. That includes version 2 of the encoding.
   if (structs.length === 0 && deletions.length === 0) return undefined;
   if (!structs.every(isSound) || deletions.some(({ len }) => len === 0)) return undefined;
 
-  return { update, deletedLength: deletions.reduce((length, { len }) => length + len, 0) };
+  return { update, deletedLength: deletions.reduce((length, { len }) => length + len, 0), heapBytes };
 }
 
-function decode(update: string): ReturnType<typeof Y.decodeUpdate> | undefined {
+function decode(update: string): MeasuredUpdate | TooLarge | undefined {
   try {
-    return Y.decodeUpdate(fromBase64(update));
-  } catch {
+    return measureUpdate(fromBase64(update));
+  } catch (cause) {
+    if (cause instanceof TooLarge) return cause;
+
     // The client gets an error reply. Yjs says no more than "Unexpected end of array", or the like.
     return undefined;
   }

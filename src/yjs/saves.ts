@@ -1,8 +1,9 @@
 /** The option `save` of a document: an edit sets a timer, which starts a task. */
 
-import type { Room } from "../rooms/room-types.js";
+import type { Room, Task } from "../rooms/room-types.js";
 import type { DocumentState, StoredChannel } from "./document-state.js";
 import { docOf } from "./protocol.js";
+import { withMemory } from "./save-memory.js";
 import type { DocumentOptions } from "./with-document.js";
 
 /** The time from the first unsaved edit until `save` is called. */
@@ -20,11 +21,14 @@ const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
 
 /** Adds the timer and the tasks even without `save`, because a room may have them from an earlier deploy. */
 export function withSaves(channel: StoredChannel, { save, idleMs }: DocumentOptions): StoredChannel {
+  const saveCopy = ({ topic, state, signal }: Task<DocumentState, object>): Promise<unknown> =>
+    withMemory(state.heapBytes ?? 0, signal, () => save?.(topic, docOf(state)));
+
   const saving = channel
     .timer(names.timer, untilSaved, (room) => room.start(names.task))
-    .task(names.lastTask, untilSaved, async ({ topic, state }) => save?.(topic, docOf(state)))
+    .task(names.lastTask, untilSaved, saveCopy)
     .task(names.task, untilSaved, async (task) => {
-      await save?.(task.topic, docOf(task.state));
+      await saveCopy(task);
 
       await task.update((room) => {
         room.state.isSaving = false;

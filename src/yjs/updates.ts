@@ -3,6 +3,7 @@
 import type { Room } from "../rooms/room-types.js";
 import { error, type Reply } from "../shared/result.js";
 import type { CheckedUpdate } from "./check-update.js";
+import { documentBytesMax } from "./decoded-size.js";
 import { append, compact, type DocumentState } from "./document-state.js";
 import { schedulePurge } from "./purges.js";
 
@@ -12,29 +13,44 @@ export const actions = { append: "doc_append", open: "doc_open" } as const;
 /** The payload of `actions.append`. */
 export type Edit = CheckedUpdate & { readonly mustCompact: boolean };
 
+const tooLarge = error({ reason: "document too large" });
+
 export async function storeUpdate(
   checked: CheckedUpdate,
   callAppend: (edit: Edit) => Promise<Reply>,
 ): Promise<Reply> {
+  if (checked.heapBytes === Number.POSITIVE_INFINITY) return tooLarge;
+
   const reply = await callAppend({ ...checked, mustCompact: false });
   if (!isTooLarge(reply)) return reply;
 
   // Only the room knows its limit. Without a compaction, a full document could not even shrink.
   const secondReply = await callAppend({ ...checked, mustCompact: true });
-  return isTooLarge(secondReply) ? error({ reason: "document too large" }) : secondReply;
+  return isTooLarge(secondReply) ? tooLarge : secondReply;
 }
 
 function isTooLarge({ response }: Reply): boolean {
   return Object(response).reason === "state too large";
 }
 
+/** Returns a refusal if the document would take too much memory. The action must return it, which undoes the changes. */
 export function appendEdit(
   room: Room<DocumentState, object>,
-  { update, deletedLength, mustCompact }: Edit,
-): void {
-  append(room.state, update, deletedLength);
-  room.state.unsavedEdits++;
+  { update, deletedLength, heapBytes = 0, mustCompact }: Edit,
+): Reply | undefined {
+  const { state } = room;
+  state.heapBytes = (state.heapBytes ?? 0) + heapBytes;
+  append(state, update, deletedLength);
+  state.unsavedEdits++;
 
-  if (mustCompact) compact(room.state);
+  const needsMeasuring = state.heapBytes > documentBytesMax && !isCompact(state);
+  if (mustCompact || needsMeasuring) compact(state);
+  if (state.heapBytes > documentBytesMax) return tooLarge;
+
   if (deletedLength > 0) schedulePurge(room);
+  return undefined;
+}
+
+function isCompact({ merged, updates }: DocumentState): boolean {
+  return merged.length + updates.length === 1;
 }

@@ -93,8 +93,9 @@ export function withDocument<
   const document: AnyChannel = withSaves(withPurges(stored), options)
     .view(({ merged, updates }) => ({ merged, updates }))
     .internalAction(actions.append, (room, payload: unknown) => {
-      appendEdit(room, payload as Edit); // Only `storeUpdate` calls this action.
+      const refusal = appendEdit(room, payload as Edit); // Only `storeUpdate` calls this action.
       if (save !== undefined) scheduleSave(room);
+      return refusal;
     })
     // The call creates the room. One that 0.5 has written can have deleted content without a timer.
     .internalAction(actions.open, (room) => {
