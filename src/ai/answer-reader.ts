@@ -1,3 +1,4 @@
+import { copyJson } from "../shared/json.js";
 import type { Chunk, Message } from "./chat-state.js";
 import { isUnfinished } from "./conversation.js";
 
@@ -64,7 +65,7 @@ export class AnswerReader {
         this.#input?.close();
       });
 
-    void this.#follow(read({ message: structuredClone(start), stream: input, onError: fail }))
+    void this.#follow(read({ message: copyJson(start), stream: input, onError: fail }))
       .catch(fail)
       .then(() => {
         this.hasEnded = true;

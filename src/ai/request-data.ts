@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { RoomChange } from "../rooms/commit/room-change.js";
+import { copyJson } from "../shared/json.js";
 import { Reply } from "../shared/result.js";
 import type { Message, StoredRequest } from "./chat-state.js";
 import type { ChatRoom } from "./conversation.js";
@@ -64,5 +65,5 @@ function roleOfCaller(
 }
 
 function haveSameJson(one: object, other: object): boolean {
-  return isDeepStrictEqual(JSON.parse(JSON.stringify(one)), JSON.parse(JSON.stringify(other)));
+  return isDeepStrictEqual(copyJson(one), copyJson(other));
 }

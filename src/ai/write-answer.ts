@@ -1,4 +1,5 @@
 import type { Task } from "../rooms/room-types.js";
+import { copyJson } from "../shared/json.js";
 import { Reply } from "../shared/result.js";
 import { AnswerReader } from "./answer-reader.js";
 import { type Chunk, endsWithResults, type Message, type StoredChat } from "./chat-state.js";
@@ -20,7 +21,7 @@ const SAVE_EVERY_MS = 100;
 
 /** One attempt at the answer, which is the last message of the room. Throws if the model fails. */
 export async function writeAnswer(task: Task<StoredChat, object>, settings: Settings): Promise<void> {
-  const earlier = structuredClone(task.state.messages);
+  const earlier = copyJson(task.state.messages);
   const stored = earlier.pop();
   // A node can die between its last update and the end of its task.
   if (task.state.answer !== "writing") return;
@@ -97,7 +98,7 @@ async function askModel(
   settings: Settings,
 ): Promise<ReadableStream<Chunk> | string> {
   // The action has accepted this data, but a deploy can have changed the schemas since.
-  const request = parseRequest(structuredClone(task.state.answerRequest ?? {}), settings);
+  const request = parseRequest(copyJson(task.state.answerRequest ?? {}), settings);
   const answer =
     request instanceof Reply ? request : await settings.answer(messages, { ...task, ...request });
 

@@ -45,7 +45,7 @@ export interface ChannelAttachment {
   onJoined?(channel: AttachedChannel): void;
 
   /** Returns true if it handles a message of the client. The message then skips the mailbox, and the check of permissions. */
-  consume?(channel: AttachedChannel, message: Message): boolean;
+  consume?(channel: AttachedChannel, message: Message, frame: string | Uint8Array): boolean;
 
   /** Returns true if it sends a broadcast of the channel's callbacks, in place of PubSub. `from` does not receive it. May throw. */
   publish?(
@@ -111,6 +111,8 @@ export interface AttachedChannel extends FeedReader, Address {
   attach<Added extends ChannelAttachment>(attachment: Added): Added;
   /** Runs a callback like a handler: after those that run or wait, and an exception crashes the channel. */
   post(callback: () => MaybePromise<HandlerResult>): void;
+  /** Like `post`, for a callback that holds a broadcast. If too many bytes wait already, the channel ends instead. */
+  postBroadcast(broadcast: Broadcast, callback: () => MaybePromise<HandlerResult>): void;
   /** Like `post`, but before the callbacks of `afterJoin`. Only in `onJoined`. */
   postFirst(callback: () => MaybePromise<HandlerResult>): void;
   /** Sends an event to the client. Throws `not_joined` before the reply to the join. */
@@ -154,6 +156,8 @@ export interface AttachedSession extends SocketInfo {
   pushRefusal(topic: string, event: string): Reply | undefined;
   /** Makes `writer.isBehind` notice a slow link long before the socket is full. It costs pings. */
   watchLag(): void;
+  /** Holds all further frames of the client, until the returned function is called. */
+  holdFrames(): () => void;
   /** Closes the connection after all pending messages were sent. */
   close(code: number, reason: string): void;
 }

@@ -2,6 +2,7 @@ import { type HandlerResult, type MaybePromise, OK, type Reply, toReply } from "
 import { ActionRunner } from "./action-runner.js";
 import type { AttachedChannel } from "./attachment.js";
 import type { ChannelContext, SocketInfo, SocketRef } from "./channel-types.js";
+import type { Broadcast } from "./delivery/broadcast.js";
 import { checkRoomEvent } from "./delivery/reserved-names.js";
 import { HistoryAccess } from "./history-access.js";
 import type { JoinedChannel } from "./joined-channel.js";
@@ -83,17 +84,26 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
   }
 
   send(message: unknown): void {
-    const channel = this.#channel;
+    if (this.#channel.alive) this.#channel.post(() => this.#callInfo(message));
+  }
+
+  #receive(broadcast: Broadcast): void {
     // The presences of a channel end before its subscriptions, which still get the diff.
-    if (!channel.alive) return;
+    if (!this.#channel.alive) return;
 
-    channel.post(() => {
-      const { info } = channel.callbacks;
-      if (info !== undefined) return info(this, message);
+    const { topic, event } = broadcast;
+    this.#channel.postBroadcast(broadcast, () =>
+      this.#callInfo({ topic, event, payload: broadcast.payload }),
+    );
+  }
 
-      channel.session.mount.logger.warn("message for a channel without info callback", { topic: this.topic });
-      return undefined;
-    });
+  #callInfo(message: unknown): MaybePromise<HandlerResult> {
+    const { callbacks, session } = this.#channel;
+    const { info } = callbacks;
+    if (info !== undefined) return info(this, message);
+
+    session.mount.logger.warn("message for a channel without info callback", { topic: this.topic });
+    return undefined;
   }
 
   subscribe(topic: string): void {
@@ -105,7 +115,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
     if (!channel.alive) return;
 
     const subscriptions = channel.attachment(Subscriptions) ?? channel.attach(new Subscriptions());
-    const cancel = pubsub.listen(topic, (event) => this.send(event), channel);
+    const cancel = pubsub.listenUnparsed(topic, (broadcast) => this.#receive(broadcast), channel);
     subscriptions.add(topic, cancel);
   }
 

@@ -37,12 +37,13 @@ export function joinableRoute(
 
 /** The limit that refuses a join, with the reason for the client; undefined if none does. */
 export function joinFault(
-  { topic, joinRef }: Message,
+  { topic, joinRef, ref }: Message,
   { channelsMax, nameLengthMax }: SocketLimits,
   channels: number,
 ): { readonly limit: keyof SocketLimits; readonly reason: string } | undefined {
   if (channels >= channelsMax) return { limit: "channelsMax", reason: "too many channels joined" };
   if (topic.length > nameLengthMax) return { limit: "nameLengthMax", reason: "topic too long" };
-  if (String(joinRef).length > nameLengthMax) return { limit: "nameLengthMax", reason: "join_ref too long" };
+  if (String(joinRef ?? ref).length > nameLengthMax)
+    return { limit: "nameLengthMax", reason: "join_ref too long" };
   return undefined;
 }

@@ -69,7 +69,6 @@ export interface ChannelSession extends AttachedSession {
   readonly mount: SessionHost;
   readonly assigns: object;
   mayTrack(topic: string): boolean;
-  holdFrames(): () => void;
   addChannel(channel: JoinedChannel): void;
   removeChannel(channel: JoinedChannel): void;
 }
@@ -229,9 +228,9 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   // Messages of the client, and other callbacks.
 
   /** Offers a message to the attachments. Returns whether one of them handles it. */
-  offer(message: Message): boolean {
+  offer(message: Message, frame: string | Uint8Array): boolean {
     for (const attachment of this.#attachments) {
-      if (attachment.consume?.(this, message) === true) return true;
+      if (attachment.consume?.(this, message, frame) === true) return true;
     }
     return false;
   }
@@ -260,12 +259,27 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     if (isKept) messages.hold(this.session, push, frame, waiting);
   }
 
+  postBroadcast(broadcast: Broadcast, callback: () => MaybePromise<HandlerResult>): void {
+    const { messages } = this.session.mount.guards;
+    const waiting = this.mailbox.length;
+    // Others decide what is broadcast, so only a connection whose own callbacks lag behind is refused.
+    if (this.#state === "joined" && messages.holdsTooMuch(this.session)) {
+      this.overflow("messageMemory");
+      return;
+    }
+
+    this.post(callback);
+
+    const isKept = this.alive && (this.mailbox.length > 0 || this.#call !== undefined);
+    if (isKept) messages.holdBroadcast(this.session, callback, broadcast, waiting);
+  }
+
   #dropWaiting(): void {
     for (const item of this.mailbox.clear()) this.#release(item);
   }
 
-  #release(item: MailboxItem | undefined): void {
-    if (typeof item === "object") this.session.mount.guards.messages.release(item);
+  #release(item: MailboxItem): void {
+    this.session.mount.guards.messages.release(item);
   }
 
   post(item: MailboxItem): void {
@@ -311,7 +325,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
 
       const returned = isMessage ? callHandler(this, item) : callOther(this, item);
       const isDelayedStop = returned instanceof Stop && call.conditions !== undefined;
-      if (isPromise(returned) || isDelayedStop) return this.#completeLater(call, returned);
+      if (isPromise(returned) || isDelayedStop) return this.#completeLater(item, call, returned);
 
       this.#complete(call, returned);
     } catch (cause) {
@@ -322,7 +336,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     return undefined;
   }
 
-  async #completeLater(call: Call, returned: MaybePromise<HandlerResult>): Promise<void> {
+  async #completeLater(item: MailboxItem, call: Call, returned: MaybePromise<HandlerResult>): Promise<void> {
     try {
       const result = await countWaiting(this.session.mount, finalResult(call, returned));
       this.#complete(call, result);
@@ -330,7 +344,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
       this.#crash(call, cause);
     }
 
-    this.#release(call.message);
+    this.#release(item);
   }
 
   /** Sends the reply of a callback that has returned. Throws if the reply cannot be encoded. */
@@ -516,7 +530,9 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
 
       // The channel may end while the item waits. Its client could not receive the broadcast then.
       const handler = this.callbacks.intercepts.get(broadcast.event);
-      this.post(() => (this.alive ? handler?.(this.context, broadcast.payload) : undefined));
+      this.postBroadcast(broadcast, () =>
+        this.alive ? handler?.(this.context, broadcast.payload) : undefined,
+      );
     });
   }
 

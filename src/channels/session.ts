@@ -191,6 +191,16 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   #route(message: Message, frame: string | Uint8Array): void {
+    const { messages, reports } = this.mount.guards;
+    if (messages.isTooLargeToCopy(message, frame)) {
+      reports.exceeded("integerKeys", {
+        id: this.id,
+        fix: "send fewer objects at once, or give their integer keys a prefix",
+      });
+      this.writer.reply(message, message.ref, new Refusal("payload too large"));
+      return;
+    }
+
     const channel = this.writer.channels?.get(message.topic);
     if (message.event === phx.join) this.#join(message, channel, frame);
     else if (channel === undefined) this.#answerWithoutChannel(message);
@@ -225,17 +235,19 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     }
 
     this.activeAtMs = this.#frameAtMs;
-    if (event === HISTORY_REQUEST && this.clientName !== undefined) this.#requestHistory(message, channel);
-    else if (!this.#offer(message, channel) && !channel.offer(message)) channel.postPush(message, frame);
+    if (event === HISTORY_REQUEST && this.clientName !== undefined)
+      this.#requestHistory(message, channel, frame);
+    else if (!this.#offer(message, channel) && !channel.offer(message, frame))
+      channel.postPush(message, frame);
   }
 
   /** The request costs as much as a join, so the same limit applies. It never reaches the application. */
-  #requestHistory(message: Message, channel: JoinedChannel): void {
+  #requestHistory(message: Message, channel: JoinedChannel, frame: string | Uint8Array): void {
     const retryAfterMs = this.rateLimiter.chargeJoin(this.mount.clock.monotonic());
     if (retryAfterMs > 0) {
       this.mount.guards.reports.exceeded("joinsPerS", { id: this.id });
       this.refuseForRate(message, "rate limited", retryAfterMs);
-    } else if (!channel.offer(message)) {
+    } else if (!channel.offer(message, frame)) {
       this.writer.reply(channel, message.ref, new Refusal("unmatched event"));
     }
   }

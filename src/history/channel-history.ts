@@ -234,7 +234,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   /** A broadcast waits for the earlier ones, so that the position of the client never skips one. */
   intercept(channel: AttachedChannel, broadcast: Broadcast): void {
     const mustWait = this.#queuedDeliveries > 0 || this.#route.callbacks.intercepts.has(broadcast.event);
-    if (mustWait) channel.post(this.#deliveryItem(channel, [broadcast]));
+    if (mustWait) channel.postBroadcast(broadcast, this.#deliveryItem(channel, [broadcast]));
     else if (channel.alive) channel.writer.sendBroadcast(broadcast, channel.format);
   }
 

@@ -3,6 +3,7 @@ import { presenceDiff, presenceState } from "../channels/protocol/presence.js";
 import type { Cancel } from "../shared/clock.js";
 import { isRecord } from "../shared/json.js";
 import { andThen, isPromise, type MaybePromise } from "../shared/result.js";
+import { stateToEncode } from "./list-snapshot.js";
 import type { PresenceSettings } from "./settings.js";
 import type { KeyedEntries } from "./state/entry.js";
 import type { TopicDiff } from "./state/topic-index.js";
@@ -53,7 +54,7 @@ export class Fetcher {
     const known = this.#states.get(entries);
     if (known !== undefined) return known;
 
-    const state = shared(presenceState(entries));
+    const state = shared(stateToEncode(entries));
     this.#states.set(entries, state);
     return state;
   }

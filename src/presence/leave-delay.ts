@@ -1,5 +1,4 @@
 import type { Cancel, Clock } from "../shared/clock.js";
-import { Fifo } from "../shared/fifo.js";
 import type { Entry } from "./state/entry.js";
 
 /**
@@ -12,8 +11,8 @@ export class LeaveDelay {
   readonly #delayMs: number;
   readonly #clock: Clock;
   readonly #expired: (entries: readonly Entry[]) => void;
-  /** Oldest first. All wait equally long, so one timer is enough. */
-  readonly #waiting = new Fifo<{ readonly entry: Entry; readonly dueMs: number }>();
+  /** By topic and key, oldest first. All wait equally long, so one timer is enough. */
+  readonly #waiting = new Map<string, { readonly entry: Entry; readonly dueMs: number }>();
   #cancelTimer: Cancel | undefined = undefined;
 
   /** `expired` receives all entries that are due together, so that the end of a node causes one diff for each topic. */
@@ -24,7 +23,10 @@ export class LeaveDelay {
   }
 
   add(entry: Entry): void {
-    this.#waiting.push({ entry, dueMs: this.#clock.monotonic() + this.#delayMs });
+    // An earlier entry of this key has been replaced, and must not stay in memory.
+    const id = JSON.stringify([entry.topic, entry.key]);
+    this.#waiting.delete(id);
+    this.#waiting.set(id, { entry, dueMs: this.#clock.monotonic() + this.#delayMs });
     this.#cancelTimer ??= this.#clock.after(this.#delayMs, () => this.#expire());
   }
 
@@ -36,13 +38,13 @@ export class LeaveDelay {
     const nowMs = this.#clock.monotonic();
     const due: Entry[] = [];
 
-    let next = this.#waiting.peek();
-    while (next !== undefined && next.dueMs <= nowMs) {
-      due.push(next.entry);
-      this.#waiting.shift();
-      next = this.#waiting.peek();
+    for (const [id, { entry, dueMs }] of this.#waiting) {
+      if (dueMs > nowMs) break;
+      due.push(entry);
+      this.#waiting.delete(id);
     }
 
+    const [next] = this.#waiting.values();
     this.#cancelTimer = next && this.#clock.after(next.dueMs - nowMs, () => this.#expire());
     this.#expired(due);
   }

@@ -2,7 +2,7 @@ import { shared } from "../channels/delivery/payload.js";
 import { presenceMeta } from "../channels/protocol/presence.js";
 import type { JsonObject } from "../shared/json.js";
 import type { Entry, KeyedEntries } from "./state/entry.js";
-import { isLarge } from "./state/text-entry.js";
+import { isLarge, TextEntry } from "./state/text-entry.js";
 import type { Count } from "./state/topic-index.js";
 
 export type ClockOf = (meta: JsonObject) => number;
@@ -51,7 +51,10 @@ export class ListSnapshot {
 /** Has the same JSON as `presenceState`, but each meta is parsed only while it is being encoded. */
 export function stateToEncode(entries: KeyedEntries): object {
   const state: Record<string, object> = Object.create(null);
-  for (const [key, list] of entries)
-    state[key] = { metas: list.map((entry) => ({ toJSON: () => presenceMeta(entry) })) };
+  for (const [key, list] of entries) state[key] = { metas: list.map(metaToEncode) };
   return state;
+}
+
+function metaToEncode(entry: Entry): object {
+  return entry instanceof TextEntry ? { toJSON: () => presenceMeta(entry) } : presenceMeta(entry);
 }

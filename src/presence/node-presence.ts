@@ -3,6 +3,7 @@ import type { PresenceMemory } from "../limits/presence-memory.js";
 import { stackOf } from "../shared/errors.js";
 import { randomText } from "../shared/random.js";
 import { andThen, isPromise, type MaybePromise, onRejection, requireSync } from "../shared/result.js";
+import { ChangeThrottle, type ThrottledSession } from "./change-throttle.js";
 import { type ClientUpdate, Delivery } from "./delivery.js";
 import { type Fetched, type FetchedDiff, Fetcher } from "./fetcher.js";
 import { ListFeeds } from "./list-feeds.js";
@@ -41,6 +42,7 @@ const fixes: { readonly [Fault in PresenceFault]?: string } = {
 export interface TrackedChannel {
   readonly topic: string;
   readonly alive: boolean;
+  readonly session?: ThrottledSession;
   /** Whether the client has the permission `presence` in a topic. */
   mayTrack(topic: string): boolean;
   push(event: string, payload: object): void;
@@ -69,10 +71,11 @@ export class NodePresence {
   /** Undefined unless clients set the metas. */
   readonly replacements: Replacements | undefined;
   /** Undefined unless clients set the metas. */
-  readonly memory: PresenceMemory | undefined;
+  readonly #memory: PresenceMemory | undefined;
   readonly #context: TrackerContext;
   readonly #tracker: Tracker;
   readonly #delivery: Delivery;
+  readonly #throttle = new ChangeThrottle();
   readonly #metas = new TopicMetas();
   /** The presences of each channel that ever had one, until it ends. */
   readonly #channels = new Map<TrackedChannel, readonly Entry[]>();
@@ -82,7 +85,7 @@ export class NodePresence {
   readonly #lastByTopic = new Map<string, Promise<void>>();
 
   constructor(settings: PresenceSettings, context: TrackerContext, memory?: PresenceMemory) {
-    this.memory = settings.isSetByClients ? memory : undefined;
+    this.#memory = settings.isSetByClients ? memory : undefined;
     this.settings = settings;
     this.#context = context;
     this.#tracker = new Tracker(settings.name, settings.tracker, context, (diff) => this.#changed(diff));
@@ -136,7 +139,7 @@ export class NodePresence {
     const entry = this.#tracker.own.add(topic, key, copy);
     // Before the clients receive the diff, which may end the channel. Not a spread: its list has room for 17 entries.
     this.#channels.set(channel, tracked.concat(entry));
-    this.#tracker.settle();
+    this.#settleChange(channel, topic);
     return { ok: true, ref: entry.ref };
   }
 
@@ -161,8 +164,23 @@ export class NodePresence {
     const updated = this.#tracker.own.add(topic, key, copy, current);
     const entries = this.presencesOf(channel).map((entry) => (entry === current ? updated : entry));
     this.#channels.set(channel, entries);
-    this.#tracker.settle();
+    this.#settleChange(channel, topic);
     return { ok: true, ref: updated.ref };
+  }
+
+  #settleChange({ session }: TrackedChannel, topic: string): void {
+    this.#tracker.settle();
+
+    const resume = session && this.#throttle.count(session, this.#waiting);
+    if (resume === undefined) return;
+
+    // Not at once, because the client's next message must not run within this one.
+    this.#inOrder(
+      topic,
+      () => {},
+      () => queueMicrotask(resume),
+    );
+    this.#context.pubsub.runDeferred();
   }
 
   /** Adds or replaces a presence in the channel's own topic. */
@@ -280,8 +298,8 @@ export class NodePresence {
   #changed(diff: PresenceDiff): void {
     const { handleMetas, isSetByClients } = this.settings;
     for (const [topic, changes] of diff) {
-      if (this.memory !== undefined)
-        this.memory.bytes += heapBytesOf(changes.joins) - heapBytesOf(changes.leaves);
+      if (this.#memory !== undefined)
+        this.#memory.bytes += heapBytesOf(changes.joins) - heapBytesOf(changes.leaves);
 
       // Now, because the delivery reads the presences, which must match the diffs that it has received.
       const isSent = this.#delivery.push(topic, changes);

@@ -4,6 +4,8 @@ import { clientKeyOf } from "../channels/client-identity.js";
 import type { ClientPresence, Publication } from "../channels/presence-definition.js";
 import type { Message } from "../channels/protocol/message.js";
 import { clientPresenceEvents, presenceEvents } from "../channels/protocol/presence.js";
+import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../limits/message-memory.js";
+import type { NodeGuards } from "../limits/node-guards.js";
 import { error, isPromise, type MaybePromise, OK, Reply } from "../shared/result.js";
 import type { ListReader } from "./list-feeds.js";
 import { CompactReader, PhoenixReader } from "./list-readers.js";
@@ -32,6 +34,7 @@ export function presenceFor({ presence = ofChannels }: ClientPresence): object {
 export class PublishedPresence implements ChannelAttachment {
   readonly #declared: ClientPresence;
   readonly #node: NodePresence;
+  readonly #guards: NodeGuards;
   #ownKey = "";
   #claim: Claim | undefined = undefined;
   /** Whether the client has a newer connection. What still arrives on this one is outdated. */
@@ -40,7 +43,8 @@ export class PublishedPresence implements ChannelAttachment {
   /** Set while an asynchronous schema runs. Only the newest of the messages that arrive meanwhile is kept. */
   #checking: { next: Message | undefined } | undefined = undefined;
 
-  constructor(declared: ClientPresence, node: NodePresence) {
+  constructor(declared: ClientPresence, node: NodePresence, guards: NodeGuards) {
+    this.#guards = guards;
     this.#declared = declared;
     this.#node = node;
   }
@@ -58,8 +62,8 @@ export class PublishedPresence implements ChannelAttachment {
     });
   }
 
-  consume(channel: AttachedChannel, message: Message): boolean {
-    if (message.event === this.#declared.event) this.#receive(channel, message);
+  consume(channel: AttachedChannel, message: Message, frame: string | Uint8Array): boolean {
+    if (message.event === this.#declared.event) this.#admit(channel, message, frame);
     else if (message.event === clientPresenceEvents.others) this.#readCompact(channel);
     else return false;
 
@@ -106,16 +110,31 @@ export class PublishedPresence implements ChannelAttachment {
     if (this.#reader !== undefined) this.#node.feeds.remove(topic, this.#reader);
   }
 
+  /** Messages that wait for an asynchronous schema count like pushes that wait for their handler. */
+  #admit(channel: AttachedChannel, message: Message, frame: string | Uint8Array): void {
+    const { messages, reports } = this.#guards;
+    const { session, topic } = channel;
+
+    if (messages.holdsTooMuch(session) && heapBytesOfMessage(frame) > SMALL_MESSAGE_BYTES) {
+      reports.exceeded("messageMemory", { topic });
+      this.#answer(channel, message, this.#publish(channel, { meta: error({ reason: "inbox full" }) }));
+      return;
+    }
+
+    this.#receive(channel, message);
+    if (this.#checking !== undefined) messages.hold(session, message, frame);
+  }
+
   #receive(channel: AttachedChannel, message: Message): void {
     if (this.#checking !== undefined) {
-      if (this.#checking.next !== undefined) answer(channel, this.#checking.next, undefined);
+      if (this.#checking.next !== undefined) this.#answer(channel, this.#checking.next, undefined);
       this.#checking.next = message;
       return;
     }
 
     const read = this.#readSafely(channel, message);
     if (isPromise(read)) void this.#publishLater(channel, message, read);
-    else answer(channel, message, this.#publish(channel, read));
+    else this.#answer(channel, message, this.#publish(channel, read));
   }
 
   /** An exception only refuses the value. If it crashed the channel, the client would send the same value after each join. */
@@ -139,11 +158,22 @@ export class PublishedPresence implements ChannelAttachment {
     read: Promise<Publication | Reply>,
   ): Promise<void> {
     this.#checking = { next: undefined };
-    answer(channel, message, this.#publish(channel, await read));
+    this.#answer(channel, message, this.#publish(channel, await read));
 
     const { next } = this.#checking;
     this.#checking = undefined;
-    if (next !== undefined && channel.alive) this.#receive(channel, next);
+    if (next === undefined) return;
+
+    if (channel.alive) this.#receive(channel, next);
+    else this.#guards.messages.release(next);
+  }
+
+  /** As with a handler that returns nothing, only a push with an id gets the reply `ok`. */
+  #answer(channel: AttachedChannel, message: Message, refusal: Reply | undefined): void {
+    this.#guards.messages.release(message);
+
+    const reply = refusal ?? (pushIdOf(message.ref) === undefined ? undefined : OK);
+    if (reply !== undefined && channel.alive) channel.writer.reply(channel, message.ref, reply);
   }
 
   /** Returns the refusal, if there is one. */
@@ -186,7 +216,7 @@ export class PublishedPresence implements ChannelAttachment {
       if (published !== undefined) connectionBytes += heapBytesOf(published.#node.presencesOf(joined));
     }
 
-    const reason = this.#node.memory?.refusalOf(channel.topic, connectionBytes);
+    const reason = this.#guards.presences.refusalOf(channel.topic, connectionBytes);
     return reason === undefined ? undefined : error({ reason });
   }
 }
@@ -194,10 +224,4 @@ export class PublishedPresence implements ChannelAttachment {
 /** Rounded, so that another digit in a position rarely counts as growth. */
 function kilobytesOf(entry: Entry | undefined): number {
   return entry === undefined ? 0 : Math.ceil(heapBytesOf([entry]) / 1_000);
-}
-
-/** As with a handler that returns nothing, only a push with an id gets the reply `ok`. */
-function answer(channel: AttachedChannel, { ref }: Message, refusal: Reply | undefined): void {
-  const reply = refusal ?? (pushIdOf(ref) === undefined ? undefined : OK);
-  if (reply !== undefined && channel.alive) channel.writer.reply(channel, ref, reply);
 }

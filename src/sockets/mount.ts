@@ -130,7 +130,7 @@ function channelAttachments(node: NodeParts, route: Omit<Route, "attachments">):
 
   const declared = route.callbacks.presence;
   const entries = declared && node.presences.get(presenceFor(declared));
-  if (declared && entries) attachments.push(() => new PublishedPresence(declared, entries));
+  if (declared && entries) attachments.push(() => new PublishedPresence(declared, entries, node.guards));
 
   const { history } = node.pubsub;
   if (history !== undefined) attachments.push(() => new ChannelHistory(history, route));

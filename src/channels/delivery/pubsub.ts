@@ -189,15 +189,16 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
    * the event. Events that `except` has sent with `broadcastFrom` are left out.
    */
   listen(topic: string, listener: (event: BroadcastEvent) => unknown, except?: object): () => void {
+    return this.listenUnparsed(topic, ({ event, payload }) => listener({ topic, event, payload }), except);
+  }
+
+  /** The same for a listener that reads the payload later. */
+  listenUnparsed(topic: string, listener: (broadcast: Broadcast) => unknown, except?: object): () => void {
     let isListening = true;
     const subscriber: Subscriber = {
       receive: (broadcast, from) => {
         if (from !== undefined && from === except) return;
-        this.afterDispatch(() => {
-          if (!isListening) return undefined;
-          const { event, payload } = broadcast;
-          return listener({ topic, event, payload });
-        });
+        this.afterDispatch(() => (isListening ? listener(broadcast) : undefined));
       },
     };
 

@@ -1,3 +1,4 @@
+import { integerKeyBytesIn } from "../../limits/integer-keys.js";
 import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../../limits/message-memory.js";
 import type { JsonObject } from "../../shared/json.js";
 import type { Entry } from "./entry.js";
@@ -49,7 +50,8 @@ export const asText: EntryForm = (entry) => new TextEntry(entry, JSON.stringify(
 /** For metas that the application tracks. It may list them often, so ordinary ones stay parsed. */
 export const asTextIfCostly: EntryForm = (entry) => {
   const json = JSON.stringify(entry.meta);
-  return heapBytesOfMessage(json) > SMALL_MESSAGE_BYTES ? new TextEntry(entry, json) : entry;
+  const parsedBytes = heapBytesOfMessage(json) + integerKeyBytesIn(entry.meta, json);
+  return parsedBytes > SMALL_MESSAGE_BYTES ? new TextEntry(entry, json) : entry;
 };
 
 export function isLarge(entry: Entry | undefined): boolean {

@@ -3,6 +3,7 @@ import { bytesOf, toObjectJson } from "../../channels/delivery/payload.js";
 import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
 import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
+import { copyText } from "../../shared/copy-text.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { requireSync } from "../../shared/result.js";
@@ -156,7 +157,8 @@ export class RoomChange implements UntypedRoom {
     if (typeof job.key !== "string") throw new TypeError(rule);
     if (job.key.length > KEY_LENGTH_MAX) throw new KeyTooLong(rule);
 
-    this.#open(call).jobs.set(idOf(job), job);
+    const stored = { ...job, key: copyText(job.key) };
+    this.#open(call).jobs.set(idOf(stored), stored);
   }
 
   #requireMembers(property: string): MembersDefinition {

@@ -1,3 +1,4 @@
+import { copyText } from "../../shared/copy-text.js";
 import type { Json } from "../../shared/json.js";
 import { NotJson } from "./state-errors.js";
 
@@ -25,8 +26,7 @@ export function isPlainText(text: string): boolean {
 /** A value that is neither an object nor a list, as another node would read it. Throws `NotJson`. */
 export function finalizeLeaf(value: unknown): Json {
   if (value === null || typeof value === "boolean") return value;
-  // In V8, a slice of a text keeps the whole text in memory. A copy does not.
-  if (typeof value === "string") return ` ${value}`.slice(1);
+  if (typeof value === "string") return copyText(value);
   if (typeof value !== "number")
     throw new NotJson(value === undefined ? "is undefined" : `is a ${typeof value}`);
   if (!Number.isFinite(value)) throw new NotJson(`is ${value}`);

@@ -1,5 +1,6 @@
 /** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
+import { integerKeyBytes } from "../../limits/integer-keys.js";
 import type { Json, JsonObject } from "../../shared/json.js";
 import { changedKeys } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
@@ -93,7 +94,7 @@ class Tally implements StateSize {
     const keys = keysOf(object);
     if (!this.#mayRead(keys.length)) return;
 
-    this.#countBrackets(keys.length, sign);
+    this.#countBraces(keys, sign);
     for (const key of keys) this.#countEntry(key, object[key] ?? null, sign);
   }
 
@@ -101,6 +102,11 @@ class Tally implements StateSize {
     this.jsonBytes += sign * ":".length;
     this.#countText(key, sign);
     this.count(value, sign);
+  }
+
+  #countBraces(keys: readonly string[], sign: Sign): void {
+    this.#countBrackets(keys.length, sign);
+    this.heapBytes += sign * integerKeyBytes(keys);
   }
 
   /** An object or list with its commas, but without its content. */
@@ -143,8 +149,8 @@ class Tally implements StateSize {
     const keys = keysOf(after);
     let kept = 0;
 
-    this.#countBrackets(oldKeys.length, -1);
-    this.#countBrackets(keys.length, 1);
+    this.#countBraces(oldKeys, -1);
+    this.#countBraces(keys, 1);
 
     if (changed !== undefined) {
       for (const key of changed) this.#followEntry(key, ownValue(before, key), ownValue(after, key));

@@ -9,7 +9,7 @@ import type { Mount } from "../../sockets/mount.js";
 import { ENDED, HANDLED, NO_SESSION } from "./poll-answer.js";
 import type { PollRouter } from "./poll-router.js";
 import { PollSession } from "./poll-session.js";
-import { readBody, splitBody } from "./post-body.js";
+import { type PostBody, readBody, splitBody } from "./post-body.js";
 import { SessionTokens, type TokenSigner } from "./session-tokens.js";
 
 export interface LongPollParts {
@@ -142,6 +142,19 @@ export class LongPoll {
     const token = this.#tokens.read(request);
     if (token === undefined) return POSTED_TO_NO_SESSION;
 
+    const posted = await this.#readMessages(request, body);
+    if (!("messages" in posted)) return posted;
+    const { messages, fault } = posted;
+
+    // The messages before a faulty one are handled.
+    const { status } = await this.#parts.router.post(token, messages, this.#forwardTimeoutMs);
+    if (status === NO_SESSION.status) return POSTED_TO_NO_SESSION;
+    if (status === HANDLED.status && fault !== undefined) return BAD_REQUEST;
+    return reply({ status });
+  }
+
+  /** A method of its own, so that the body is freed while its messages wait. */
+  async #readMessages(request: Handshake, body: AsyncIterable<Uint8Array>): Promise<PostBody | HttpAnswer> {
     const { path, websocket, guards } = this.mount;
     const { frameBytesMax } = websocket ?? webSocketDefaults;
     const base64BytesMax = 4 * Math.ceil(frameBytesMax / 3);
@@ -150,14 +163,9 @@ export class LongPoll {
     if (bytes === undefined) return BAD_REQUEST;
     if (!isUtf8(bytes)) return NOT_UTF8;
 
-    const { messages, fault } = splitBody(header(request, "content-type"), bytes.toString(), frameBytesMax);
-    if (fault === "frameBytesMax") guards.reports.exceeded(fault, { path });
-
-    // The messages before a faulty one are handled.
-    const { status } = await this.#parts.router.post(token, messages, this.#forwardTimeoutMs);
-    if (status === NO_SESSION.status) return POSTED_TO_NO_SESSION;
-    if (status === HANDLED.status && fault !== undefined) return BAD_REQUEST;
-    return reply({ status });
+    const posted = splitBody(header(request, "content-type"), bytes.toString(), frameBytesMax);
+    if (posted.fault === "frameBytesMax") guards.reports.exceeded(posted.fault, { path });
+    return posted;
   }
 }
 

@@ -1,3 +1,5 @@
+import { copyText } from "../../shared/copy-text.js";
+
 /** Returns undefined if the body is too large or the client disconnected. */
 export async function readBody(
   body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -46,7 +48,7 @@ export function splitBody(contentType: string | undefined, body: string, frameBy
     const isBinary = hasLines && !line.startsWith("[");
     if (isBinary && !isBase64(line)) return { messages, fault: "invalid" };
 
-    const message = isBinary ? Buffer.from(line, "base64") : line;
+    const message = isBinary ? Buffer.from(line, "base64") : copyText(line);
     if (message.length > frameBytesMax) return { messages, fault: "frameBytesMax" };
     messages.push(message);
   }
