@@ -7,7 +7,7 @@ import { Reply } from "../shared/result.js";
 import type { Message, StoredRequest } from "./chat-state.js";
 import type { ChatRoom } from "./conversation.js";
 import type { Settings } from "./options.js";
-import { readRequest } from "./page-input.js";
+import { fieldsOf, readRequest } from "./page-input.js";
 
 /** The stored data that a question inherits. Call it before the question changes the chat. */
 export function inheritedBy(question: Message, room: ChatRoom): StoredRequest | undefined {
@@ -37,6 +37,10 @@ export function storeRequest(
   const role = earlier === undefined ? "asker" : roleOfCaller(room, earlier);
   if (role === "other user") return undefined;
 
+  // On a socket with users, nobody's settings are combined with a key whose owner isn't known.
+  if (earlier !== undefined && role === "unknown" && RoomChange.callerOf(room)?.user !== undefined)
+    return replacesAll(given, earlier) ? storeRequest(room, given, undefined, settings) : keep(room, earlier);
+
   const { asker: earlierAsker, ...earlierData } = earlier ?? {};
   const data = readRequest(room, given, earlierData, settings);
   if (data instanceof Reply) return data;
@@ -62,6 +66,17 @@ function roleOfCaller(
 
   // Without users, another client can be the same person's second tab.
   return caller.client !== undefined && caller.client === asker.client ? "asker" : "unknown";
+}
+
+function keep({ state }: ChatRoom, request: StoredRequest): undefined {
+  state.answerRequest = request;
+}
+
+/** Whether a request has its own value for each stored field, such as a corrected key. */
+function replacesAll(given: unknown, earlier: StoredRequest): boolean {
+  const { body, metadata } = fieldsOf(given);
+  const hasAllFields = Object.keys(earlier.body ?? {}).every((field) => Object.hasOwn(fieldsOf(body), field));
+  return hasAllFields && (metadata !== undefined || earlier.metadata === undefined);
 }
 
 function haveSameJson(one: object, other: object): boolean {

@@ -36,6 +36,7 @@ import type { Broadcast, Payload } from "./delivery/broadcast.js";
 import { type FrameFormat, formatOf } from "./delivery/frame-format.js";
 import type { LatestKeys } from "./delivery/latest-keys.js";
 import { Refusal } from "./delivery/refusal.js";
+import { isReserved } from "./delivery/reserved-names.js";
 import type { SessionWriter } from "./delivery/session-writer.js";
 import type { TopicFeed } from "./delivery/topic-feed.js";
 import { type EndMessage, endMessageOf, sendEndMessage } from "./end-message.js";
@@ -233,6 +234,12 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
       if (attachment.consume?.(this, message, frame) === true) return true;
     }
     return false;
+  }
+
+  /** Whether a push meets neither a schema nor a room, which would copy it. */
+  passesUncopied({ event }: Message): boolean {
+    const { events, room } = this.callbacks;
+    return room === undefined && !isReserved(event) && events.get(event)?.schema === undefined;
   }
 
   postPush(push: Message, frame: string | Uint8Array): void {

@@ -2,7 +2,7 @@
 
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isRecord, type JsonObject } from "../shared/json.js";
-import { andThen, type MaybePromise, type Reply, requireSync } from "../shared/result.js";
+import { andThen, type MaybePromise, meansNo, type Reply, requireSync } from "../shared/result.js";
 import { Refusal } from "./delivery/refusal.js";
 import { clientPresenceEvents } from "./protocol/presence.js";
 import { check } from "./schema.js";
@@ -40,8 +40,12 @@ export function definePresence(
   function metaOf(value: unknown, assigns: object): object {
     if (!isRecord(value)) throw new TypeError("the schema of presence must describe an object");
 
+    const added = requireSync("the function passed to presence", fields(assigns));
+    if (meansNo(added))
+      throw new TypeError("the function passed to presence must return fields, or throw to refuse");
+
     // The fields come last, so that the client cannot forge them.
-    return { ...value, ...Object(requireSync("the function passed to presence", fields(assigns))) };
+    return { ...value, ...Object(added) };
   }
 
   return {

@@ -192,7 +192,9 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
   #route(message: Message, frame: string | Uint8Array): void {
     const { messages, reports } = this.mount.guards;
-    if (messages.isTooLargeToCopy(message, frame)) {
+    const channel = this.writer.channels?.get(message.topic);
+
+    if (messages.isTooLargeToCopy(message, frame) && !channel?.passesUncopied(message)) {
       reports.exceeded("integerKeys", {
         id: this.id,
         fix: "send fewer objects at once, or give their integer keys a prefix",
@@ -201,7 +203,6 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
       return;
     }
 
-    const channel = this.writer.channels?.get(message.topic);
     if (message.event === phx.join) this.#join(message, channel, frame);
     else if (channel === undefined) this.#answerWithoutChannel(message);
     else this.#passToChannel(message, channel, frame);

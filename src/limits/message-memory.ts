@@ -21,6 +21,8 @@ const MEMORY_SHARE = 1 / 8;
 const COPY_SHARE = 1 / 2;
 const CHECKED_FROM_LENGTH = 2_000;
 
+const LARGE_BROADCAST_BYTES = 1_000_000;
+
 interface Account {
   bytes: number;
 }
@@ -85,7 +87,7 @@ export class MessageMemory {
 
   /** The same for an item of a mailbox that passes a broadcast to the application. */
   holdBroadcast(connection: object, item: object, broadcast: Broadcast, waiting: number): void {
-    const cost = this.#costs.get(broadcast) ?? { bytes: heapBytesOfMessage(broadcast.content), holders: 0 };
+    const cost = this.#costs.get(broadcast) ?? { bytes: heapBytesOfBroadcast(broadcast), holders: 0 };
     this.#costs.set(broadcast, cost);
     this.#add(connection, item, cost, waiting);
   }
@@ -120,6 +122,14 @@ export class MessageMemory {
     cost.holders--;
     if (cost.holders === 0) this.#bytes -= cost.bytes;
   }
+}
+
+/** A broadcast waits as text, and each channel parses one at a time. That matters only if the result is very large. */
+function heapBytesOfBroadcast({ content }: Broadcast): number {
+  const parsedBytes = heapBytesOfMessage(content);
+  return parsedBytes > LARGE_BROADCAST_BYTES
+    ? parsedBytes
+    : Math.min(parsedBytes, HEAP_BYTES.message + 2 * content.length);
 }
 
 /** A binary frame with JSON MUST be given as that text. */

@@ -20,23 +20,22 @@ export class PresenceMemory {
     this.#connectionBytesMax = Math.min(CONNECTION_BYTES_MAX, this.#nodeBytesMax * CONNECTION_SHARE);
   }
 
-  /** Why a large value must be refused, if it must. Both `bytes` and `connectionBytes` include that value. */
-  refusalOf(topic: string, connectionBytes: number): string | undefined {
-    if (connectionBytes > this.#connectionBytesMax) {
-      this.#reports.exceeded("connectionPresenceMemory", {
-        topic,
-        fix: "have the client set smaller values",
-      });
-      return "too much presence data on this connection";
-    }
+  /** Why a large value must be refused, if it must. `connectionBytes` includes that value. */
+  refusalForConnection(topic: string, connectionBytes: number): string | undefined {
+    if (connectionBytes <= this.#connectionBytesMax) return undefined;
 
-    if (this.bytes > this.#nodeBytesMax) {
-      this.#reports.exceeded("presenceMemory", {
-        topic,
-        fix: "set smaller values, or give every node more memory",
-      });
-      return "too much presence data on this node";
-    }
-    return undefined;
+    this.#reports.exceeded("connectionPresenceMemory", { topic, fix: "have the client set smaller values" });
+    return "too much presence data on this connection";
+  }
+
+  /** The same, once `bytes` includes the value. */
+  refusalForNode(topic: string): string | undefined {
+    if (this.bytes <= this.#nodeBytesMax) return undefined;
+
+    this.#reports.exceeded("presenceMemory", {
+      topic,
+      fix: "set smaller values, or give every node more memory",
+    });
+    return "too much presence data on this node";
   }
 }

@@ -22,6 +22,9 @@ const KEY_LENGTH = 11;
 /** Has the entries of all channels with `.presence(…)`. */
 const ofChannels = new PresenceDefinition(clientSettings({ name: "phx_clients" }));
 
+/** The presences whose schema has returned a promise. Only their messages wait. */
+const asynchronous = new WeakSet<ClientPresence>();
+
 /** The presence that an endpoint must run for a channel. */
 export function presenceFor({ presence = ofChannels }: ClientPresence): object {
   return presence;
@@ -115,7 +118,11 @@ export class PublishedPresence implements ChannelAttachment {
     const { messages, reports } = this.#guards;
     const { session, topic } = channel;
 
-    if (messages.holdsTooMuch(session) && heapBytesOfMessage(frame) > SMALL_MESSAGE_BYTES) {
+    if (
+      asynchronous.has(this.#declared) &&
+      messages.holdsTooMuch(session) &&
+      heapBytesOfMessage(frame) > SMALL_MESSAGE_BYTES
+    ) {
       reports.exceeded("messageMemory", { topic });
       this.#answer(channel, message, this.#publish(channel, { meta: error({ reason: "inbox full" }) }));
       return;
@@ -157,6 +164,7 @@ export class PublishedPresence implements ChannelAttachment {
     message: Message,
     read: Promise<Publication | Reply>,
   ): Promise<void> {
+    asynchronous.add(this.#declared);
     this.#checking = { next: undefined };
     this.#answer(channel, message, this.#publish(channel, await read));
 
@@ -216,7 +224,16 @@ export class PublishedPresence implements ChannelAttachment {
       if (published !== undefined) connectionBytes += heapBytesOf(published.#node.presencesOf(joined));
     }
 
-    const reason = this.#guards.presences.refusalOf(channel.topic, connectionBytes);
+    // After a crash or a reconnect, the client's earlier value is still listed, but will soon make room for this one.
+    const [earlier, ...more] = this.#node.topics
+      .getByKey(channel.topic, key)
+      .filter((other) => other !== entry);
+    const isReturning = more.length === 0 && kilobytesOf(entry) <= kilobytesOf(earlier);
+
+    const { presences } = this.#guards;
+    const reason =
+      presences.refusalForConnection(channel.topic, connectionBytes) ??
+      (isReturning ? undefined : presences.refusalForNode(channel.topic));
     return reason === undefined ? undefined : error({ reason });
   }
 }

@@ -6,7 +6,7 @@
 import * as Y from "yjs";
 import type { Channel } from "../channels/channel-definition.js";
 import type { RoomTypes } from "../rooms/room-types.js";
-import { documentBytesMax, heapBytesOf } from "./decoded-size.js";
+import { heapBytesOf } from "./decoded-size.js";
 import { docOf, fromBase64, toBase64 } from "./protocol.js";
 
 /** A document as Yjs updates in base64. This is what clients see of the state. */
@@ -29,7 +29,7 @@ export interface DocumentState extends StoredUpdates {
   savingSinceMs?: number;
   /** When the deleted content is removed. Missing if none is due. */
   purgeAtMs?: number;
-  /** An estimate of the memory that edits have added to the decoded document. Each raises it, and a compaction corrects it. */
+  /** An estimate of the decoded document's memory. Each edit raises it, and a compaction corrects it. Missing in a room of 0.6. */
   heapBytes?: number;
 }
 
@@ -52,26 +52,26 @@ const UPDATES_MAX = 32;
 /** A state is compacted when it has changed by this share. With the cost of base64, it stays within twice the document's size. */
 const CHANGED_SHARE_MAX = 1 / 3;
 
-/** Measuring a document takes time, so an estimate below this share of the limit stays as it is. */
-const MEASURED_SHARE = 1 / 16;
-
 const BASE64_PER_BYTE = 4 / 3;
 
 export function stateOf(doc: Y.Doc): DocumentState {
   const whole = toBase64(Y.encodeStateAsUpdateV2(doc));
   const bytesLeft = Math.floor(whole.length * CHANGED_SHARE_MAX);
 
-  return { merged: [whole], updates: [], bytesLeft, unsavedEdits: 0, isSaving: false };
+  return {
+    merged: [whole],
+    updates: [],
+    bytesLeft,
+    unsavedEdits: 0,
+    isSaving: false,
+    heapBytes: heapBytesOf(doc),
+  };
 }
 
 /** Makes one update of all, without the deleted content. */
 export function compact(state: DocumentState): void {
-  const doc = docOf(state);
-  const { merged, updates, bytesLeft } = stateOf(doc);
-  Object.assign(state, { merged, updates, bytesLeft });
-
-  const { heapBytes = 0 } = state;
-  if (heapBytes > documentBytesMax * MEASURED_SHARE) state.heapBytes = Math.min(heapBytes, heapBytesOf(doc));
+  const { merged, updates, bytesLeft, heapBytes } = stateOf(docOf(state));
+  Object.assign(state, { merged, updates, bytesLeft, heapBytes });
 }
 
 /** Whether a compaction would remove content. Only the updates since the last one can have any that is deleted. */

@@ -1,38 +1,42 @@
-import { pause } from "../shared/pause.js";
+import { settlesWithin } from "../shared/settles-within.js";
 import { systemClock } from "../system/clock.js";
 import { documentBytesMax } from "./decoded-size.js";
 
 /** A document below this share of the limit never waits, so large ones can't hold up its save. */
-const SMALL_SHARE = 1 / 256;
-
-const LOOK_MS = 250;
+const SMALL_SHARE = 1 / 64;
 
 /** A save that hangs must not hold up the others permanently. */
-const HOLD_MS_MAX = 60_000;
+const HOLD_MS_MAX = 30_000;
 
-/** The decoded documents that calls of `save` hold in this process. */
-const held = new Set<{ readonly bytes: number; readonly untilMs: number }>();
+/** Of the decoded documents that calls of `save` hold in this process. */
+let heldBytes = 0;
+const waiting: { readonly bytes: number; start(): void }[] = [];
 
-/** Runs `save` once the node has memory for another document of this size. */
-export async function withMemory(bytes: number, signal: AbortSignal, save: () => unknown): Promise<unknown> {
+/** Runs `save` once the node has memory for another document of this size. Saves start in order. */
+export async function withMemory(bytes: number, save: () => Promise<unknown>): Promise<unknown> {
   if (bytes <= documentBytesMax * SMALL_SHARE) return save();
 
-  while (!fits(bytes)) {
-    await pause(systemClock, LOOK_MS);
-    signal.throwIfAborted();
-  }
+  await new Promise<void>((start) => {
+    waiting.push({ bytes, start });
+    startWaiting();
+  });
 
-  const hold = { bytes, untilMs: systemClock.monotonic() + HOLD_MS_MAX };
-  held.add(hold);
+  const saving = save();
   try {
-    return await save();
+    await settlesWithin(systemClock, HOLD_MS_MAX, saving);
   } finally {
-    held.delete(hold);
+    heldBytes -= bytes;
+    startWaiting();
   }
+  return saving;
 }
 
-function fits(bytes: number): boolean {
-  for (const hold of held) if (hold.untilMs < systemClock.monotonic()) held.delete(hold);
+function startWaiting(): void {
+  for (let [next] = waiting; next !== undefined; [next] = waiting) {
+    if (heldBytes > 0 && heldBytes + next.bytes > documentBytesMax) return;
 
-  return held.size === 0 || [...held].reduce((sum, hold) => sum + hold.bytes, bytes) <= documentBytesMax;
+    waiting.shift();
+    heldBytes += next.bytes;
+    next.start();
+  }
 }

@@ -22,7 +22,10 @@ const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
 /** Adds the timer and the tasks even without `save`, because a room may have them from an earlier deploy. */
 export function withSaves(channel: StoredChannel, { save, idleMs }: DocumentOptions): StoredChannel {
   const saveCopy = ({ topic, state, signal }: Task<DocumentState, object>): Promise<unknown> =>
-    withMemory(state.heapBytes ?? 0, signal, () => save?.(topic, docOf(state)));
+    withMemory(state.heapBytes ?? 0, async () => {
+      signal.throwIfAborted();
+      await save?.(topic, docOf(state));
+    });
 
   const saving = channel
     .timer(names.timer, untilSaved, (room) => room.start(names.task))

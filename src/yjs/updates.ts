@@ -1,10 +1,12 @@
 /** How an update of a client or of the server gets into the room. */
 
+import { RoomChange } from "../rooms/commit/room-change.js";
 import type { Room } from "../rooms/room-types.js";
 import { error, type Reply } from "../shared/result.js";
 import type { CheckedUpdate } from "./check-update.js";
-import { documentBytesMax } from "./decoded-size.js";
+import { documentBytesMax, heapBytesOf } from "./decoded-size.js";
 import { append, compact, type DocumentState } from "./document-state.js";
+import { docOf } from "./protocol.js";
 import { schedulePurge } from "./purges.js";
 
 /** Nodes of different releases call each other's actions by these names. */
@@ -39,13 +41,24 @@ export function appendEdit(
   { update, deletedLength, heapBytes = 0, mustCompact }: Edit,
 ): Reply | undefined {
   const { state } = room;
-  state.heapBytes = (state.heapBytes ?? 0) + heapBytes;
+  const bytesBefore = state.heapBytes ?? heapBytesOf(docOf(state));
+  state.heapBytes = bytesBefore + heapBytes;
   append(state, update, deletedLength);
   state.unsavedEdits++;
 
   const needsMeasuring = state.heapBytes > documentBytesMax && !isCompact(state);
   if (mustCompact || needsMeasuring) compact(state);
-  if (state.heapBytes > documentBytesMax) return tooLarge;
+
+  // A document that was loaded above the limit can still shrink.
+  if (state.heapBytes > Math.max(documentBytesMax, bytesBefore)) {
+    RoomChange.loggerOf(room).warn("room refused a change", {
+      topic: room.topic,
+      limit: "memory of a decoded document",
+      max: documentBytesMax,
+      fix: "give the nodes more memory, or copy the content into a new document",
+    });
+    return tooLarge;
+  }
 
   if (deletedLength > 0) schedulePurge(room);
   return undefined;

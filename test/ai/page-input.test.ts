@@ -206,6 +206,19 @@ describe("the data of a request", () => {
     ]);
   });
 
+  it("isn't sent if the user changes while the transport waits for its body", async () => {
+    const model = vi.fn(says);
+    const room = await startRoom(sdk, model, { bodySchema });
+    const body = (): Promise<object> => client.renewToken().then(() => ({ key: "of the previous user" }));
+    const { chat, client, states } = openTab(sdk, room.url, "ai", {}, { body });
+    await eventually(() => states.length).toBeGreaterThan(0);
+
+    await chat.sendMessage({ text: "A" });
+
+    expect((await room.stored()).messages).toEqual([]);
+    expect(model).not.toHaveBeenCalled();
+  });
+
   it("is refused if it is invalid or too large, and the running answer goes on", async () => {
     const options = { bodySchema, messageMetadataSchema: z.string(), bytesMax: 5_000 };
     const room = await startRoom(sdk, () => new ReadableStream(), options);

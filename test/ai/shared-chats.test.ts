@@ -87,10 +87,15 @@ describe("after a failed answer", () => {
     const stored = { messages: [{ ...question(), role: "user" }], answer: "failed", answerRequest: ofAda };
     await settled(first.endpoint.storedRooms.set(topic, stored));
 
-    await send(bob, "chat_ask", question());
+    await send(bob, "chat_ask", { ...question(), request: ofBob });
     await send(bob, "chat_ask", question("Edited"));
 
     expect(requests).toEqual([ofAda, { body: {} }]);
+
+    const corrected = { ...ofAda, body: { apiKey: "corrected" } };
+    await settled(first.endpoint.storedRooms.set(topic, stored));
+    await send(bob, "chat_ask", { ...question(), request: corrected });
+    expect(requests.at(-1)).toEqual(corrected);
   });
 
   it("only the unchanged question inherits on a socket without users", async () => {

@@ -63,7 +63,7 @@ async function open(room: unknown, users: Pick<ReturnType<typeof socket>, "chann
   onTestFinished(() => wire.close());
 
   return async (event: string, payload = {}): Promise<boolean> => {
-    await sendJson(wire, ["1", event, "room", event, payload]);
+    await sendJson(wire, ["1", `once:${event}`, "room", event, payload]);
 
     for (;;) {
       const [, ref, , name, answer] = (await nextJson(wire)) as [
@@ -74,7 +74,7 @@ async function open(room: unknown, users: Pick<ReturnType<typeof socket>, "chann
         { status: string },
       ];
       if (name === "phx_error" || name === "phx_close") return false;
-      if (ref === event) return answer.status === "ok";
+      if (ref === `once:${event}`) return answer.status === "ok";
     }
   };
 }
@@ -132,12 +132,17 @@ const callbacks: Record<string, { passes(say: Say): Promise<boolean>; yes: unkno
   enter: { passes: (say) => joins(room.enter(say)), yes: {}, admitting: replies },
   state: { passes: (say) => joins(channel().state(say).join()), yes: {}, admitting: ["false", "null"] },
   on: {
-    // Without a result, there would be no reply to wait for.
-    passes: (say) => pushes(room.on("go", () => say() ?? {})),
+    passes: (say) => pushes(room.on("go", say)),
     yes: {},
-    admitting: replies,
+    // A stop confirms its push, and then closes the channel.
+    admitting: [...replies, "stop()"],
   },
   action: { passes: (say) => pushes(room.action("go", z.object({}), say)), yes: {}, admitting: replies },
+  "fields of presence": {
+    passes: (say) => pushes(room.presence(z.object({}), say), "phx_set_presence", { value: {} }),
+    yes: {},
+    admitting: ["false", "null", "nothing"],
+  },
   "join of a document": {
     passes: (say) => joins(withDocument(channel().join(say))),
     yes: { canWrite: false },

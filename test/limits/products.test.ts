@@ -51,7 +51,7 @@ describe.each(["intercept", "info"])("broadcasts that wait for %s", (callback) =
     const { joined, say } = await start();
     const client = await joined();
 
-    say(20);
+    say(200);
 
     expect(JSON.stringify(await client.received())).toContain("phx_error");
   });
@@ -61,7 +61,7 @@ describe.each(["intercept", "info"])("broadcasts that wait for %s", (callback) =
     const clients = await Promise.all(Array.from({ length: 30 }, joined));
 
     for (let round = 0; round < 5; round++) {
-      say(5);
+      say(50);
       gate.resolve();
       for (const client of clients) expect(await client.received()).toEqual([]);
     }
@@ -97,13 +97,17 @@ it.each([
   const { joined } = await startSmallNode(
     channel()
       .join()
-      .on("save", () => ({})),
+      .on("relay", () => ({}))
+      .on("save", z.unknown(), () => ({})),
   );
   const client = await joined();
 
   client.send(`["1","2","room:1","save",${listOf(item, 300)}]`);
 
   expect(JSON.stringify(await client.received())).toContain(answer);
+
+  client.send(`["1","3","room:1","relay",${listOf(item, 300)}]`);
+  expect(JSON.stringify(await client.received())).toContain('"ok"');
 });
 
 it("a ref that stands in for the join_ref has the same limit", async () => {
@@ -146,6 +150,17 @@ describe("in a cluster", () => {
       reasons.push((await client.ask("add", JSON.parse(listOf('{"1000":0}', 100)))).response.reason);
 
     expect([reasons[0], reasons.at(-1)]).toEqual([undefined, "room busy"]);
+  });
+
+  it("integer keys that were read from the store don't count, because they take little", async () => {
+    const writer = await cluster().start(room);
+    await settled(writer.endpoint.room("room:1").call("add", JSON.parse(listOf('{"1000":0}', 800))));
+    await settled(writer.endpoint.stop());
+
+    const node = await cluster().start(room, { rooms: { memoryBytesMax: 5_000_000 } });
+    await node.join("room:1");
+
+    expect((await node.join("room:2")).state).toEqual({ items: [] });
   });
 
   it("a timer doesn't keep the text that its key was cut from", async () => {

@@ -123,6 +123,8 @@ describe("on a node with little memory", () => {
     expect(small.log.join()).toContain("presenceMemory");
 
     large.kill();
+    // A client of that node returns while its earlier value is still listed.
+    expect(await (await open(small, "room:1")).set(0, selection())).toBeUndefined();
     await pass(10_000);
     expect(await set(1, selection())).toBeUndefined();
     expect(JSON.stringify(client.events)).not.toContain("isRefused");

@@ -86,3 +86,12 @@ describe("the state of a document", () => {
     expect(docOf(state).getText().toString()).toBe("ne two");
   });
 });
+
+it("counts the memory of a loaded document, and of edits that wait for an earlier one", () => {
+  const [doc, withGap] = [new Y.Doc(), new Y.Doc()];
+  doc.getArray().push(["first"]);
+  doc.on("update", (update) => Y.applyUpdate(withGap, update));
+  doc.getArray().push(Array.from({ length: 1_000 }, () => new Y.Map()));
+
+  for (const loaded of [doc, withGap]) expect(stateOf(loaded).heapBytes).toBeGreaterThan(600_000);
+});

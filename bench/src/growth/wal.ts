@@ -13,6 +13,8 @@ const CROWD = 500;
 const ROOMS = [
   ["a state of 1 KB", "board:10"],
   ["a state of 3 KB", "board:31"],
+  ["a state of 6 KB", "board:62"],
+  ["a state of 12 KB", "board:124"],
   ["a state of 15 KB", "board:155"],
   ["a state of 17 KB", "board:175"],
   ["a state of 100 KB", "board:1030"],

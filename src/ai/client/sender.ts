@@ -1,4 +1,5 @@
 import type { UntypedChannelBinding } from "../../client/bindings/channel-binding.js";
+import type { TokenRenewal } from "../../client/token-renewal.js";
 import {
   actions,
   endsWithResults,
@@ -26,10 +27,16 @@ export interface SendOptions extends RequestData {
 export class Sender {
   readonly #room: UntypedChannelBinding;
   readonly #body: ChatTransportOptions["body"];
+  readonly #renewal: TokenRenewal | undefined;
   /** The latest question of this tab. */
   #askedId: string | undefined = undefined;
 
-  constructor(room: UntypedChannelBinding, { body }: ChatTransportOptions) {
+  constructor(
+    room: UntypedChannelBinding,
+    { body }: ChatTransportOptions,
+    renewal: TokenRenewal | undefined,
+  ) {
+    this.#renewal = renewal;
     this.#room = room;
     this.#body = body;
   }
@@ -65,12 +72,21 @@ export class Sender {
 
     // Only in the tab that has asked: an idle tab must not change the model in the middle of an answer.
     if (this.#body !== undefined && questionIdOf(messages) === this.#askedId) {
+      const turn = this.#renewal?.turn ?? 0;
       const common = typeof this.#body === "function" ? await this.#body() : this.#body;
+      if (this.#renewal && mayHaveOtherUser(this.#renewal, turn))
+        throw new Error("another user has signed in");
+
       body = { ...common, ...body };
     }
 
     return this.#room.push(action, { ...payload, request: { body, metadata } }, { signal });
   }
+}
+
+/** Whether a push could now be sent as another user than the one of an earlier turn. */
+function mayHaveOtherUser({ userSince, isSigningIn, turn }: TokenRenewal, earlierTurn: number): boolean {
+  return userSince > earlierTurn || (isSigningIn && turn > earlierTurn);
 }
 
 function answersOf(answer: Message, stored: Message | undefined): object {

@@ -1,6 +1,7 @@
 import { createChannelBinding, type UntypedChannelBinding } from "../../client/bindings/channel-binding.js";
 import type { Client } from "../../client/connect.js";
 import { ChannelError } from "../../client/errors.js";
+import type { TopicHandle } from "../../client/topic-handle.js";
 import type { ChannelsOf, TopicOf } from "../../client/types.js";
 import {
   actions,
@@ -47,10 +48,11 @@ export function chatTransport<App>(
   topic: TopicOf<ChannelsOf<App>>,
   options: ChatTransportOptions = {},
 ): RoomChatTransport {
-  const transport: unknown = new Transport(
-    createChannelBinding(client, topic, () => undefined),
-    options,
-  );
+  const room = createChannelBinding(client, topic, () => undefined);
+  // The channels of `connect` are such handles. A test's own client may lack the method.
+  const renewal = (client.channel(topic) as object as Partial<TopicHandle>).socket?.().renewal;
+
+  const transport: unknown = new Transport(room, new Sender(room, options, renewal));
   return transport as RoomChatTransport; // The messages and chunks are those of the SDK.
 }
 
@@ -91,9 +93,9 @@ class Transport {
   #unreadableId: string | undefined = undefined;
   #shown: Shown = {};
 
-  constructor(room: UntypedChannelBinding, options: ChatTransportOptions) {
+  constructor(room: UntypedChannelBinding, sender: Sender) {
     this.#room = room;
-    this.#sender = new Sender(room, options);
+    this.#sender = sender;
     this.#resets = room.resets();
   }
 

@@ -39,7 +39,8 @@ export class Broadcast {
   readonly content: string | Uint8Array;
   /** The user's event, if the payload is bytes from a Supabase client. */
   readonly userEvent: string | undefined;
-  #parsed: Json | undefined;
+  /** Weak, because the broadcast can wait long for one slow client, and its text is much smaller. */
+  #parsed: WeakRef<Json & object> | undefined;
 
   private constructor(topic: string, event: string, content: string | Uint8Array, userEvent?: string) {
     this.topic = topic;
@@ -69,9 +70,12 @@ export class Broadcast {
   get payload(): Payload {
     const { content, userEvent } = this;
     if (typeof content === "string") {
-      // JSON.parse returns only JSON values.
-      this.#parsed ??= JSON.parse(content) as Json;
-      return this.#parsed;
+      const known = this.#parsed?.deref();
+      if (known !== undefined) return known;
+
+      const parsed: Json = JSON.parse(content);
+      if (typeof parsed === "object" && parsed !== null) this.#parsed = new WeakRef(parsed);
+      return parsed;
     }
 
     if (userEvent === undefined) return content;

@@ -1,10 +1,13 @@
 import { integerKeyBytesIn } from "../../limits/integer-keys.js";
-import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../../limits/message-memory.js";
+import { heapBytesOfMessage } from "../../limits/message-memory.js";
 import type { JsonObject } from "../../shared/json.js";
 import type { Entry } from "./entry.js";
 
 /** The entry itself, its key and refs, and its places in the indexes. */
 const ENTRY_BYTES = 500;
+
+/** The most memory that a tracked meta may take while it stays parsed. */
+const PARSED_BYTES_MAX = 12_000;
 
 /** A meta is large above this many characters of JSON. Cursors and carets are well below it. */
 const SMALL_LENGTH_MAX = 1_000;
@@ -51,7 +54,7 @@ export const asText: EntryForm = (entry) => new TextEntry(entry, JSON.stringify(
 export const asTextIfCostly: EntryForm = (entry) => {
   const json = JSON.stringify(entry.meta);
   const parsedBytes = heapBytesOfMessage(json) + integerKeyBytesIn(entry.meta, json);
-  return parsedBytes > SMALL_MESSAGE_BYTES ? new TextEntry(entry, json) : entry;
+  return parsedBytes > PARSED_BYTES_MAX ? new TextEntry(entry, json) : entry;
 };
 
 export function isLarge(entry: Entry | undefined): boolean {

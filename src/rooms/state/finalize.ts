@@ -3,6 +3,7 @@
 import { type Json, type JsonObject, put } from "../../shared/json.js";
 import { noteChange } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
+import { noteCopy } from "./copied-keys.js";
 import { type Draft, type Drafts, shallowCopy } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
 import { frozenObjectOf, keysOf, rememberKeys } from "./large-objects.js";
@@ -79,7 +80,7 @@ export class Finalizer {
       return finalized;
     });
 
-    return old !== undefined && isSame ? old : frozenObjectOf(keys, values);
+    return old !== undefined && isSame ? old : noteCopy(frozenObjectOf(keys, values), keys);
   }
 
   /** The usual case for a draft, which looks only at the keys that the callback has used. */
@@ -102,6 +103,7 @@ export class Finalizer {
     }
     if (next === undefined) return base;
 
+    if (!isList(base)) noteCopy(next, keysOf(base));
     const { length } = isList(base) ? base : rememberKeys(next, keysOf(base));
     if (length >= NOTED_FROM_ITEMS) noteChange(base, next, [...touched]);
     // It is a copy of a container of the state, with finalized values.

@@ -1,9 +1,9 @@
 /** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
-import { integerKeyBytes } from "../../limits/integer-keys.js";
 import type { Json, JsonObject } from "../../shared/json.js";
 import { changedKeys } from "./changed-keys.js";
 import { isList, isObject, ownValue } from "./changes.js";
+import { copiedKeyBytes } from "./copied-keys.js";
 import { keysOf } from "./large-objects.js";
 import { isContainer, isPlainText } from "./plain-json.js";
 
@@ -94,7 +94,7 @@ class Tally implements StateSize {
     const keys = keysOf(object);
     if (!this.#mayRead(keys.length)) return;
 
-    this.#countBraces(keys, sign);
+    this.#countBraces(object, keys, sign);
     for (const key of keys) this.#countEntry(key, object[key] ?? null, sign);
   }
 
@@ -104,9 +104,9 @@ class Tally implements StateSize {
     this.count(value, sign);
   }
 
-  #countBraces(keys: readonly string[], sign: Sign): void {
+  #countBraces(object: JsonObject, keys: readonly string[], sign: Sign): void {
     this.#countBrackets(keys.length, sign);
-    this.heapBytes += sign * integerKeyBytes(keys);
+    this.heapBytes += sign * copiedKeyBytes(object, keys);
   }
 
   /** An object or list with its commas, but without its content. */
@@ -149,8 +149,8 @@ class Tally implements StateSize {
     const keys = keysOf(after);
     let kept = 0;
 
-    this.#countBraces(oldKeys, -1);
-    this.#countBraces(keys, 1);
+    this.#countBraces(before, oldKeys, -1);
+    this.#countBraces(after, keys, 1);
 
     if (changed !== undefined) {
       for (const key of changed) this.#followEntry(key, ownValue(before, key), ownValue(after, key));

@@ -5,6 +5,7 @@ import type { Channel } from "phoenix";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { connect } from "../../../src/client-node.js";
+import { fileStore } from "../../../src/index.js";
 import { createPublisher } from "../../../src/publisher.js";
 import { type Claims, jsonToken, offeredAs } from "../../support/auth/json-tokens.js";
 import { outcome } from "../../support/clients/phoenix-clients.js";
@@ -167,8 +168,15 @@ it("a restore undoes later revocations, until all earlier tokens are revoked", a
 
   const restored = await startOn(backup);
   expect(await restored.statusOf(ada)).toBe(101);
-  await restored.publisher.revoke({ issuedBefore: new Date() }, { wait: true });
   await restored.kill();
+
+  const script = codeBlocks("docs/stores.md").find(({ text }) => text.includes("revokeAll"));
+  const file = join(testFolder(), "revoke-all.ts");
+  writeFileSync(
+    file,
+    String(script?.text).replace('"simurgh"', JSON.stringify(join(process.cwd(), "src/index.ts"))),
+  );
+  await (await import(file)).revokeAll(fileStore({ folder: backup }));
 
   const next = await startOn(backup);
   expect(await next.statusOf(ada)).toBe(401);

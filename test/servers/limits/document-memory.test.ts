@@ -63,6 +63,10 @@ it("refuses an update that would fill the heap", async () => {
   await push("doc:1", "phx_join");
 
   expect(await edit("doc:1", new Y.Doc(), addObjects(50_000))).toBe("document too large");
+  const embed = ({ doc }: Y.Array<unknown>) =>
+    doc?.getText("text").insertEmbed(0, Array(50_000).fill({ 1000: 0 }));
+  expect(await edit("doc:1", new Y.Doc(), embed)).toBe("document too large");
+
   expect(await edit("doc:1", new Y.Doc(), addObjects(1))).toBe("ok");
 });
 
@@ -72,7 +76,7 @@ it("refuses edits that add up to too much, until something is deleted", async ()
   const addMaps = (list: Y.Array<unknown>) => list.push(Array.from({ length: 20_000 }, () => new Y.Map()));
   await push("doc:1", "phx_join");
 
-  expect(await edit("doc:1", first, addObjects(5_000))).toBe("ok");
+  expect(await edit("doc:1", first, addObjects(7_000))).toBe("ok");
   expect(await edit("doc:1", new Y.Doc(), addMaps)).toBe("document too large");
 
   expect(await edit("doc:1", first, (list) => list.delete(0))).toBe("ok");
@@ -85,7 +89,7 @@ it("saves large documents one after the other", async () => {
 
   for (const topic of topics) {
     await push(topic, "phx_join");
-    expect(await edit(topic, new Y.Doc(), addObjects(3_000))).toBe("ok");
+    expect(await edit(topic, new Y.Doc(), addObjects(4_000))).toBe("ok");
   }
 
   for (const topic of topics) expect(await program.line(`saves ${topic}`)).toContain("among 1");

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 
 /** The release that the benchmarks compare this version with. */
-export const LAST_RELEASE = "0.5.0";
+export const LAST_RELEASE = "0.6.0";
 
 /** The release that the limits of the gate refer to. */
 export const GATE_RELEASE = "0.3.0";
