@@ -267,18 +267,22 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   }
 
   postBroadcast(broadcast: Broadcast, callback: () => MaybePromise<HandlerResult>): void {
-    const { messages } = this.session.mount.guards;
-    const waiting = this.mailbox.length;
-    // Others decide what is broadcast, so only a connection whose own callbacks lag behind is refused.
-    if (this.#state === "joined" && messages.holdsTooMuch(this.session)) {
-      this.overflow("messageMemory");
-      return;
-    }
+    if (this.#overflowIfFull()) return;
 
-    this.post(callback);
+    // Checked again before the callback, which parses the broadcast.
+    const item: MailboxItem = () => (!broadcast.isParsed && this.#overflowIfFull() ? undefined : callback());
+    const waiting = this.mailbox.length;
+    this.post(item);
 
     const isKept = this.alive && (this.mailbox.length > 0 || this.#call !== undefined);
-    if (isKept) messages.holdBroadcast(this.session, callback, broadcast, waiting);
+    if (isKept) this.session.mount.guards.messages.holdBroadcast(this.session, item, broadcast, waiting);
+  }
+
+  /** Others decide what is broadcast, so its size doesn't matter here: only what this connection's own callbacks have left waiting. */
+  #overflowIfFull(): boolean {
+    const isFull = this.#state === "joined" && this.session.mount.guards.messages.holdsTooMuch(this.session);
+    if (isFull) this.overflow("messageMemory");
+    return isFull;
   }
 
   #dropWaiting(): void {

@@ -194,7 +194,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     const { messages, reports } = this.mount.guards;
     const channel = this.writer.channels?.get(message.topic);
 
-    if (messages.isTooLargeToCopy(message, frame) && !channel?.passesUncopied(message)) {
+    if (messages.isTooLargeToCopy(message, frame, channel)) {
       reports.exceeded("integerKeys", {
         id: this.id,
         fix: "send fewer objects at once, or give their integer keys a prefix",

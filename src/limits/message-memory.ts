@@ -17,11 +17,14 @@ const GRANTED_BYTES = 32_000;
 /** Of the memory of the process. */
 const MEMORY_SHARE = 1 / 8;
 
-/** A copy of one message may take this share of the memory for all. A shorter message takes at most a few megabytes. */
-const COPY_SHARE = 1 / 2;
-const CHECKED_FROM_LENGTH = 2_000;
+/**
+ * The shares of the process's memory that a copy of one message may take. Schemas and rooms make several copies, and other handlers may
+ * make none.
+ */
+const COPY_SHARES = { copied: 1 / 16, uncopied: 1 / 4 };
 
-const LARGE_BROADCAST_BYTES = 1_000_000;
+/** A copy of a shorter message takes at most a few megabytes. */
+const CHECKED_FROM_LENGTH = 2_000;
 
 interface Account {
   bytes: number;
@@ -29,8 +32,8 @@ interface Account {
 
 /** What a message takes. Many channels can hold one broadcast, which counts once for the node. */
 interface Cost {
-  readonly bytes: number;
-  holders: number;
+  bytes: number;
+  holds?: Set<Hold>;
 }
 
 interface Hold {
@@ -45,6 +48,7 @@ interface Hold {
  * has no account for each connection.
  */
 export class MessageMemory {
+  readonly #memoryBytes: number;
   readonly #bytesMax: number;
   #bytes = 0;
   /** By the connection. */
@@ -55,14 +59,20 @@ export class MessageMemory {
   readonly #collected = new FinalizationRegistry<Hold>((hold) => this.#end(hold));
 
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
+    this.#memoryBytes = memoryBytes;
     this.#bytesMax = memoryBytes * MEMORY_SHARE;
   }
 
   /** Whether a schema or an action could fill the heap just by copying this message. */
-  isTooLargeToCopy({ payload }: Message, frame: string | Uint8Array): boolean {
-    return (
-      frame.length >= CHECKED_FROM_LENGTH && integerKeyBytesIn(payload, frame) > this.#bytesMax * COPY_SHARE
-    );
+  isTooLargeToCopy(
+    message: Message,
+    frame: string | Uint8Array,
+    receiver: { passesUncopied(message: Message): boolean } | undefined,
+  ): boolean {
+    if (frame.length < CHECKED_FROM_LENGTH) return false;
+
+    const share = receiver?.passesUncopied(message) ? COPY_SHARES.uncopied : COPY_SHARES.copied;
+    return integerKeyBytesIn(message.payload, frame) > this.#memoryBytes * share;
   }
 
   /** A connection may add a message while it holds less than is free. So the largest holders are refused first. */
@@ -82,14 +92,28 @@ export class MessageMemory {
   /** `waiting` is the number of messages that wait in the same channel. */
   hold(connection: object, message: Message, frame: string | Uint8Array, waiting = 0): void {
     const bytes = heapBytesOfMessage(frame) + integerKeyBytesIn(message.payload, frame);
-    this.#add(connection, message, { bytes, holders: 0 }, waiting);
+    this.#add(connection, message, { bytes }, waiting);
   }
 
   /** The same for an item of a mailbox that passes a broadcast to the application. */
   holdBroadcast(connection: object, item: object, broadcast: Broadcast, waiting: number): void {
-    const cost = this.#costs.get(broadcast) ?? { bytes: heapBytesOfBroadcast(broadcast), holders: 0 };
-    this.#costs.set(broadcast, cost);
+    const cost = this.#costs.get(broadcast) ?? this.#watchCost(broadcast);
     this.#add(connection, item, cost, waiting);
+  }
+
+  #watchCost(broadcast: Broadcast): Cost {
+    const cost: Cost = { bytes: heapBytesOfBroadcast(broadcast) };
+    this.#costs.set(broadcast, cost);
+
+    broadcast.onParsed = () => {
+      const addedBytes = heapBytesOfBroadcast(broadcast) - cost.bytes;
+      cost.bytes += addedBytes;
+      if (!cost.holds?.size) return;
+
+      this.#bytes += addedBytes;
+      for (const { account } of cost.holds) account.bytes += addedBytes;
+    };
+    return cost;
   }
 
   #add(connection: object, item: object, cost: Cost, waiting: number): void {
@@ -99,10 +123,11 @@ export class MessageMemory {
     const account = this.#accounts.get(connection) ?? { bytes: 0 };
     this.#accounts.set(connection, account);
     account.bytes += bytes;
-    if (cost.holders === 0) this.#bytes += bytes;
-    cost.holders++;
+    cost.holds ??= new Set();
+    if (cost.holds.size === 0) this.#bytes += bytes;
 
     const hold = { cost, account };
+    cost.holds.add(hold);
     this.#holds.set(item, hold);
     this.#collected.register(item, hold, hold);
   }
@@ -117,19 +142,22 @@ export class MessageMemory {
     this.#end(hold);
   }
 
-  #end({ cost, account }: Hold): void {
+  #end(hold: Hold): void {
+    const { cost, account } = hold;
     account.bytes -= cost.bytes;
-    cost.holders--;
-    if (cost.holders === 0) this.#bytes -= cost.bytes;
+    cost.holds?.delete(hold);
+    if (cost.holds?.size === 0) this.#bytes -= cost.bytes;
   }
 }
 
-/** A broadcast waits as text, and each channel parses one at a time. That matters only if the result is very large. */
-function heapBytesOfBroadcast({ content }: Broadcast): number {
-  const parsedBytes = heapBytesOfMessage(content);
-  return parsedBytes > LARGE_BROADCAST_BYTES
-    ? parsedBytes
-    : Math.min(parsedBytes, HEAP_BYTES.message + 2 * content.length);
+/** A broadcast stays text until some callback reads it. */
+function heapBytesOfBroadcast(broadcast: Broadcast): number {
+  const { content, isParsed } = broadcast;
+  if (!isParsed) return HEAP_BYTES.message + 2 * content.length;
+
+  // Nothing has copied the payload, so its integer keys take only a limited multiple of their text.
+  const keyBytes = integerKeyBytesIn(broadcast.payload, content);
+  return heapBytesOfMessage(content) + Math.min(keyBytes, BYTES_PER_CHARACTER_MAX * content.length);
 }
 
 /** A binary frame with JSON MUST be given as that text. */

@@ -2,41 +2,51 @@ import { settlesWithin } from "../shared/settles-within.js";
 import { systemClock } from "../system/clock.js";
 import { documentBytesMax } from "./decoded-size.js";
 
-/** A document below this share of the limit never waits, so large ones can't hold up its save. */
-const SMALL_SHARE = 1 / 64;
-
 /** A save that hangs must not hold up the others permanently. */
-const HOLD_MS_MAX = 30_000;
+const HOLD_MS_MAX = 60_000;
 
-/** Of the decoded documents that calls of `save` hold in this process. */
-let heldBytes = 0;
-const waiting: { readonly bytes: number; start(): void }[] = [];
+/** Starts saves in order, as long as their decoded documents fit into a budget. */
+class SaveQueue {
+  readonly #bytesMax: number;
+  readonly #waiting: { readonly bytes: number; start(): void }[] = [];
+  #heldBytes = 0;
 
-/** Runs `save` once the node has memory for another document of this size. Saves start in order. */
-export async function withMemory(bytes: number, save: () => Promise<unknown>): Promise<unknown> {
-  if (bytes <= documentBytesMax * SMALL_SHARE) return save();
-
-  await new Promise<void>((start) => {
-    waiting.push({ bytes, start });
-    startWaiting();
-  });
-
-  const saving = save();
-  try {
-    await settlesWithin(systemClock, HOLD_MS_MAX, saving);
-  } finally {
-    heldBytes -= bytes;
-    startWaiting();
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
   }
-  return saving;
+
+  async run(bytes: number, save: () => Promise<void>): Promise<void> {
+    await new Promise<void>((start) => {
+      this.#waiting.push({ bytes, start });
+      this.#startWaiting();
+    });
+
+    const saving = save();
+    try {
+      await settlesWithin(systemClock, HOLD_MS_MAX, saving);
+    } finally {
+      this.#heldBytes -= bytes;
+      this.#startWaiting();
+    }
+    return saving;
+  }
+
+  #startWaiting(): void {
+    for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
+      if (this.#heldBytes > 0 && this.#heldBytes + next.bytes > this.#bytesMax) return;
+
+      this.#waiting.shift();
+      this.#heldBytes += next.bytes;
+      next.start();
+    }
+  }
 }
 
-function startWaiting(): void {
-  for (let [next] = waiting; next !== undefined; [next] = waiting) {
-    if (heldBytes > 0 && heldBytes + next.bytes > documentBytesMax) return;
+/** Small documents have their own queue, so that large ones can't hold up their saves. */
+const smallBytesMax = documentBytesMax / 64;
+const queues = { small: new SaveQueue(documentBytesMax / 4), large: new SaveQueue(documentBytesMax) };
 
-    waiting.shift();
-    heldBytes += next.bytes;
-    next.start();
-  }
+/** Runs `save` once this process has memory for another document of this size. */
+export function withMemory(bytes: number, save: () => Promise<void>): Promise<void> {
+  return (bytes <= smallBytesMax ? queues.small : queues.large).run(bytes, save);
 }

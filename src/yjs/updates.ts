@@ -5,7 +5,7 @@ import type { Room } from "../rooms/room-types.js";
 import { error, type Reply } from "../shared/result.js";
 import type { CheckedUpdate } from "./check-update.js";
 import { documentBytesMax, heapBytesOf } from "./decoded-size.js";
-import { append, compact, type DocumentState } from "./document-state.js";
+import { append, compact, type DocumentState, type StoredUpdates } from "./document-state.js";
 import { docOf } from "./protocol.js";
 import { schedulePurge } from "./purges.js";
 
@@ -41,8 +41,9 @@ export function appendEdit(
   { update, deletedLength, heapBytes = 0, mustCompact }: Edit,
 ): Reply | undefined {
   const { state } = room;
-  const bytesBefore = state.heapBytes ?? heapBytesOf(docOf(state));
-  state.heapBytes = bytesBefore + heapBytes;
+  const estimate = state.heapBytes ?? heapBytesOf(docOf(state));
+  const stateBefore = rememberUpdates(state);
+  state.heapBytes = estimate + heapBytes;
   append(state, update, deletedLength);
   state.unsavedEdits++;
 
@@ -50,7 +51,8 @@ export function appendEdit(
   if (mustCompact || needsMeasuring) compact(state);
 
   // A document that was loaded above the limit can still shrink.
-  if (state.heapBytes > Math.max(documentBytesMax, bytesBefore)) {
+  // Its earlier size is measured, because nodes of 0.6 don't update the estimate.
+  if (state.heapBytes > documentBytesMax && state.heapBytes > heapBytesOf(docOf(stateBefore()))) {
     RoomChange.loggerOf(room).warn("room refused a change", {
       topic: room.topic,
       limit: "memory of a decoded document",
@@ -62,6 +64,12 @@ export function appendEdit(
 
   if (deletedLength > 0) schedulePurge(room);
   return undefined;
+}
+
+/** Copies nothing until it's asked. Both lists only grow at their ends, or are replaced. */
+function rememberUpdates({ merged, updates }: StoredUpdates): () => StoredUpdates {
+  const lengths = { merged: merged.length, updates: updates.length };
+  return () => ({ merged: merged.slice(0, lengths.merged), updates: updates.slice(0, lengths.updates) });
 }
 
 function isCompact({ merged, updates }: DocumentState): boolean {

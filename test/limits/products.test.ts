@@ -44,7 +44,7 @@ describe.each(["intercept", "info"])("broadcasts that wait for %s", (callback) =
       for (let n = 0; n < times; n++)
         node.core.broadcast(callback === "info" ? "other" : "room:1", "said", heavy);
     }
-    return { gate, joined, say };
+    return { node, gate, joined, say };
   }
 
   it("end a channel that holds too many bytes", async () => {
@@ -56,12 +56,23 @@ describe.each(["intercept", "info"])("broadcasts that wait for %s", (callback) =
     expect(JSON.stringify(await client.received())).toContain("phx_error");
   });
 
+  it("count by their parsed size once another subscriber reads them", async () => {
+    const { node, joined, say } = await start();
+    const client = await joined();
+    say(20);
+    expect(await client.received()).toEqual([]);
+
+    for (const topic of ["room:1", "other"]) node.core.subscribe(topic, () => {});
+    say(20);
+    expect(JSON.stringify(await client.received())).toContain("phx_error");
+  });
+
   it("count once for all clients, and only until they're handled", async () => {
     const { gate, joined, say } = await start();
     const clients = await Promise.all(Array.from({ length: 30 }, joined));
 
     for (let round = 0; round < 5; round++) {
-      say(50);
+      say(30);
       gate.resolve();
       for (const client of clients) expect(await client.received()).toEqual([]);
     }
@@ -106,8 +117,10 @@ it.each([
 
   expect(JSON.stringify(await client.received())).toContain(answer);
 
-  client.send(`["1","3","room:1","relay",${listOf(item, 300)}]`);
+  client.send(`["1","3","room:1","relay",${listOf(item, 100).padEnd(2_000)}]`);
   expect(JSON.stringify(await client.received())).toContain('"ok"');
+  client.send(`["1","4","room:1","relay",${listOf(item, 300)}]`);
+  expect(JSON.stringify(await client.received())).toContain(answer);
 });
 
 it("a ref that stands in for the join_ref has the same limit", async () => {

@@ -11,6 +11,9 @@ import {
 } from "../chat-state.js";
 import { newOutputs } from "./tool-answers.js";
 
+const SIGN_IN_MS_MAX = 30_000;
+const LOOK_MS = 50;
+
 /** Options of `chatTransport`. */
 export interface ChatTransportOptions {
   /** The `body` of every request, or a function that returns it. The fields of a request's own `body` take precedence. */
@@ -72,11 +75,15 @@ export class Sender {
 
     // Only in the tab that has asked: an idle tab must not change the model in the middle of an answer.
     if (this.#body !== undefined && questionIdOf(messages) === this.#askedId) {
-      const turn = this.#renewal?.turn ?? 0;
+      const renewal = this.#renewal;
+      const turn = renewal?.turn ?? 0;
       const common = typeof this.#body === "function" ? await this.#body() : this.#body;
-      if (this.#renewal && mayHaveOtherUser(this.#renewal, turn))
-        throw new Error("another user has signed in");
 
+      // The question and its body must not be sent as the next user.
+      if (renewal !== undefined && renewal.turn > turn) {
+        await untilSignedIn(renewal);
+        if (renewal.isSigningIn || renewal.userSince > turn) throw new Error("another user has signed in");
+      }
       body = { ...common, ...body };
     }
 
@@ -84,9 +91,10 @@ export class Sender {
   }
 }
 
-/** Whether a push could now be sent as another user than the one of an earlier turn. */
-function mayHaveOtherUser({ userSince, isSigningIn, turn }: TokenRenewal, earlierTurn: number): boolean {
-  return userSince > earlierTurn || (isSigningIn && turn > earlierTurn);
+/** Resolves when the server knows who has signed in, or after a while. */
+async function untilSignedIn(renewal: TokenRenewal): Promise<void> {
+  for (let waitedMs = 0; renewal.isSigningIn && waitedMs < SIGN_IN_MS_MAX; waitedMs += LOOK_MS)
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
 }
 
 function answersOf(answer: Message, stored: Message | undefined): object {

@@ -39,8 +39,9 @@ export class Broadcast {
   readonly content: string | Uint8Array;
   /** The user's event, if the payload is bytes from a Supabase client. */
   readonly userEvent: string | undefined;
-  /** Weak, because the broadcast can wait long for one slow client, and its text is much smaller. */
-  #parsed: WeakRef<Json & object> | undefined;
+  /** Called when the text is parsed, which can multiply the memory that a waiting broadcast takes. */
+  onParsed: (() => void) | undefined = undefined;
+  #parsed: Json | undefined;
 
   private constructor(topic: string, event: string, content: string | Uint8Array, userEvent?: string) {
     this.topic = topic;
@@ -66,16 +67,20 @@ export class Broadcast {
       : new Broadcast(topic, event, user.payload, user.event);
   }
 
+  get isParsed(): boolean {
+    return this.#parsed !== undefined;
+  }
+
   /** The payload as a value. Subscribers share it and must not change it. */
   get payload(): Payload {
     const { content, userEvent } = this;
     if (typeof content === "string") {
-      const known = this.#parsed?.deref();
-      if (known !== undefined) return known;
-
-      const parsed: Json = JSON.parse(content);
-      if (typeof parsed === "object" && parsed !== null) this.#parsed = new WeakRef(parsed);
-      return parsed;
+      if (this.#parsed === undefined) {
+        // JSON.parse returns only JSON values.
+        this.#parsed = JSON.parse(content) as Json;
+        this.onParsed?.();
+      }
+      return this.#parsed;
     }
 
     if (userEvent === undefined) return content;
