@@ -269,13 +269,18 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
   postBroadcast(broadcast: Broadcast, callback: () => MaybePromise<HandlerResult>): void {
     if (this.#overflowIfFull()) return;
 
+    const { messages } = this.session.mount.guards;
     // Checked again before the callback, which parses the broadcast.
-    const item: MailboxItem = () => (!broadcast.isParsed && this.#overflowIfFull() ? undefined : callback());
+    const item: MailboxItem = () => {
+      const needsMemory = !broadcast.isParsed && !messages.isAlone(item);
+      return needsMemory && this.#overflowIfFull() ? undefined : callback();
+    };
+
     const waiting = this.mailbox.length;
     this.post(item);
 
     const isKept = this.alive && (this.mailbox.length > 0 || this.#call !== undefined);
-    if (isKept) this.session.mount.guards.messages.holdBroadcast(this.session, item, broadcast, waiting);
+    if (isKept) messages.holdBroadcast(this.session, item, broadcast, waiting);
   }
 
   /** Others decide what is broadcast, so its size doesn't matter here: only what this connection's own callbacks have left waiting. */

@@ -7,6 +7,7 @@ import { HistoryAccess } from "../channels/history-access.js";
 import type { Route } from "../channels/host.js";
 import { HISTORY_REQUEST, PLAIN_HISTORY_EVENTS } from "../channels/protocol/internal-events.js";
 import type { Message, Ref } from "../channels/protocol/message.js";
+import { Fifo } from "../shared/fifo.js";
 import {
   andThen,
   type HandlerResult,
@@ -92,7 +93,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
 
     const missed = this.#announceMissed(channel, this.#resume, undefined);
     if (this.#hasIntercepts) channel.postFirst(this.#deliveryItem(channel, missed));
-    else void this.#deliver(channel, missed.values());
+    else void this.#deliver(channel, queueOf(missed));
   }
 
   onEnd({ topic }: AttachedChannel): void {
@@ -155,7 +156,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     const answer = (): void => {
       if (!channel.alive) return;
       // Not through the mailbox: nothing may come between the answer and its messages.
-      void this.#deliver(channel, this.#announceMissed(channel, resume, ref).values());
+      void this.#deliver(channel, queueOf(this.#announceMissed(channel, resume, ref)));
     };
     const refuse = (): void => channel.writer.reply(channel, ref, new Refusal("history not available"));
 
@@ -243,23 +244,23 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     channel: AttachedChannel,
     broadcasts: readonly Broadcast[],
   ): () => MaybePromise<HandlerResult> {
+    const remaining = queueOf(broadcasts);
     this.#queuedDeliveries++;
     return () =>
-      andThen(this.#deliver(channel, broadcasts.values()), (result) => {
+      andThen(this.#deliver(channel, remaining), (result) => {
         this.#queuedDeliveries--;
         return result;
       });
   }
 
   /** Delivers broadcasts in order. It is synchronous, unless the application intercepts one of them asynchronously. */
-  #deliver(channel: AttachedChannel, remaining: IterableIterator<Broadcast>): MaybePromise<HandlerResult> {
-    for (const broadcast of remaining) {
+  #deliver(channel: AttachedChannel, remaining: Fifo<Broadcast>): MaybePromise<HandlerResult> {
+    for (let broadcast = remaining.shift(); broadcast !== undefined; broadcast = remaining.shift()) {
       if (!channel.alive) return undefined;
 
       const result = this.#deliverOne(channel, broadcast);
       if (result instanceof Stop) return result;
       if (isPromise(result)) {
-        // The iterator continues behind this broadcast.
         return result.then((late) => (late instanceof Stop ? late : this.#deliver(channel, remaining)));
       }
     }
@@ -281,4 +282,11 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
       return result;
     });
   }
+}
+
+/** A list would keep each delivered broadcast, with its parsed payload, until the last one is delivered. */
+function queueOf(broadcasts: readonly Broadcast[]): Fifo<Broadcast> {
+  const queue = new Fifo<Broadcast>();
+  for (const broadcast of broadcasts) queue.push(broadcast);
+  return queue;
 }

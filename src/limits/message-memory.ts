@@ -33,6 +33,8 @@ interface Account {
 /** What a message takes. Many channels can hold one broadcast, which counts once for the node. */
 interface Cost {
   bytes: number;
+  /** Whether it stays within `SMALL_MESSAGE_BYTES`, even when it is parsed. */
+  readonly isSmall: boolean;
   holds?: Set<Hold>;
 }
 
@@ -89,10 +91,16 @@ export class MessageMemory {
     return !this.takes(connection, "");
   }
 
+  /** Whether an item is about all that its connection holds. */
+  isAlone(item: object): boolean {
+    const hold = this.#holds.get(item);
+    return hold !== undefined && hold.account.bytes - hold.cost.bytes <= GRANTED_BYTES;
+  }
+
   /** `waiting` is the number of messages that wait in the same channel. */
   hold(connection: object, message: Message, frame: string | Uint8Array, waiting = 0): void {
     const bytes = heapBytesOfMessage(frame) + integerKeyBytesIn(message.payload, frame);
-    this.#add(connection, message, { bytes }, waiting);
+    this.#add(connection, message, { bytes, isSmall: bytes <= SMALL_MESSAGE_BYTES }, waiting);
   }
 
   /** The same for an item of a mailbox that passes a broadcast to the application. */
@@ -102,7 +110,8 @@ export class MessageMemory {
   }
 
   #watchCost(broadcast: Broadcast): Cost {
-    const cost: Cost = { bytes: heapBytesOfBroadcast(broadcast) };
+    const isSmall = heapBytesOfMessage(broadcast.content) <= SMALL_MESSAGE_BYTES;
+    const cost: Cost = { bytes: heapBytesOfBroadcast(broadcast), isSmall };
     this.#costs.set(broadcast, cost);
 
     broadcast.onParsed = () => {
@@ -117,8 +126,8 @@ export class MessageMemory {
   }
 
   #add(connection: object, item: object, cost: Cost, waiting: number): void {
-    const { bytes } = cost;
-    if (bytes <= SMALL_MESSAGE_BYTES && waiting === 0) return;
+    const { bytes, isSmall } = cost;
+    if (isSmall && waiting === 0) return;
 
     const account = this.#accounts.get(connection) ?? { bytes: 0 };
     this.#accounts.set(connection, account);

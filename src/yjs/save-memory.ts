@@ -1,5 +1,4 @@
-import { settlesWithin } from "../shared/settles-within.js";
-import { systemClock } from "../system/clock.js";
+import { setTimeout } from "node:timers/promises";
 import { documentBytesMax } from "./decoded-size.js";
 
 /** A save that hangs must not hold up the others permanently. */
@@ -22,9 +21,12 @@ class SaveQueue {
     });
 
     const saving = save();
+    const timer = new AbortController();
     try {
-      await settlesWithin(systemClock, HOLD_MS_MAX, saving);
+      // The timer must not keep a stopped node's process alive.
+      await Promise.race([saving, setTimeout(HOLD_MS_MAX, undefined, { ref: false, signal: timer.signal })]);
     } finally {
+      timer.abort();
       this.#heldBytes -= bytes;
       this.#startWaiting();
     }

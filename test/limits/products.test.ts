@@ -176,6 +176,30 @@ describe("in a cluster", () => {
     expect((await node.join("room:2")).state).toEqual({ items: [] });
   });
 
+  it("a replay through an asynchronous intercept keeps no delivered payload", async () => {
+    const gate = deferred();
+    const payloads: WeakRef<object>[] = [];
+    const chat = channel<{ said: { n: number } }>()
+      .history("said")
+      .join()
+      .intercept("said", async (ch, payload) => {
+        payloads.push(new WeakRef(payload));
+        if (payload.n === 3) await gate.promise;
+        ch.push("said", payload);
+      });
+    const node = await cluster().start(chat);
+    for (let n = 0; n < 5; n++) node.core.broadcast("room:1", "said", { n });
+    await pass(1_000);
+
+    const client = await node.join("room:1", "Ada", { since: "-5" });
+    collectGarbage();
+    expect(payloads.map((payload) => payload.deref())).toEqual([undefined, undefined, undefined, { n: 3 }]);
+
+    gate.resolve();
+    await pass(10);
+    expect(client.payloads("said").map(({ n }) => n)).toEqual([0, 1, 2, 3, 4]);
+  });
+
   it("a timer doesn't keep the text that its key was cut from", async () => {
     const { endpoint } = await cluster().start(room);
     const before = heapBytes();

@@ -81,8 +81,10 @@ export class Sender {
 
       // The question and its body must not be sent as the next user.
       if (renewal !== undefined && renewal.turn > turn) {
-        await untilSignedIn(renewal);
-        if (renewal.isSigningIn || renewal.userSince > turn) throw new Error("another user has signed in");
+        await untilSignedIn(renewal, signal);
+        const mayBeOther = renewal.isSigningIn || renewal.userSince > turn;
+        // An aborted push is never sent, and rejects as the SDK expects.
+        if (mayBeOther && !signal?.aborted) throw new Error("another user has signed in");
       }
       body = { ...common, ...body };
     }
@@ -92,8 +94,12 @@ export class Sender {
 }
 
 /** Resolves when the server knows who has signed in, or after a while. */
-async function untilSignedIn(renewal: TokenRenewal): Promise<void> {
-  for (let waitedMs = 0; renewal.isSigningIn && waitedMs < SIGN_IN_MS_MAX; waitedMs += LOOK_MS)
+async function untilSignedIn(renewal: TokenRenewal, signal: AbortSignal | undefined): Promise<void> {
+  for (
+    let waitedMs = 0;
+    renewal.isSigningIn && !signal?.aborted && waitedMs < SIGN_IN_MS_MAX;
+    waitedMs += LOOK_MS
+  )
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
 }
 
