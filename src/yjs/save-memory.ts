@@ -1,4 +1,4 @@
-import { setTimeout } from "node:timers/promises";
+import { backgroundPause } from "../system/background-pause.js";
 import { documentBytesMax } from "./decoded-size.js";
 
 /** A save that hangs must not hold up the others permanently. */
@@ -23,8 +23,7 @@ class SaveQueue {
     const saving = save();
     const timer = new AbortController();
     try {
-      // The timer must not keep a stopped node's process alive.
-      await Promise.race([saving, setTimeout(HOLD_MS_MAX, undefined, { ref: false, signal: timer.signal })]);
+      await Promise.race([saving, backgroundPause(HOLD_MS_MAX, timer.signal)]);
     } finally {
       timer.abort();
       this.#heldBytes -= bytes;
