@@ -9,6 +9,7 @@ import type { Cancel, Clock } from "../shared/clock.js";
 import { readId } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
+import type { AssignsHasher } from "./assigns-hash.js";
 import { cannotRevoke, type Revocation } from "./auth-options.js";
 import { decodeRevocations, REVOCATION_TOPIC, type RevocationMessage } from "./revocation-codec.js";
 import {
@@ -29,6 +30,7 @@ export interface EndpointAuthContext {
   /** Thousands of tokens may expire or be revoked at once. */
   readonly work: WorkQueue;
   readonly connections: () => Iterable<AttachedSession>;
+  readonly hashAssigns?: AssignsHasher | undefined;
   /** Undefined: the node has no store that outlives it. */
   readonly createStorage?: ((auth: EndpointAuth) => RevocationStorage) | undefined;
 }
@@ -71,6 +73,7 @@ const ENTRIES_PER_MESSAGE = 200;
 export class EndpointAuth implements Subscriber {
   readonly revocations: RevocationTable;
   readonly lifetimeMaxS: number;
+  readonly hashAssigns: AssignsHasher | undefined;
   readonly #context: EndpointAuthContext;
   readonly #storage: RevocationStorage | undefined;
   readonly #cancels: Cancel[] = [];
@@ -84,6 +87,7 @@ export class EndpointAuth implements Subscriber {
     const { lifetimeMaxS, revocationsMax } = readOptions(optionTables.auth, options, { logger });
     this.#context = context;
     this.lifetimeMaxS = lifetimeMaxS;
+    this.hashAssigns = context.hashAssigns;
     this.revocations = new RevocationTable({ lifetimeMaxS, entriesMax: revocationsMax });
     this.#storage = context.createStorage?.(this);
   }

@@ -59,7 +59,7 @@ export type MountAuth = ReturnType<typeof mountAuth>;
 export function mountAuth(
   path: string,
   settings: SocketAuth,
-  { revocations, lifetimeMaxS, admitsTokens }: EndpointAuth,
+  { revocations, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
   { clock, counters, logger }: AuthContext,
 ) {
   const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings, { logger });
@@ -146,7 +146,31 @@ export function mountAuth(
     }
   };
 
-  return { path, settings, warningLeadMs, clock, counters, logger, admitsTokens, verify, revokes };
+  // An application that names its claims wants these reconnects.
+  let owesHint = settings.watchedClaims === undefined;
+
+  const reportOtherClaims = (): void => {
+    if (!owesHint) return;
+    owesHint = false;
+
+    const fix =
+      "if routine renewals change a claim, list the claims that connect reads in auth.watchedClaims";
+    logger.warn("a renewed token has other claims, so its client reconnects", { path, fix });
+  };
+
+  return {
+    path,
+    settings,
+    warningLeadMs,
+    clock,
+    counters,
+    logger,
+    admitsTokens,
+    verify,
+    revokes,
+    hashAssigns,
+    reportOtherClaims,
+  };
 }
 
 /** A verifier in plain JavaScript can return anything, such as `null` for a session that it hasn't found. */

@@ -60,7 +60,22 @@ export class SessionAuth implements SessionAttachment {
   /** The client compares these with the hashes of its previous connection. */
   hello(): object {
     const { subject, claimsHash } = this.#credential;
-    return { user_hash: subject === undefined ? "" : hashOf(subject), claims_hash: claimsHash };
+    return {
+      user_hash: subject === undefined ? "" : hashOf(subject),
+      claims_hash: claimsHash,
+      assigns_hash: this.#assignsHash(this.#credential),
+    };
+  }
+
+  /** Equal for two connections that the application cannot tell apart. Undefined in doubt. */
+  #assignsHash({ subject, permissions, claimsHash }: Credential): string | undefined {
+    const { settings, path, hashAssigns } = this.#mount;
+    const { assigns, id, clientName } = this.#session;
+    if (!subject || clientName === undefined) return undefined;
+
+    // A claim that the application has named counts, even if it doesn't reach the assigns.
+    const watched = settings.watchedClaims && claimsHash;
+    return hashAssigns?.({ path, subject, id, assigns, permissions, watched });
   }
 
   // Permissions.
@@ -155,6 +170,7 @@ export class SessionAuth implements SessionAttachment {
       if (fault === "other_claims") {
         // `connect` has made the assigns from the old claims, and runs only for a new connection.
         this.#isInvalid = true;
+        this.#mount.reportOtherClaims();
         this.#session.close(closeCodes.claimsChanged, "claims changed");
         return;
       }
@@ -175,7 +191,10 @@ export class SessionAuth implements SessionAttachment {
     this.#mount.counters.token_refreshes_total++;
 
     // First the reply, because the new token may end its channel.
-    const reply = new Reply("ok", { expires_at: credential.expiresAtS ?? null });
+    const reply = new Reply("ok", {
+      expires_at: credential.expiresAtS ?? null,
+      assigns_hash: this.#assignsHash(credential),
+    });
     for (const answer of answers) answer(reply);
 
     this.#credential = credential;

@@ -134,6 +134,8 @@ export interface AttachedChannel extends FeedReader, Address {
 
 /** A session as its attachments use it. */
 export interface AttachedSession extends SocketInfo {
+  /** What the socket's `connect` has returned. */
+  readonly assigns: object;
   /** The subject of the token, or else the result of the socket's `user` or `id`. What the client chooses is scoped to this user. */
   readonly userId: string | undefined;
   /** The name that `simurgh/client` sends, the same for all connections of one client. Undefined for other clients. */

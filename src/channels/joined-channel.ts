@@ -43,6 +43,7 @@ import { type EndMessage, endMessageOf, sendEndMessage } from "./end-message.js"
 import { HandlerContext } from "./handler-context.js";
 import { HistoryAccess } from "./history-access.js";
 import type { Route, SessionHost } from "./host.js";
+import { reportLateBroadcast } from "./late-broadcasts.js";
 import {
   acceptsItems,
   awaitsDecision,
@@ -68,7 +69,6 @@ type AnsweredPush = Pick<Message, "ref" | "event">;
 /** What a channel needs of its session. */
 export interface ChannelSession extends AttachedSession {
   readonly mount: SessionHost;
-  readonly assigns: object;
   mayTrack(topic: string): boolean;
   addChannel(channel: JoinedChannel): void;
   removeChannel(channel: JoinedChannel): void;
@@ -528,8 +528,8 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
     }
 
     // An event that is not kept arrives at most once, and not long after its push.
-    if (this.call?.isLate === true) return;
-    this.session.mount.pubsub.broadcast(topic, event, payload, from);
+    if (this.call?.isLate === true) reportLateBroadcast(this.route, event, this.session.mount.logger);
+    else this.session.mount.pubsub.broadcast(topic, event, payload, from);
   }
 
   intercepts(broadcast: Broadcast): boolean {

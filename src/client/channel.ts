@@ -49,7 +49,8 @@ export interface ClientChannel<Types = unknown> {
   leave(): void;
   /**
    * Sends an event. Messages wait while the connection is lost, for 10 seconds at most, or 60 in a topic with history or state.
-   * Resolves with the reply, or with undefined if the handler returns nothing. Rejects with a {@link ChannelError}.
+   * Resolves with the reply, or with undefined if the handler returns nothing. Rejects with a {@link ChannelError}, which is logged
+   * to the console unless you handle it.
    */
   push<Event extends keyof Pushes<Types> & string>(
     event: Event,
@@ -106,6 +107,8 @@ export function createChannel(socket: Socket, topic: string) {
     join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),
+    /** For components, before their `leave`. */
+    finishPushes: () => handle.finishPushes(),
     push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),
     onHistory: (listener: (event: HistoryEvent) => void) => handle.onHistory(listener),

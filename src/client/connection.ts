@@ -8,6 +8,7 @@ import type { ConnectOptions } from "./options.js";
 import { after, type Cancel } from "./timer.js";
 import { TokenRequest } from "./token.js";
 import { heartbeat, openWebSocket, type SocketLike, urlOf } from "./transport.js";
+import type { User } from "./user.js";
 import type { Frame } from "./wire.js";
 
 /** Milliseconds without a connection until the client says why. */
@@ -30,8 +31,7 @@ export interface ConnectionOwner {
   received(data: string | ArrayBuffer): void;
   /** An open connection has ended. */
   lost(): void;
-  /** The server has ended the connection because its token is revoked. */
-  resetUser(): void;
+  readonly user: Pick<User, "tokenRevoked" | "refusedWithoutToken" | "signedOut">;
   /** Why there is no connection. */
   setError(error: ConnectError): void;
   hasPendingJoins(): boolean;
@@ -117,7 +117,10 @@ export class Connection {
   /** Starts a new attempt now. It replaces the current connection, attempt or backoff. */
   connect(): void {
     const request = new TokenRequest(this.#options.token, {
-      received: (token) => this.#dial(token),
+      received: (token) => {
+        this.#dial(token);
+        if (this.#options.token && token === "") this.#owner.user.signedOut();
+      },
       failed: (error) => {
         this.#forgetOutage();
         this.#owner.setError(error);
@@ -232,7 +235,7 @@ export class Connection {
 
       if (code === REFUSED_CODE) this.#refused(reason || undefined);
       else this.#fail(reason, code);
-      if (code === revokedCode) this.#owner.resetUser();
+      if (code === revokedCode) this.#owner.user.tokenRevoked();
     };
   }
 
@@ -303,6 +306,7 @@ export class Connection {
     if (this.#state.kind !== "waiting") return;
     const message = `${this.#address} has refused the connection: ${reason ?? "see the server log"}`;
     this.#owner.setError(Object.assign(new Error(message), { isRefused: true, reason }));
+    if (this.token === "") this.#owner.user.refusedWithoutToken();
   }
 
   #leaveSession(session: LongPoll): void {

@@ -1,5 +1,5 @@
 import type { Json } from "../shared/json.js";
-import { ChannelError } from "./errors.js";
+import type { ChannelError } from "./errors.js";
 import { fallbackEvent } from "./history.js";
 import { add, Listeners, safely } from "./listeners.js";
 import type { RoomPushOptions } from "./options.js";
@@ -34,6 +34,8 @@ export class Handle implements Subscriber {
   readonly #listeners = new Set<readonly [event: string, listener: Listener]>();
   readonly #historyListeners = new Set<readonly [listener: (event: HistoryEvent) => void]>();
   readonly #stateListeners = new Set<readonly [listener: Listener]>();
+  /** The promises of this handle's pushes. */
+  readonly #replies = new WeakSet<Promise<unknown>>();
   /** The topic that the handle joined last. It may have ended. Undefined before the first join. */
   #topic: Topic | undefined;
   /** Whether the console has said that the application has an event named `history`. That outlasts a leave. */
@@ -82,13 +84,13 @@ export class Handle implements Subscriber {
   /** The same, unless the topic has ended before the latest reset, and still holds the previous user's data. */
   get #ownTopic(): Topic | undefined {
     const topic = this.#visibleTopic;
-    return topic?.resets === this.#socket.resets ? topic : undefined;
+    return topic?.resets === this.#socket.user.resets ? topic : undefined;
   }
 
   /** Sends a join if the topic is new, or if the params differ from those in use. `keepsParams`: only if none are in use. */
   join(given: GivenParams | undefined, keepsParams: boolean): Promise<unknown> {
     const params = readParams(given);
-    const current = this.#socket.findTopic(this.#name);
+    const current = this.#findTopicFor(params);
     const mayReplace = !keepsParams || current?.paramsKey === "{}";
     const replacesParams = given !== undefined && mayReplace && params.key !== current?.paramsKey;
 
@@ -99,8 +101,21 @@ export class Handle implements Subscriber {
     const topic = current ?? this.#createTopic();
     const needsJoin = current === undefined || replacesParams;
     if (needsJoin) useParams(topic, params);
-    // During a sign-in, the topic's reply may be that of the previous user.
-    return this.#enter(topic, needsJoin || this.#socket.renewal.isSigningIn);
+
+    // During a sign-in, a join that is under way may be answered for the previous user.
+    const isOutdated = this.#socket.user.status === "signing in" && !topic.isJoined;
+    return this.#enter(topic, needsJoin || isOutdated);
+  }
+
+  /** A topic that only waits for its last pushes is taken over, or left if they would run with other params. */
+  #findTopicFor(params: ReadParams | undefined): Topic | undefined {
+    const topic = this.#socket.findTopic(this.#name);
+
+    if (params && topic?.subscribers.size === 0) {
+      if (topic.paramsKey === params.key) useParams(topic, params);
+      else topic.leave();
+    }
+    return this.#socket.findTopic(this.#name);
   }
 
   /** Sends a join in any case. The handles of the topic that were refused come along. */
@@ -109,7 +124,7 @@ export class Handle implements Subscriber {
     if (params && !this.#subscribedTopic && this.position === undefined)
       this.since = params.since ?? this.since;
 
-    const topic = this.#socket.findTopic(this.#name) ?? this.#reviveTopic();
+    const topic = this.#findTopicFor(params) ?? this.#reviveTopic();
     if (params) useParams(topic, params);
 
     const others = this.#socket.refusedSubscribersOf(this.#name).filter((other) => other !== this);
@@ -131,6 +146,12 @@ export class Handle implements Subscriber {
     this.#topic?.unsubscribe(this);
   }
 
+  /** Keeps the topic joined until the pushes that this handle has made so far have settled, even if the handle leaves. */
+  finishPushes(): void {
+    const pushes = this.#socket.pushes.all(this.#topic);
+    this.#topic?.stayFor(pushes.filter(({ caller }) => caller.promise && this.#replies.has(caller.promise)));
+  }
+
   push(event: string, payload: unknown, options: RoomPushOptions<Json> = {}): Promise<unknown> {
     if (this.#topic === undefined) throw new Error(`push ${event}: join ${this.#name} first`);
     const { timeoutMs, optimistic } = options;
@@ -143,15 +164,17 @@ export class Handle implements Subscriber {
 
     const topic = this.#subscribedTopic;
     if (topic === undefined) {
-      const response = { reason: this.hasEnded ? "room ended" : `join ${this.#name} first` };
-      const rejected = Promise.reject(new ChannelError(`push ${event}`, "closed", response));
-      rejected.catch(() => {});
-      return rejected;
+      return this.#socket.pushes.warnings.refuse(
+        event,
+        this.hasEnded ? "room ended" : `join ${this.#name} first`,
+      );
     }
 
     this.#socket.start();
     const observer = optimistic && topic.room.observerFor(optimistic);
-    return this.#socket.pushes.add(topic, event, payload, options, observer);
+    const reply = this.#socket.pushes.add(topic, event, payload, options, observer);
+    this.#replies.add(reply);
+    return reply;
   }
 
   on(event: string, listener: Listener): () => void {

@@ -8,6 +8,8 @@ import type { ServerMessage, ServerReply } from "./wire.js";
 
 interface HistoryTopic {
   readonly isJoined: boolean;
+  /** False during a sign-in, when a request would be answered with the previous user's messages. */
+  readonly canPush: boolean;
   readonly features: ServerFeatures;
   /** Asks the server for the messages after `since`. Returns the ref of the request. */
   requestReplay(since: string): string;
@@ -74,7 +76,7 @@ export class TopicHistory {
 
     if (startOf(subscriber)) {
       this.#subscribers.set(subscriber, { kind: "behind" });
-      if (this.#topic.isJoined) this.#catchUp(subscriber);
+      if (this.#topic.canPush) this.#catchUp(subscriber);
       return;
     }
 
@@ -125,6 +127,11 @@ export class TopicHistory {
       if (progress.kind === "waiting") progress.cancel();
       if (progress.kind !== "live") this.#catchUp(subscriber);
     }
+  }
+
+  /** A sign-in has ended without a new join. */
+  resume(): void {
+    for (const [subscriber, { kind }] of this.#subscribers) if (kind === "behind") this.#catchUp(subscriber);
   }
 
   /** Handles a reply that may belong to a request. The server sends one only if it refuses. */

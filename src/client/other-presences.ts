@@ -39,7 +39,7 @@ export class TopicOthers implements TopicPlugin {
   readonly #topic: Topic;
   #metas: JsonObject = {};
   #list = nobody;
-  /** The join that the list belongs to, and the socket's `resets` then. */
+  /** The join that the list belongs to, and the user's `resets` then. */
   #joinRef: string | null = null;
   #resets = 0;
 
@@ -58,7 +58,7 @@ export class TopicOthers implements TopicPlugin {
   }
 
   get list(): List {
-    return this.#resets === this.#socket.resets ? this.#list : nobody;
+    return this.#resets === this.#socket.user.resets ? this.#list : nobody;
   }
 
   receive(event: string, payload: unknown): boolean {
@@ -67,7 +67,7 @@ export class TopicOthers implements TopicPlugin {
     const isFirst = this.#joinRef !== this.#topic.joinRef;
     const { patch, count = isFirst ? 0 : this.#list.count } = payload as OthersPayload; // As servers send it.
     this.#joinRef = this.#topic.joinRef;
-    this.#resets = this.#socket.resets;
+    this.#resets = this.#socket.user.resets;
     this.#metas = applyPatch(isFirst ? {} : this.#metas, patch);
 
     const known = new Map(this.#list.entries.map((entry) => [entry.meta, entry]));

@@ -22,8 +22,8 @@ const ownSlot: PresenceSlot = { event, slot: event, removal: () => ({ value: nul
 export class OwnPresence {
   readonly #channel: TopicHandle;
   readonly #slot: PresenceSlot;
-  /** The payload as JSON, and the socket's `renewal.turn` when it was set. */
-  #value: { readonly payload: string; readonly turn: number } | undefined;
+  /** The payload as JSON, and whether the user who has set it is still there. */
+  #value: { readonly payload: string; isSameUser(): boolean | undefined } | undefined;
   #topic: Topic | undefined;
   #stopWatchingStatus: (() => void) | undefined;
   #stopWatchingUser: (() => void) | undefined;
@@ -35,7 +35,7 @@ export class OwnPresence {
 
   /** Throws for what JSON cannot hold. */
   set(payload: object): void {
-    this.#value = { payload: JSON.stringify(payload), turn: this.#channel.socket().renewal.turn };
+    this.#value = { payload: JSON.stringify(payload), isSameUser: this.#channel.socket().user.remember() };
     this.#publish();
   }
 
@@ -73,14 +73,13 @@ export class OwnPresence {
 
     this.#topic = topic;
     this.#stopWatchingUser =
-      topic && this.#channel.socket().resetListeners.add(() => this.#dropEarlierUser());
+      topic && this.#channel.socket().user.listeners.add(() => this.#dropEarlierUser());
     this.#dropEarlierUser();
     this.#publish();
   }
 
   #dropEarlierUser(): void {
-    const { userSince } = this.#channel.socket().renewal;
-    if (!this.#slot.isOfUser || this.#value === undefined || this.#value.turn >= userSince) return;
+    if (!this.#slot.isOfUser || this.#value?.isSameUser() !== false) return;
 
     this.#value = undefined;
     this.#withdraw();

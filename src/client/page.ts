@@ -39,8 +39,8 @@ export function addressOf(url: string): string | undefined {
   return base.replace(/^http/, "ws").replace(/\/*$/, "/websocket");
 }
 
-/** Checks the connection when the network may have changed, and closes it when the user leaves the page. */
-export function followPage(connection: PageConnection): Cancel {
+/** Checks the connection when the network may have changed, and closes it after `leaving` when the user leaves the page. */
+export function followPage(connection: PageConnection, leaving: () => void): Cancel {
   const listeners = new Map<string, AbortController>();
 
   /** Replaces the client's listener for an event. The new one runs after all that the application has added so far. */
@@ -59,6 +59,8 @@ export function followPage(connection: PageConnection): Cancel {
   }
 
   function onPageHide({ persisted }: PageEvent): void {
+    leaving();
+
     // Browsers cache only pages without a connection. If the page is not cached, they close a WebSocket themselves.
     if (persisted === false && !connection.isPolling) return;
 

@@ -3,6 +3,7 @@ import { binaryFieldOf } from "../shared/binary-field.js";
 import { ChannelError } from "./errors.js";
 import { MessageRate } from "./message-rate.js";
 import type { PushOptions } from "./options.js";
+import { PushReply, PushWarnings } from "./push-reply.js";
 import { isOutage, retryAfterMsOf } from "./refusals.js";
 import { after, type Cancel } from "./timer.js";
 import { bytesOf, encode, type Frame, faultOf, type ServerReply } from "./wire.js";
@@ -67,12 +68,13 @@ export interface Push {
   cancelTimer: Cancel;
   releaseSignal(): void;
   /** A push shares it with those that it has replaced. */
-  caller: { resolve(response: unknown): void; reject(error: unknown): void; promise?: Promise<unknown> };
+  caller: { resolve(response: unknown): void; reject(error: unknown): void; promise?: PushReply };
 }
 
 /** The pushes without a reply. Each is queued, sent or held, and is settled once. */
 export class Pushes {
   readonly rate = new MessageRate();
+  readonly warnings = new PushWarnings();
   readonly #sender: PushSender;
   /** By id, in the order of their calls. */
   readonly #pending = new Map<string, Push>();
@@ -85,6 +87,8 @@ export class Pushes {
   readonly #checkedEvents = new Set<string>();
   #sequence = 0;
   #cancelFlush: Cancel | undefined;
+  /** Set between `holdBack` and `release`. */
+  #cancelRelease: Cancel | undefined;
 
   constructor(sender: PushSender) {
     this.#sender = sender;
@@ -102,7 +106,7 @@ export class Pushes {
     const id = this.#sender.createPushId() + (observer ? OPTIMISTIC_SUFFIX : "");
     this.#checkFirstPayload(event, payload);
 
-    const own = new Promise((resolve, reject) => {
+    const own = new PushReply((resolve, reject) => {
       const nowMs = Date.now();
       const abort = (): void => {
         this.#remove(push);
@@ -135,9 +139,9 @@ export class Pushes {
       if (signal?.aborted) abort();
       else signal?.addEventListener("abort", abort);
     });
-    own.catch(() => {});
+    this.warnings.watch(own, event);
 
-    const reply = latest === false ? own : this.#replaceUnsent(id, own);
+    const reply = this.#replaceUnsent(id, own);
     if (topic.canPush) this.flush();
 
     const pending = this.#pending.get(id);
@@ -146,9 +150,12 @@ export class Pushes {
   }
 
   /** Returns the promise of the push that is replaced, or else `own`. A chain of promises would grow for as long as an outage lasts. */
-  #replaceUnsent(id: string, own: Promise<unknown>): Promise<unknown> {
+  #replaceUnsent(id: string, own: PushReply): PushReply {
     const successor = this.#pending.get(id);
     if (successor === undefined) return own;
+
+    successor.caller.promise = own;
+    if (successor.latest === false) return own;
 
     for (const push of this.#queued) {
       const { topic, event, latest } = push;
@@ -161,8 +168,7 @@ export class Pushes {
       successor.caller = push.caller;
     }
 
-    successor.caller.promise ??= own;
-    return successor.caller.promise;
+    return successor.caller.promise ?? own;
   }
 
   #checkFirstPayload(event: string, payload: unknown): void {
@@ -179,6 +185,24 @@ export class Pushes {
   all(topic?: PushTopic): Push[] {
     const pushes = [...this.#pending.values()];
     return topic ? pushes.filter((push) => push.topic === topic) : pushes;
+  }
+
+  /** The pushes that await their replies. */
+  sent(topic?: PushTopic): Push[] {
+    return this.all(topic).filter((push) => this.#isSent(push));
+  }
+
+  /** Keeps the pushes of all channels queued until `release`, for `limitMs` at most. */
+  holdBack(limitMs: number): void {
+    this.#cancelRelease ??= after(limitMs, () => this.release());
+  }
+
+  release(): void {
+    if (this.#cancelRelease === undefined) return;
+
+    this.#cancelRelease();
+    this.#cancelRelease = undefined;
+    this.flush();
   }
 
   /** Returns false if the reply does not belong to a pending push. */
@@ -258,7 +282,7 @@ export class Pushes {
       else this.#held.delete(push);
     }
 
-    const sent = this.all(topic).filter((push) => this.#isSent(push));
+    const sent = this.sent(topic);
     for (const push of sent) {
       if (mayRetry(push)) push.isLate = true;
       else this.#settle(push, { status: "timeout", response: { reason: "connection lost" } });
@@ -298,14 +322,15 @@ export class Pushes {
       .map(({ id, event }) => [refPrefixes.late + id, event]);
   }
 
-  /** Sends the queued pushes, as fast as the server allows. */
-  flush(): void {
+  /** Sends the queued pushes, as fast as the server allows. Those of `urgent` are not held back. */
+  flush(urgent?: PushTopic): void {
     this.#cancelFlush?.();
     if (!this.#sender.connection.isOpen) return;
     const nowMs = Date.now();
 
     for (const push of this.#queued) {
-      if (!push.topic.canPush) continue;
+      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== urgent;
+      if (!push.topic.canPush || isHeldBack) continue;
       const frame = this.#prepare(push, nowMs);
       if (frame === undefined) continue;
 
@@ -401,6 +426,11 @@ export class Pushes {
     this.#markOvertaking(push);
     this.#reviewHeld(push.topic);
   }
+}
+
+/** Never rejects. */
+export function whenSettled(pushes: readonly Push[]): Promise<unknown> {
+  return Promise.all(pushes.map(({ caller }) => caller.promise?.observe()));
 }
 
 function mayRetry({ topic, payload, transmissions }: Push): boolean {

@@ -4,12 +4,18 @@ import type { ServerLimits } from "./message-rate.js";
 import type { ConnectOptions } from "./options.js";
 import type { ServerReply } from "./wire.js";
 
-/** The response to the first heartbeat. That of Phoenix and of Simurgh 0.1 is empty; that of 0.2 has no `revision`. */
-export interface Hello extends Partial<ServerLimits> {
-  readonly revision?: number;
+/** Who the server takes a connection for. */
+export interface Identity {
   /** From 0.6 on, a socket with `auth` sends both. They are empty for a client without a token. */
   readonly user_hash?: string | undefined;
   readonly claims_hash?: string;
+  /** From 0.7 on, if the server can tell that two connections have the same assigns and permissions. */
+  readonly assigns_hash?: string | undefined;
+}
+
+/** The response to the first heartbeat. That of Phoenix and of Simurgh 0.1 is empty; that of 0.2 has no `revision`. */
+export interface Hello extends Partial<ServerLimits>, Identity {
+  readonly revision?: number;
 }
 
 export interface ServerFeatures {

@@ -13,6 +13,7 @@ import type { Subscriber } from "./subscriber.js";
 import { after, type Cancel } from "./timer.js";
 import { TokenRenewal } from "./token-renewal.js";
 import { Topic } from "./topic.js";
+import { User } from "./user.js";
 import { decode, type Frame, type ServerReply } from "./wire.js";
 
 /** `connecting`: for the first time, or again after the connection was lost. */
@@ -42,12 +43,10 @@ export class Socket implements ConnectionOwner {
   readonly incoming = new IncomingQueue((data) => this.#dispatch(data));
   readonly pendingJoins = new PendingJoins();
   readonly pushes = new Pushes(this);
+  readonly user = new User(this);
   readonly renewal = new TokenRenewal(this);
   /** Called before the application closes the connection, to push what they have held back. `pause` waits for the promises. */
   readonly closingListeners = new Set<() => Promise<unknown> | undefined>();
-  /** How often `resetUser` has run. */
-  resets = 0;
-  readonly resetListeners = new Listeners();
   /** Whether `pause` has closed the connection. */
   isPaused = false;
   readonly #topics = new Map<string, Topic>();
@@ -58,8 +57,6 @@ export class Socket implements ConnectionOwner {
   /** What the latest `pause` waits for, unless `resume` has followed. */
   #pauseWaits: object | undefined;
   #refs = 0;
-  /** Whether the server has accepted a token since the last reset. */
-  #hasUser = false;
 
   constructor(address: string | undefined, options: ConnectOptions) {
     this.address = address;
@@ -80,7 +77,10 @@ export class Socket implements ConnectionOwner {
   /** Replaces the connection or the attempt. */
   reconnect(): void {
     if (this.status === "closed" || this.isPaused || this.address === undefined) return;
-    this.#detach ??= [register(this, this.address, this.options.params), followPage(this.connection)];
+    this.#detach ??= [
+      register(this, this.address, this.options.params),
+      followPage(this.connection, () => this.pushes.release()),
+    ];
 
     this.connection.connect();
     this.#setStatus("connecting");
@@ -97,6 +97,7 @@ export class Socket implements ConnectionOwner {
       for (const detach of this.#detach ?? []) detach();
       this.#detach = undefined;
 
+      for (const topic of [...this.#topics.values()]) if (topic.subscribers.size === 0) topic.leave();
       this.connection.stop();
       this.#setStatus("connecting");
     };
@@ -105,6 +106,7 @@ export class Socket implements ConnectionOwner {
   }
 
   #announceClosing(): Promise<unknown>[] {
+    this.pushes.release();
     return [...this.closingListeners].flatMap((listener) => listener() ?? []);
   }
 
@@ -195,15 +197,12 @@ export class Socket implements ConnectionOwner {
   }
 
   /** Drops what the server has sent under the previous user or claims. Call it only while no join is accepted. */
-  resetUser(): void {
+  clearTopics(): void {
     const topics = [...this.#topics.values()];
-    this.resets++;
-    this.#hasUser = false;
 
     // All first, because a listener may read any topic.
     for (const topic of topics) topic.clear();
     for (const topic of topics) topic.announceClear();
-    this.resetListeners.call();
   }
 
   opened(): void {
@@ -244,7 +243,7 @@ export class Socket implements ConnectionOwner {
     if (error?.isRefused) console.warn(`simurgh: ${error.message}`);
     this.error = error;
     // A refused token has no reason. A client that was offline or polling learns only from this that its user has signed out.
-    if (error?.isRefused && !error.reason && this.#hasUser) this.resetUser();
+    if (error?.isRefused && !error.reason) this.user.tokenRefused();
     this.statusListeners.call();
   }
 
@@ -266,7 +265,8 @@ export class Socket implements ConnectionOwner {
 
     // The payload of a reply is as the protocol says.
     if (event === phx.reply) this.#receiveReply(topic, ref, withCode(payload as ServerReply, this.features));
-    else if (topic === phx.topic && event === "token_expiring") this.renewal.expiring();
+    else if (topic === phx.topic && event === "token_expiring")
+      this.renewal.expiring(Object(payload).expires_in_ms);
     else this.#topics.get(topic)?.receive(message);
   }
 
@@ -285,8 +285,7 @@ export class Socket implements ConnectionOwner {
     this.features = featuresOf(hello);
     if (frame_bytes !== undefined) this.pushes.rate.start({ ...hello, frame_bytes });
 
-    this.renewal.greeted(hello);
-    this.#hasUser = Boolean(hello.claims_hash);
+    this.user.greeted(hello);
     this.isGreeted = true;
     this.resumeJoins();
   }

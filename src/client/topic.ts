@@ -11,7 +11,7 @@ import { Backoff } from "./backoff.js";
 import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
 import { Presences, presenceChanged } from "./presence.js";
-import type { PushTopic } from "./pushes.js";
+import { type Push, type PushTopic, whenSettled } from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
 import { isStatePayload, TopicRoom } from "./room.js";
 import { type ServerFeatures, sinceParam } from "./server-features.js";
@@ -81,7 +81,7 @@ export class Topic implements PushTopic {
   readonly name: string;
   presences = new Presences();
   room: TopicRoom = new TopicRoom(this);
-  /** The socket's `resets` when the topic was last cleared. A topic that has ended misses later ones. */
+  /** The user's `resets` when the topic was last cleared. A topic that has ended misses later ones. */
   resets: number;
   readonly subscribers = new Set<Subscriber>();
   readonly plugins = new Set<TopicPlugin>();
@@ -113,12 +113,14 @@ export class Topic implements PushTopic {
   /** The ref of the latest join for which the server has promised a state. */
   #roomJoinRef: string | undefined;
   #hasBeenJoined = false;
+  /** How many calls of `stayFor` wait for their pushes. */
+  #stays = 0;
 
   /** `position`: where the topic continues, if it has been joined before. */
   constructor(socket: Socket, name: string, position: string | undefined) {
     this.#socket = socket;
     this.name = name;
-    this.resets = socket.resets;
+    this.resets = socket.user.resets;
     this.#history = new TopicHistory(this, position);
   }
 
@@ -131,7 +133,7 @@ export class Topic implements PushTopic {
   }
 
   get canPush(): boolean {
-    return this.isJoined && !this.#socket.renewal.isSigningIn;
+    return this.isJoined && this.#socket.user.status !== "signing in";
   }
 
   get canRetry(): boolean {
@@ -158,16 +160,39 @@ export class Topic implements PushTopic {
     if (!this.subscribers.delete(subscriber)) return;
     this.#history.remove(subscriber);
 
-    if (this.subscribers.size === 0) {
-      for (const frame of this.leaveMessages()) this.#socket.send(frame);
-      this.end({ status: "closed" });
-    }
+    this.#leaveIfUnused();
     subscriber.changed();
+  }
+
+  /** Keeps the topic joined until these pushes have settled, even without a subscriber. */
+  stayFor(pushes: readonly Push[]): void {
+    if (pushes.length === 0 || this.#socket.isPaused) return;
+
+    this.#stays++;
+    void whenSettled(pushes).then(() => {
+      this.#stays--;
+      this.#leaveIfUnused();
+    });
+  }
+
+  #leaveIfUnused(): void {
+    if (this.subscribers.size === 0 && this.#stays === 0) this.leave();
+  }
+
+  leave(): void {
+    if (this.#state.kind === "ended") return;
+
+    this.#socket.pushes.flush(this);
+    for (const frame of this.leaveMessages()) this.#socket.send(frame);
+    this.end({ status: "closed" });
   }
 
   /** Sends a new join at the application's request. */
   join(): void {
     if (this.#state.kind === "ended") return;
+    // The pushes that a renewal holds back were made with the previous params.
+    this.#socket.pushes.flush(this);
+
     this.error = undefined;
     this.status = "joining";
     this.#isJoinRequested = true;
@@ -177,7 +202,7 @@ export class Topic implements PushTopic {
 
   /** Resolves with the reply to the join. Rejects when the topic ends first. */
   whenJoined(): Promise<unknown> {
-    return this.isJoined ? Promise.resolve(this.reply) : this.nextJoin();
+    return this.canPush ? Promise.resolve(this.reply) : this.nextJoin();
   }
 
   /** The same for the next join that the server accepts. */
@@ -190,17 +215,22 @@ export class Topic implements PushTopic {
     return joined;
   }
 
-  /** Sends the join if it has had to wait. */
+  /** Sends the join if it has had to wait. A topic that has stayed joined through a sign-in serves the handles that came meanwhile. */
   resumeJoin(): void {
     if (this.#state.kind === "disconnected") this.sendJoin();
+    if (!this.canPush) return;
+
+    this.#resolveCalls();
+    this.#history.resume();
+    this.#history.announceCaughtUp();
   }
 
   /** The join waits for a connection, and for the end of a sign-in. A return to a room also waits for the features of the server. */
   sendJoin(): void {
     if (this.#state.kind === "ended") return;
 
-    const { connection, renewal, isGreeted } = this.#socket;
-    if (!connection.isOpen || renewal.isSigningIn || (this.room.epoch && !isGreeted)) {
+    const { connection, user, isGreeted } = this.#socket;
+    if (!connection.isOpen || user.status === "signing in" || (this.room.epoch && !isGreeted)) {
       this.#enter({ kind: "disconnected" });
       return;
     }
@@ -358,7 +388,7 @@ export class Topic implements PushTopic {
 
   /** Drops what the server has sent to the previous user. Call it only while no join is accepted. */
   clear(): void {
-    this.resets = this.#socket.resets;
+    this.resets = this.#socket.user.resets;
     this.reply = undefined;
     this.room = new TopicRoom(this, this.room.epoch);
     this.presences = new Presences();
@@ -440,8 +470,7 @@ export class Topic implements PushTopic {
     this.reply = reply;
     this.error = undefined;
 
-    for (const { resolve } of this.#calls.values()) resolve(reply);
-    this.#calls.clear();
+    this.#resolveCalls();
     this.#socket.incoming.yieldToApplication();
 
     this.#socket.pushes.resume(this);
@@ -449,6 +478,11 @@ export class Topic implements PushTopic {
     this.#history.joined();
     this.#history.announceCaughtUp();
     this.#announce();
+  }
+
+  #resolveCalls(): void {
+    for (const { resolve } of this.#calls.values()) resolve(this.reply);
+    this.#calls.clear();
   }
 
   /** The join has failed for a reason that may pass. Calls of `join` keep waiting. */

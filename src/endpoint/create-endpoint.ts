@@ -2,6 +2,7 @@ import type { RequestListener, Server } from "node:http";
 import { Server as NetServer, type Socket } from "node:net";
 import { local } from "../adapters/memory/local-engine.js";
 import { memoryStore } from "../adapters/memory/memory-store.js";
+import { assignsHasher } from "../auth/assigns-hash.js";
 import type { ChannelsOf } from "../channels/channel-contract.js";
 import { formatHostPort } from "../cluster/node-address.js";
 import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
@@ -107,6 +108,7 @@ export function createEndpoint<Sockets extends SocketsByPath, const StrictTopics
     fleet: adapter.engine === "local" ? undefined : { ...fleet, processLoad: systemLoad() },
     presence: [options.presence ?? []].flat(),
     signerFor: secret === undefined ? undefined : (salt: string) => phoenixToken({ secret, salt }),
+    hashAssigns: assignsHasher([secret].flat()[0] || systemRandom.bytes(32)),
     // The key of a command is derived from the secret, or made up.
     clusterId: (store: string) => clusterId(adapter, host ? undefined : options.secretKeyBase, store),
     storeWait: host?.storeWait,

@@ -82,6 +82,10 @@ function routeMetrics({ metrics, counters }: EndpointCore): readonly Metric[] {
 function delayMetrics(core: EndpointCore): readonly Metric[] {
   const { clients, lagMs } = clientsBehind(core);
   const replaced = core.counters.replaced_messages_total;
+  const dropped = [...core.metrics.routes].map(([route, { droppedBroadcasts }]) => ({
+    labels: { route },
+    value: droppedBroadcasts,
+  }));
   const blocking = [...core.metrics.routes].flatMap(([route, { blockedTimes }]) =>
     [...blockedTimes].map(([event, { totalMs }]) => ({ labels: { route, event }, value: totalMs / 1_000 })),
   );
@@ -90,6 +94,11 @@ function delayMetrics(core: EndpointCore): readonly Metric[] {
     gauge("simurgh_clients_behind", "Clients that are more than a second behind their messages.", clients),
     gauge("simurgh_client_lag_max_seconds", "How far the slowest of these clients is behind.", lagMs / 1_000),
     counter("simurgh_replaced_messages_total", "Unsent messages replaced by a newer one.", replaced),
+    counter(
+      "simurgh_dropped_late_broadcasts_total",
+      "Broadcasts without history dropped because their push was retried or late.",
+      dropped,
+    ),
     counter(
       "simurgh_handler_blocking_seconds_total",
       "Time spent in calls that blocked the node for 25 ms or more.",

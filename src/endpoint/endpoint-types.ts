@@ -56,8 +56,8 @@ export interface EndpointOptions<Sockets extends SocketsByPath = SocketsByPath> 
   readonly url?: { readonly host: string };
   readonly fleet?: FleetOptions;
   /**
-   * Signs the tokens of long-poll sessions. At least 20 bytes, and the same on all nodes. With a list, the first secret
-   * signs and all verify. Default: random, which does not work for long poll on several nodes.
+   * Signs the tokens of long-poll sessions, and the hash by which a client compares the assigns of its connections. At least 20 bytes,
+   * and the same on all nodes. With a list, the first secret signs and all verify. Default: random, which works only on one node.
    */
   readonly secretKeyBase?: string | readonly string[];
   /** Whether a topic that no channel has is a compile error in `broadcast` and `localBroadcast`. Default: false. */

@@ -1,3 +1,4 @@
+import type { AssignsHasher } from "../auth/assigns-hash.js";
 import type { Revocation } from "../auth/auth-options.js";
 import { EndpointAuth } from "../auth/endpoint-auth.js";
 import { BlockingWatch } from "../channels/blocking.js";
@@ -112,6 +113,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly fleet?: (FleetOptions & { readonly processLoad: ProcessLoad }) | undefined;
   /** Signs the tokens of long-poll sessions; undefined without a secret that the nodes share. */
   readonly signerFor: LongPollParts["signerFor"] | undefined;
+  /** Undefined: clients cannot compare the assigns of their connections. */
+  readonly hashAssigns?: AssignsHasher | undefined;
   /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
   readonly usesMadeUpKey?: (() => boolean) | undefined;
   /** See `RoomContext`. */
@@ -247,6 +250,7 @@ export class EndpointCore {
     const storageContext = store && store.name !== "memory" && { ...authContext, store, rooms };
     this.auth = new EndpointAuth(options.auth ?? {}, {
       ...authContext,
+      hashAssigns: options.hashAssigns,
       createStorage: storageContext ? (auth) => new StoredRevocations(auth, storageContext) : undefined,
     });
 

@@ -32,6 +32,10 @@ export interface Handlers {
 
 export class RouteMetrics {
   channels = 0;
+  /** Broadcasts without history that were dropped, because their push was retried or late. */
+  droppedBroadcasts = 0;
+  /** The events of those that the log has named. */
+  readonly droppedEvents = new Set<string>();
   readonly joins = new CountBy<JoinResult>(joinResults);
   readonly resumes = new CountBy<ResumeResult>(resumeResults);
   readonly joinTimes = new Histogram();

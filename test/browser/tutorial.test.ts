@@ -93,6 +93,18 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
     await noteOn(page, text).waitFor();
   }
 
+  /** Resolves with what the page tells the user. */
+  async function addRefusedNote(page: Page, text: string): Promise<string> {
+    const alerted = page.waitForEvent("dialog", (dialog) => dialog.type() === "alert");
+    page.once("dialog", (dialog) => dialog.accept(text));
+    const clicked = page.mouse.dblclick(20, 300);
+
+    const alert = await alerted;
+    await alert.accept();
+    await clicked;
+    return alert.message();
+  }
+
   async function dragNote(page: Page, text: string, x: number, y: number): Promise<void> {
     await noteOn(page, text).hover();
     await page.mouse.down();
@@ -147,6 +159,8 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
 
     await until(async () => (await leftOf(bob, "Book a room")) === "330px", "Bob sees the move");
     await picture("tutorial-1");
+
+    expect(await addRefusedNote(ada, "a".repeat(101))).toContain("100 characters");
   });
 
   test("2: a note moves before the server has got the push", async () => {

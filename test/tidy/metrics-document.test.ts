@@ -33,6 +33,7 @@ describe("deploy/grafana", () => {
       "simurgh_buffered_bytes",
       "simurgh_history_bytes",
       "simurgh_resumes_total",
+      "simurgh_dropped_late_broadcasts_total",
       "simurgh_engine_nodes",
       "simurgh_presence_channels",
       "simurgh_rooms_dead_versions",

@@ -1,5 +1,4 @@
 import type { UntypedChannelBinding } from "../../client/bindings/channel-binding.js";
-import type { TokenRenewal } from "../../client/token-renewal.js";
 import {
   actions,
   endsWithResults,
@@ -30,16 +29,10 @@ export interface SendOptions extends RequestData {
 export class Sender {
   readonly #room: UntypedChannelBinding;
   readonly #body: ChatTransportOptions["body"];
-  readonly #renewal: TokenRenewal | undefined;
   /** The latest question of this tab. */
   #askedId: string | undefined = undefined;
 
-  constructor(
-    room: UntypedChannelBinding,
-    { body }: ChatTransportOptions,
-    renewal: TokenRenewal | undefined,
-  ) {
-    this.#renewal = renewal;
+  constructor(room: UntypedChannelBinding, { body }: ChatTransportOptions) {
     this.#room = room;
     this.#body = body;
   }
@@ -75,17 +68,13 @@ export class Sender {
 
     // Only in the tab that has asked: an idle tab must not change the model in the middle of an answer.
     if (this.#body !== undefined && questionIdOf(messages) === this.#askedId) {
-      const renewal = this.#renewal;
-      const turn = renewal?.turn ?? 0;
+      const isSameUser = this.#room.lease?.user?.remember() ?? (() => true);
       const common = typeof this.#body === "function" ? await this.#body() : this.#body;
 
       // The question and its body must not be sent as the next user.
-      if (renewal !== undefined && renewal.turn > turn) {
-        await untilSignedIn(renewal, signal);
-        const mayBeOther = renewal.isSigningIn || renewal.userSince > turn;
-        // An aborted push is never sent, and rejects as the SDK expects.
-        if (mayBeOther && !signal?.aborted) throw new Error("another user has signed in");
-      }
+      if (isSameUser() === undefined) await untilSignedIn(isSameUser, signal);
+      // An aborted push is never sent, and rejects as the SDK expects.
+      if (!isSameUser() && !signal?.aborted) throw new Error("another user has signed in");
       body = { ...common, ...body };
     }
 
@@ -94,10 +83,13 @@ export class Sender {
 }
 
 /** Resolves when the server knows who has signed in, or after a while. */
-async function untilSignedIn(renewal: TokenRenewal, signal: AbortSignal | undefined): Promise<void> {
+async function untilSignedIn(
+  isSameUser: () => boolean | undefined,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   for (
     let waitedMs = 0;
-    renewal.isSigningIn && !signal?.aborted && waitedMs < SIGN_IN_MS_MAX;
+    isSameUser() === undefined && !signal?.aborted && waitedMs < SIGN_IN_MS_MAX;
     waitedMs += LOOK_MS
   )
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));

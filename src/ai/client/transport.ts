@@ -1,7 +1,6 @@
 import { createChannelBinding, type UntypedChannelBinding } from "../../client/bindings/channel-binding.js";
 import type { Client } from "../../client/connect.js";
 import { ChannelError } from "../../client/errors.js";
-import type { TopicHandle } from "../../client/topic-handle.js";
 import type { ChannelsOf, TopicOf } from "../../client/types.js";
 import {
   actions,
@@ -49,10 +48,7 @@ export function chatTransport<App>(
   options: ChatTransportOptions = {},
 ): RoomChatTransport {
   const room = createChannelBinding(client, topic, () => undefined);
-  // The channels of `connect` are such handles. A test's own client may lack the method.
-  const renewal = (client.channel(topic) as object as Partial<TopicHandle>).socket?.().renewal;
-
-  const transport: unknown = new Transport(room, new Sender(room, options, renewal));
+  const transport: unknown = new Transport(room, new Sender(room, options));
   return transport as RoomChatTransport; // The messages and chunks are those of the SDK.
 }
 
@@ -87,8 +83,8 @@ class Transport {
   /** Counts the calls of `reconnectToStream`. */
   #resumes = 0;
   #isCatchUpDue = false;
-  /** The client's `resets` when the chat was last emptied. */
-  #resets: number;
+  /** The user's `resets` when the chat was last emptied. */
+  #resets: number | undefined;
   /** The answer whose stream the SDK has refused. */
   #unreadableId: string | undefined = undefined;
   #shown: Shown = {};
@@ -96,7 +92,7 @@ class Transport {
   constructor(room: UntypedChannelBinding, sender: Sender) {
     this.#room = room;
     this.#sender = sender;
-    this.#resets = room.resets();
+    this.#resets = room.lease?.user?.resets;
   }
 
   follow(chat: FollowedChat): () => void {
@@ -343,10 +339,10 @@ class Transport {
     // The room's messages are about to replace the chat's, in which a tool may just have put its output.
     const last = needsBrowser ? readLatest(chat) : readChat(chat).last;
 
-    if (this.#resets === this.#room.resets()) {
+    if (this.#resets === this.#room.lease?.user?.resets) {
       this.#pushNewAnswers(last);
     } else {
-      this.#resets = this.#room.resets();
+      this.#resets = this.#room.lease?.user?.resets;
       this.#shown.messages = undefined;
       this.#shown.streamed = undefined;
       this.#show([]);

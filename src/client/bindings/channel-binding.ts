@@ -2,6 +2,7 @@ import type { ClientChannel } from "../channel.js";
 import type { Client } from "../connect.js";
 import { ChannelError } from "../errors.js";
 import { type PresenceMeta, type PresentEntry, presenceList } from "../presence.js";
+import { PushWarnings } from "../push-reply.js";
 import type { ChannelStatus } from "../topic.js";
 import type {
   ChannelAt,
@@ -79,8 +80,6 @@ export interface ChannelMethods {
   onHistory(listener: (event: HistoryEvent) => void): () => void;
   eventList(event: string, max?: number): Binding<EventList<unknown>>;
   presence(): Binding<readonly unknown[]>;
-  /** How often the client has dropped the data of a user. */
-  resets(): number;
   /** Undefined without a topic. */
   readonly lease: ChannelLease | undefined;
 }
@@ -99,7 +98,7 @@ export type UntypedChannelBinding = Binding<UntypedSnapshot> & ChannelMethods;
 
 /**
  * A binding of a topic. Bindings of the same topic share one join, with the params of the first one that has any. The topic is left
- * one second after the last subscription has ended. With `null` as the topic, the binding joins nothing.
+ * one second after the last subscription has ended, once its pushes have settled. With `null` as the topic, the binding joins nothing.
  */
 export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
@@ -110,18 +109,29 @@ export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   return binding as ChannelBinding<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
 }
 
-/** `getParams` is called for each join. It returns the params, or a function that returns them. */
+/**
+ * `getParams` is called for each join. It returns the params, or a function that returns them. `getTopic` returns the topic that these
+ * are meant for, because a component may have moved on to another one.
+ */
 export function createChannelBinding(
   client: object,
   topic: string | null | undefined,
   getParams: () => unknown,
+  getTopic: () => unknown = () => topic,
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
-  return bindingOfTopic(client as UntypedClient, topic, () => {
+  let params: Params = {};
+
+  const binding = bindingOfTopic(client as UntypedClient, topic, () => {
+    // The topic joins again only for its last pushes, which must not run with the next topic's params.
+    if (binding.lease?.heldLeases.length === 0 && getTopic() !== topic) return params;
+
     const given = getParams();
-    return typeof given === "function" ? given() : given;
+    params = { ...(typeof given === "function" ? given() : given) };
+    return params;
   });
+  return binding;
 }
 
 /** `push` and `rejoin` of a channel whose topic can change. They call the binding that `getBinding` returns at that moment. */
@@ -142,10 +152,11 @@ function bindingOfTopic(
 
   const lease = new ChannelLease(client, topic, getParams);
   const { channel } = lease;
+  const warnings = new PushWarnings();
 
   function push(event: string, payload?: unknown, options?: object): Promise<unknown> {
     lease.touch();
-    if (lease.shown !== channel) return rejectAsClosed(`push ${event}`, "room ended");
+    if (lease.shown !== channel) return warnings.refuse(event, "room ended");
 
     return channel.push(event, payload, options);
   }
@@ -165,7 +176,6 @@ function bindingOfTopic(
     push,
     rejoin,
     presence: () => presenceBinding(lease),
-    resets: () => lease.resets,
     lease,
     on: (event, listener) => stopAll(channel.on(event, listener), lease.hold()),
     onHistory: (listener) => stopAll(channel.onHistory(listener), lease.hold()),
@@ -210,14 +220,14 @@ function presenceBinding(lease: ChannelLease): Binding<readonly unknown[]> {
 }
 
 function bindingWithoutTopic(): UntypedChannelBinding {
+  const warnings = new PushWarnings();
   const methods: ChannelMethods = {
-    push: (event) => rejectAsClosed(`push ${event}`, "no topic"),
+    push: (event) => warnings.refuse(event, "no topic"),
     rejoin: () => rejectAsClosed("join", "no topic"),
     on: () => () => {},
     onHistory: () => () => {},
     eventList: () => constantBinding(emptyList),
     presence: () => constantBinding(emptyList),
-    resets: () => 0,
     lease: undefined,
   };
   return { ...constantBinding(createSnapshot("", "closed", methods)), ...methods };

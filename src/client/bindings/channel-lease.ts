@@ -1,9 +1,9 @@
 import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
 import { isOverChannelLimit } from "../refusals.js";
-import type { Socket } from "../socket.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
+import type { User } from "../user.js";
 
 /** Milliseconds that a topic stays joined without a holder: long enough for a page change and for React's StrictMode. */
 const leaveDelayMs = 1_000;
@@ -28,8 +28,9 @@ export interface UntypedChannel {
   onHistory(listener: (event: HistoryEvent) => void): () => void;
   onState(listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
-  /** A test may pass a client of its own making, which has none. */
-  socket?(): Pick<Socket, "resets" | "resetListeners">;
+  /** A test may pass a client of its own making, which has neither of these. */
+  socket?(): { readonly user: User };
+  finishPushes?(): void;
 }
 
 export interface UntypedClient {
@@ -40,7 +41,8 @@ export interface UntypedClient {
 const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
 
 /**
- * Joins a channel when something first holds it, and leaves it a second after the last holder has let go.
+ * Joins a channel when something first holds it, and leaves it a second after the last holder has let go. Its topic stays joined until
+ * its pushes have settled.
  *
  * All leases of a topic are in the same room. While one holds a room that has ended, a new one shows that room, because its join would
  * begin the next. When one enters the next room, all do.
@@ -78,14 +80,19 @@ export class ChannelLease {
     return this.#ended ?? this.channel;
   }
 
-  /** How often the client has dropped the data of a user. */
-  get resets(): number {
-    return this.channel.socket?.().resets ?? 0;
+  get user(): User | undefined {
+    return this.channel.socket?.().user;
   }
 
-  /** Calls `listener` each time that happens, even if the topic has ended, until the returned function is called. */
+  /** The leases of this topic that something holds. */
+  get heldLeases(): ChannelLease[] {
+    const { topic } = this.channel;
+    return [...this.#active].filter((other) => other.channel.topic === topic && other.#holders > 0);
+  }
+
+  /** Calls `listener` when the user's data is hidden or discarded, even if the topic has ended, until the returned function is called. */
   onReset(listener: () => void): () => void {
-    return this.channel.socket?.().resetListeners.add(listener) ?? (() => {});
+    return this.user?.listeners.add(listener) ?? (() => {});
   }
 
   /** Keeps the channel joined until the returned function is called. */
@@ -130,9 +137,7 @@ export class ChannelLease {
 
   /** A lease without params claims none, so it takes those of another one that is held. */
   #paramsOfRejoin(): () => Params {
-    const { topic } = this.channel;
-    const held = [...this.#active].filter((other) => other.channel.topic === topic && other.#holders > 0);
-    const source = [this, ...held].find((lease) => lease.#hasParams) ?? this;
+    const source = [this, ...this.heldLeases].find((lease) => lease.#hasParams) ?? this;
     if (source === this) return this.#getParams;
 
     return () => {
@@ -189,6 +194,7 @@ export class ChannelLease {
     clearTimeout(this.#retryTimer);
     this.#state = "expired";
     this.#active.delete(this);
+    this.channel.finishPushes?.();
     this.channel.leave();
   }
 }

@@ -29,7 +29,10 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
   let hasCaughtUp = false;
   let published: EventList<unknown> = loadingList;
   let isPublishing = false;
-  let resets = parent.resets;
+  const { user } = parent;
+  let [resets, discards] = [user?.resets, user?.discards];
+  /** `hidden`: until the server accepts the rejoin of the same user. `discarded`: until the list starts again. */
+  let visibility: "shown" | "hidden" | "discarded" = "shown";
 
   /** Publishes one list for all events that arrive together. */
   function publishSoon(): void {
@@ -45,7 +48,9 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
     }, 0);
   }
 
-  function clear(): void {
+  function start(): void {
+    followUser();
+    visibility = "shown";
     if (received.length === 0 && !hasCaughtUp) return;
 
     received = [];
@@ -60,24 +65,31 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
   }
 
   // A channel of its own, so that the list receives the messages that `since` asks for whenever it starts.
-  const lease = new ChannelLease(client, parent.channel.topic, paramsWithSince, clear);
+  const lease = new ChannelLease(client, parent.channel.topic, paramsWithSince, start);
   const { channel } = lease;
 
   /** A list without subscribers hears of no reset, so it checks before each use. */
-  function dropPreviousUser(): void {
-    if (resets === lease.resets) return;
-    resets = lease.resets;
+  function followUser(): void {
+    if (discards !== user?.discards) visibility = "discarded";
+    else if (resets !== user?.resets && visibility === "shown") visibility = "hidden";
+    [resets, discards] = [user?.resets, user?.discards];
 
+    if (visibility === "hidden" && channel.status === "closed") visibility = "discarded";
+    if (visibility === "hidden" && channel.status === "joined" && user?.status !== "unknown")
+      visibility = "shown";
+    if (visibility !== "discarded") return;
+
+    received = [];
     published = loadingList;
-    clear();
-    // Not at once, because React may be rendering. A join would begin the next room in place of one that has ended.
+    // Not at once, because React may be rendering. A closed topic must stay closed.
     queueMicrotask(() => {
-      if (lease.state === "active" && !lease.shown.hasEnded) lease.restart();
+      if (visibility === "discarded" && channel.status !== "closed") lease.restart();
     });
   }
 
+  channel.onStatus(followUser);
+
   channel.on(event, (payload) => {
-    dropPreviousUser();
     received.push(payload);
     publishSoon();
   });
@@ -92,10 +104,11 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
   });
 
   function get(): EventList<unknown> {
-    dropPreviousUser();
+    followUser();
 
+    const list = visibility === "shown" ? published : loadingList;
     const isClosed = lease.state === "active" && lease.shown.status === "closed";
-    return isClosed && published === loadingList ? emptyList : published;
+    return isClosed && list === loadingList ? emptyList : list;
   }
 
   return createBinding({

@@ -62,7 +62,12 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
 ): BoundChannel<TypesAt<App, Topic>> {
   const bindingOf = memoizeLast((name?: string | null) =>
-    createChannelBinding(client, name, () => toValue(params)),
+    createChannelBinding(
+      client,
+      name,
+      () => toValue(params),
+      () => toValue(topic),
+    ),
   );
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);

@@ -1,0 +1,167 @@
+import { describe, expect, it } from "vitest";
+import { effectScope, ref } from "vue";
+import { z } from "zod";
+import { bindChannel } from "../../src/bindings.js";
+import { channel, socket } from "../../src/index.js";
+import { useChannel } from "../../src/vue.js";
+import { pass, settled } from "../simulator/pages/time.js";
+import { jsonVerifier } from "../support/auth/json-tokens.js";
+import { useSimulatedClient } from "../support/clients/simulated-client.js";
+
+const start = useSimulatedClient();
+
+async function open() {
+  const said: string[] = [];
+  const chat = channel<{ said: object; waved: object; mentioned: object }, { key?: string | undefined }>()
+    .history("said")
+    .join(z.object({ key: z.string().optional() }), (ch, { key }) => void Object.assign(ch.assigns, { key }))
+    .on("say", z.object({ text: z.string().max(5) }), (ch, { text }) => {
+      said.push(`${ch.topic} ${ch.assigns.key} ${text}`);
+      ch.broadcast("said", {});
+    })
+    .on("wave", (ch) => {
+      ch.broadcast("waved", {});
+      ch.broadcast("mentioned", {}, "plain");
+      ch.broadcast("mentioned", {}, "inbox");
+    });
+  const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) })
+    .channel("chat:*", chat)
+    .channel("inbox", channel<{ mentioned: object }>().history("mentioned").join());
+
+  return { ...(await start(app)), said };
+}
+
+describe("a push of a component that unmounts during a reconnect", () => {
+  async function pushAndUnmount() {
+    const opened = await open();
+    const heard: unknown[] = [];
+    const chat = bindChannel(opened.client, "chat:1", { key: "a" });
+    const unmount = chat.on("said", (payload) => heard.push(payload));
+    await pass(500);
+
+    opened.network.drop(2_000);
+    void chat.push("say", { text: "hi" });
+    unmount();
+    await pass(1_500);
+    return { ...opened, heard };
+  }
+
+  it("arrives, and then the topic is left", async () => {
+    const { node, said, heard, pushWarnings } = await pushAndUnmount();
+    await pass(10_000);
+
+    expect([said, heard, pushWarnings()]).toEqual([["chat:1 a hi"], [], []]);
+    expect(node.endpoint.stats().channels).toBe(0);
+  });
+
+  it("arrives if the component comes back, and the topic stays joined", async () => {
+    const { client, said } = await pushAndUnmount();
+    const again = bindChannel(client, "chat:1", { key: "a" });
+    again.subscribe(() => {});
+    await pass(10_000);
+
+    expect([said, again.get().status]).toEqual([["chat:1 a hi"], "joined"]);
+  });
+
+  it.each<[string, (opened: Awaited<ReturnType<typeof open>>) => unknown]>([
+    ["other params", ({ client }) => bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {})],
+    ["disconnect()", ({ client }) => client.disconnect()],
+    [
+      "a sign-out",
+      ({ client, session }) => {
+        session.claims = null;
+        return client.renewToken();
+      },
+    ],
+  ])("ends with a warning after %s", async (_what, end) => {
+    const opened = await pushAndUnmount();
+    end(opened);
+    await pass(10_000);
+
+    expect([opened.said, opened.pushWarnings()]).toEqual([[], [expect.stringContaining("push say")]]);
+  });
+
+  it("keeps the params of its topic if the component changes both", async () => {
+    const { client, network, said } = await open();
+    const id = ref(1);
+    const chat = effectScope().run(() =>
+      useChannel(
+        client,
+        () => `chat:${id.value}`,
+        () => ({ key: `key${id.value}` }),
+      ),
+    );
+    await pass(500);
+
+    network.drop(2_000);
+    void chat?.push("say", { text: "hi" });
+    id.value = 2;
+    await pass(10_000);
+    expect(said).toEqual(["chat:1 key1 hi"]);
+  });
+});
+
+describe("a failed push", () => {
+  const tooLong = { text: "too long" };
+
+  it("is logged once in ten seconds if nobody handles it", async () => {
+    const { client, pushWarnings } = await open();
+    const chat = client.channel("chat:1");
+    await settled(chat.join());
+
+    for (let count = 0; count < 20; count++) void chat.push("say", tooLong);
+    await pass(11_000);
+    expect(pushWarnings()).toEqual([expect.stringContaining("push say: invalid payload: text")]);
+
+    for (let count = 0; count < 20; count++) void chat.push(`event ${count}`);
+    await pass(1_000);
+    expect(pushWarnings()).toHaveLength(11);
+  });
+
+  it("is logged if it has no topic", async () => {
+    const { client, pushWarnings } = await open();
+    void bindChannel(client, null as string | null).push("say");
+    await pass(10);
+    expect(pushWarnings()).toEqual([expect.stringContaining("push say: no topic")]);
+  });
+
+  it("is not logged if it is awaited, caught or aborted", async () => {
+    const { client, pushWarnings } = await open();
+    const chat = client.channel("chat:1");
+    await settled(chat.join());
+    const say = async () => await chat.push("say", tooLong);
+
+    void chat.push("say", tooLong, { signal: AbortSignal.abort() });
+    await settled(
+      Promise.allSettled([say(), chat.push("say", tooLong), chat.push("say", tooLong).catch(String)]),
+    );
+    chat.leave();
+    await expect(say()).rejects.toMatchObject({ status: "closed" });
+
+    await pass(10);
+    expect(pushWarnings()).toEqual([]);
+  });
+});
+
+it("a late push reaches a topic with history, and its other broadcasts are counted and logged once", async () => {
+  const { node, client, network } = await open();
+  const [chat, inbox] = [client.channel("chat:1"), client.channel("inbox")];
+  const heard: string[] = [];
+  chat.on("waved", () => heard.push("waved"));
+  inbox.on("mentioned", () => heard.push("mentioned"));
+  await settled(Promise.all([chat.join(), inbox.join()]));
+  await pass(500);
+
+  for (let round = 0; round < 2; round++) {
+    network.drop(11_000);
+    await settled(chat.push("wave"));
+    await pass(500);
+  }
+
+  expect(heard).toEqual(["mentioned", "mentioned"]);
+  expect(node.log.filter((line) => line.includes("late push dropped"))).toEqual([
+    expect.stringContaining("waved from chat:*"),
+    expect.stringContaining("mentioned from chat:*"),
+  ]);
+  expect(node.core.metrics.routes.get("chat:*")?.droppedBroadcasts).toBe(4);
+});

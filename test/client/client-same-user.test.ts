@@ -1,0 +1,218 @@
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { bindChannel } from "../../src/bindings.js";
+import { channel, error, type SocketAuth, socket } from "../../src/index.js";
+import { pass, settled } from "../simulator/pages/time.js";
+import { jsonVerifier } from "../support/auth/json-tokens.js";
+import { useSimulatedClient } from "../support/clients/simulated-client.js";
+import { delay } from "../support/rooms/room-cluster.js";
+
+const start = useSimulatedClient();
+
+interface Setup {
+  auth?: Omit<SocketAuth, "verifier" | "required">;
+  assigns?: object;
+  lifetimeS?: number;
+  sub?: string;
+}
+
+/** A page whose list has one note. */
+async function open({ auth, assigns, ...options }: Setup = {}) {
+  const server = { joins: 0, orders: 0, isLocked: false };
+  const shop = channel<{ note: object }>()
+    .join(() => (server.isLocked ? error({ reason: "locked" }) : { join: ++server.joins }))
+    .on("note", (ch) => ch.push("note", {}))
+    .on("order", z.object({ ms: z.number().default(0) }), async (_ch, { ms }) => {
+      server.orders++;
+      await delay(ms);
+      return { isDone: true };
+    });
+  const app = socket({
+    auth: { verifier: jsonVerifier, ...auth },
+    connect: ({ token, params }) => ({ role: token.claims.role, tenant: params.tenant, ...assigns }),
+  }).channel("shop:*", shop);
+
+  const started = await start(app, options);
+  const page = bindChannel(started.client, "shop:1");
+  const lengths: number[] = [];
+  page.eventList("note").subscribe(({ length }) => length === lengths.at(-1) || lengths.push(length));
+  await settled(page.push("note"));
+  await pass(10);
+  lengths.shift();
+
+  return { ...started, server, page, lengths };
+}
+
+describe("a claim that the server never reads", () => {
+  it.each([
+    ["a reconnect", false],
+    ["renewToken() during a reconnect", true],
+  ])("keeps the pushes and the list through %s", async (_when, renews) => {
+    const { client, network, session, page, lengths } = await open();
+    network.drop(500);
+    const pushed = page.push("order");
+    session.claims = { ipaddr: 2 };
+    if (renews) await client.renewToken();
+
+    expect(await settled(pushed)).toEqual({ isDone: true });
+    expect(lengths).toEqual(renews ? [1, 0, 1] : [1]);
+  });
+
+  const cycle: Record<string, unknown> = {};
+  cycle.self = cycle;
+
+  it.each<[string, Setup]>([
+    ["a date in the assigns", { assigns: { at: new Date(0) } }],
+    ["a function in the assigns", { assigns: { can: () => true } }],
+    ["a hidden field in the assigns", { assigns: { user: Object.defineProperty({}, "role", { value: 1 }) } }],
+    ["a cycle in the assigns", { assigns: cycle }],
+    ["permissions by topic", { auth: { permissions: () => () => ["*"] } }],
+    [
+      "other permissions",
+      { auth: { permissions: (token) => ({ [token?.claims.ipaddr ? "*" : "shop:*"]: ["*"] }) } },
+    ],
+    ["watchedClaims that name it", { auth: { watchedClaims: ["ipaddr"] } }],
+    ["an empty subject", { sub: "" }],
+  ])("drops them with %s", async (_what, setup) => {
+    const { network, session, page, lengths } = await open(setup);
+    network.drop(500);
+    session.claims = { ipaddr: 2 };
+
+    await expect(settled(page.push("order"))).rejects.toMatchObject({ reason: "claims changed" });
+    await pass(1_000);
+    expect(lengths).toEqual([1, 0]);
+  });
+
+  it.each([
+    ["a", 1],
+    ["b", 0],
+  ])("is recognized by another node only with the same key: %s", async (key, orders) => {
+    const { node, startNode, network, session, page, server } = await open();
+    await startNode(key);
+    node.kill();
+    network.drop(0);
+    session.claims = { ipaddr: 2 };
+
+    void page.push("order");
+    await pass(3_000);
+    expect(server.orders).toBe(orders);
+  });
+
+  it("is compared by the permissions of the latest token", async () => {
+    const permissions: SocketAuth["permissions"] = (token) => ({ [token?.tokenId ?? "shop:*"]: ["*"] });
+    const { client, network, session, page } = await open({ auth: { permissions } });
+    session.claims = { jti: "*" };
+    await settled(client.renewToken());
+
+    network.drop(500);
+    session.claims = { jti: "*", ipaddr: 2 };
+    expect(await settled(page.push("order"))).toEqual({ isDone: true });
+  });
+});
+
+it("renewToken() does not send earlier pushes to another tenant in the params", async () => {
+  const { client, network, session, page, server } = await open();
+  network.drop(500);
+  const pushed = page.push("order");
+  session.params = { tenant: "other" };
+  await client.renewToken();
+
+  await expect(settled(pushed)).rejects.toMatchObject({ status: "closed" });
+  expect(server.orders).toBe(0);
+});
+
+describe("an automatic renewal", () => {
+  it("goes unnoticed although it reconnects, and the node says so once", async () => {
+    const { node, network, session, page, lengths } = await open({ lifetimeS: 10 });
+
+    for (let ipaddr = 0; ipaddr < 30; ipaddr++) {
+      session.claims = { ipaddr };
+      await settled(page.push("order", { ms: 700 }));
+    }
+    expect(network.connects).toBeGreaterThan(3);
+    expect(lengths).toEqual([1]);
+    expect(node.log.filter((line) => line.includes("watchedClaims"))).toHaveLength(1);
+  });
+
+  it("does not wait for a reply until the token expires", async () => {
+    const { network, page } = await open({ lifetimeS: 4 });
+    await settled(page.push("order", { ms: 8_000 }));
+    expect(network.connects).toBe(1);
+  });
+
+  it.each(["leave", "disconnect"])("sends the pushes that it holds before %s()", async (end) => {
+    const { client, page, server } = await open({ lifetimeS: 10 });
+    const other = client.channel("shop:2");
+    await settled(other.join());
+    void page.push("order", { ms: 8_000 });
+    await pass(5_500);
+
+    void other.push("order");
+    await pass(100);
+    expect(server.orders).toBe(1);
+
+    if (end === "leave") other.leave();
+    else client.disconnect();
+    await pass(100);
+    expect(server.orders).toBe(2);
+  });
+});
+
+type Opened = Awaited<ReturnType<typeof open>>;
+
+describe("a list that is hidden after an expired token", () => {
+  it.each<[string, number[], (opened: Opened) => unknown]>([
+    ["comes back for the same user", [1, 0, 1], ({ session }) => Object.assign(session, { claims: {} })],
+    ["is gone after another role", [1, 0], ({ session }) => Object.assign(session, { claims: { role: 1 } })],
+    [
+      "is gone after another user",
+      [1, 0],
+      ({ session }) => Object.assign(session, { claims: { sub: "omar" } }),
+    ],
+    ["is gone after a sign-out", [1, 0], ({ session }) => Object.assign(session, { claims: null })],
+    [
+      "is gone after a refused join",
+      [1, 0],
+      ({ session, server }) => {
+        session.claims = {};
+        server.isLocked = true;
+      },
+    ],
+  ])("%s", async (_what, expected, next) => {
+    const opened = await open();
+    const { client, network, session, page, lengths, server } = opened;
+    session.claims = { exp: 1 };
+    network.drop(0);
+    await pass(1_000);
+    expect(lengths).toEqual([1, 0]);
+
+    next(opened);
+    await pass(10_000);
+    expect(lengths).toEqual(expected);
+
+    session.claims = {};
+    server.isLocked = false;
+    await settled(client.renewToken());
+    await settled(page.push("note"));
+    await pass(10);
+    expect(lengths).toEqual([...expected, Number(expected.at(-1)) + 1]);
+  });
+});
+
+it("a list does not come back after a revocation", async () => {
+  const { node, session, page, lengths } = await open();
+  node.core.revoke({ user: "ada" });
+  session.claims = { iat: Date.now() / 1_000 + 5 };
+
+  await pass(20_000);
+  expect([page.get().status, lengths]).toEqual(["joined", [1, 0]]);
+});
+
+it("a handle that joins during renewToken() shares the join, and pending pushes get their replies", async () => {
+  const { client, page } = await open();
+  const pushed = page.push("order", { ms: 500 });
+  void client.renewToken();
+
+  expect(await settled(client.channel("shop:1").join())).toEqual({ join: 1 });
+  expect(await settled(pushed)).toEqual({ isDone: true });
+});

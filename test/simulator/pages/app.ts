@@ -1,0 +1,74 @@
+import { z } from "zod";
+import { channel, socket } from "../../../src/index.js";
+import { withDocument } from "../../../src/yjs.js";
+import { jsonVerifier } from "../../support/auth/json-tokens.js";
+import { delay } from "../../support/rooms/room-cluster.js";
+
+/** `who` is the user and the role. */
+type Assigns = { who: string };
+
+export interface View {
+  readonly for: string;
+  readonly items: readonly number[];
+  readonly slots: Readonly<Record<string, number>>;
+}
+
+/** An entry of an event list. With `for`, it is private. */
+export interface Note {
+  readonly id: number;
+  readonly for?: string;
+}
+
+const numbered = z.object({ id: z.number(), slot: z.string().default("") });
+
+/** The application of all nodes. `runs` has, for each push, as whom its handler has run. */
+export function createApp() {
+  const runs = new Map<number, string[]>();
+  const record = (id: number, { who }: Assigns) => void runs.set(id, [...(runs.get(id) ?? []), who]);
+
+  const room = channel<object, Assigns>()
+    .state((): { items: number[]; slots: Record<string, number> } => ({ items: [], slots: {} }))
+    .view((state, { who }) => ({ ...state, for: who }))
+    .join((ch) => ({ for: ch.assigns.who }))
+    .presence(z.object({ id: z.number(), by: z.array(z.string()) }), ({ who }) => ({ who }))
+    .action("add", numbered, (room, { id }, assigns) => {
+      record(id, assigns);
+      room.state.items.push(id);
+    })
+    .action("set", numbered, (room, { id, slot }, assigns) => {
+      record(id, assigns);
+      room.state.slots[slot] = id;
+    })
+    .on("order", numbered, async (ch, { id }) => {
+      record(id, ch.assigns);
+      await delay(400);
+    });
+
+  const chat = channel<{ note: Note }, Assigns>()
+    .history("note")
+    .join((ch) => ({ for: ch.assigns.who }))
+    .on("say", numbered, (ch, { id }) => {
+      record(id, ch.assigns);
+      ch.broadcast("note", { id });
+    });
+
+  const plain = channel<{ note: Note }, Assigns>()
+    .join((ch) => ({ for: ch.assigns.who }))
+    .on("order", numbered, async (ch, { id }) => {
+      record(id, ch.assigns);
+      await delay(400);
+      ch.push("note", { id, for: ch.assigns.who });
+    });
+
+  const app = socket({
+    auth: { verifier: jsonVerifier, permissions: "may" },
+    connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
+  })
+    .channel("room:*", room)
+    .channel("chat:*", chat)
+    .channel("plain:*", plain)
+    .channel("staff", plain)
+    .channel("doc", withDocument(channel().join(() => ({ canWrite: true }))));
+
+  return { app, runs };
+}

@@ -1,0 +1,247 @@
+import { connect, otherPresences, setPresence } from "../../../src/client.js";
+import { systemClock } from "../../../src/system/clock.js";
+import { documentProvider } from "../../../src/yjs-client.js";
+import { jsonToken } from "../../support/auth/json-tokens.js";
+import type { Prng } from "../../support/prng.js";
+import { delay } from "../../support/rooms/room-cluster.js";
+import type { View } from "./app.js";
+import { type Component, mountBinding, mountHandle } from "./component.js";
+import { type Allowance, Model } from "./model.js";
+import type { Network } from "./network.js";
+
+export interface Account {
+  user: string;
+  role: string;
+  isStaff: boolean;
+  isSignedIn: boolean;
+}
+
+export interface MadePush {
+  readonly id: number;
+  readonly event: string;
+  readonly component: Component;
+  readonly authors: readonly string[];
+  outcome: "pending" | "ok" | "failed";
+  /** Whether it had to cross a reconnect. */
+  mayRunTwice: boolean;
+}
+
+const TOKEN_LIFETIME_S = 12;
+const userOf = (who: string) => who.split(" ")[0];
+
+/** One tab, with what a user and an identity provider do to it. */
+export class Page {
+  readonly name: string;
+  readonly network: Network;
+  readonly account: Account;
+  readonly model: Model;
+  readonly client;
+  readonly board;
+  readonly provider;
+  readonly staff: Component;
+  readonly components: Component[];
+  readonly pushes: MadePush[] = [];
+  readonly typed: number[] = [];
+  /** The cursor that the others must show. Undefined if it may have gone with its user. */
+  cursor: number | undefined;
+  /** A claim that the server never reads. */
+  ipaddr = 0;
+  readonly #prng: Prng;
+  #hasExpiredToken = false;
+  #signIns = 0;
+  /** Whether the page has started, or called `renewToken()`, since it has last recovered. */
+  #hasRenewed = true;
+  /** Undefined if the page has recovered from all events. */
+  #disturbedAtMs: number | undefined = systemClock.now();
+
+  constructor(name: string, network: Network, prng: Prng) {
+    this.name = name;
+    this.network = network;
+    this.#prng = prng;
+    this.account = { user: `${name}1`, role: "admin", isStaff: true, isSignedIn: true };
+    this.model = new Model(this.who);
+
+    const { transport } = network;
+    this.client = connect(`ws://${name}/socket`, {
+      transport,
+      token: () => this.#token(),
+      longPollFallbackMs: 1_000,
+    });
+    this.components = ["room:1", "chat:1", "plain:1"].map((topic) =>
+      mountBinding(this.client, topic, this.model),
+    );
+    this.staff = mountHandle(this.client, "staff", this.model);
+    this.provider = documentProvider(this.client, "doc");
+
+    this.board = this.client.channel("room:1");
+    void this.board.join();
+    otherPresences(this.board).onChange(() => {
+      for (const { by, who } of this.cursors)
+        this.model.require(by.map(userOf).includes(userOf(who)), `the cursor of ${by} is shown for ${who}`);
+    });
+  }
+
+  get who(): string {
+    return `${this.account.user} ${this.account.role}`;
+  }
+
+  get cursors(): { id: number; by: string[]; who: string }[] {
+    return otherPresences(this.board).entries.map(({ meta }) => Object(meta));
+  }
+
+  get isCalm(): boolean {
+    return this.#disturbedAtMs === undefined && this.board.status === "joined";
+  }
+
+  /** Judges what the page shows, and ends the allowances if it has recovered. */
+  look(): void {
+    for (const { topic, get, notes } of [...this.components, this.staff])
+      for (const value of [get().reply, get().state, ...(notes?.() ?? [])]) this.model.see(topic, value);
+    if (this.#disturbedAtMs === undefined) return;
+
+    const isBack = this.components.every(
+      ({ get }) => get().status === "joined" && Object(get().reply).for === this.who,
+    );
+    if (!isBack || this.#signIns > 0 || this.#hasExpiredToken) this.#disturbedAtMs = systemClock.now();
+    if (systemClock.now() - this.#disturbedAtMs < 1_000) return;
+
+    this.#disturbedAtMs = undefined;
+    this.#hasRenewed = false;
+    this.model.recovered(this.who);
+  }
+
+  mount(topic: string): void {
+    const mount = this.#prng.chance(0.7) ? mountBinding : mountHandle;
+    this.components.push(mount(this.client, topic, this.model));
+  }
+
+  /** The first three components stay. */
+  unmount(component: Component): void {
+    const index = this.components.indexOf(component);
+    if (index < 3) return;
+
+    this.components.splice(index, 1);
+    component.unmount();
+  }
+
+  push(component: Component, id: number): void {
+    const { topic } = component;
+    const ofRoom = this.#prng.pick(["add", "add", "set", "order"]) ?? "";
+    const event = { room: ofRoom, chat: "say" }[topic.slice(0, 4)] ?? "order";
+    const optimistic = (view: View) => ({ ...view, items: [...view.items, id] });
+    const options = { add: this.#prng.chance(0.5) ? { optimistic } : {}, set: { latest: true } }[event] ?? {};
+
+    const push: MadePush = {
+      id,
+      event,
+      component,
+      authors: this.model.authors,
+      outcome: "pending",
+      mayRunTwice: false,
+    };
+    const [atMs, connects] = [systemClock.now(), this.network.connects];
+    const settle = (outcome: MadePush["outcome"]) =>
+      Object.assign(push, { outcome, mayRunTwice: connects !== this.network.connects });
+    this.pushes.push(push);
+
+    component.push(event, { id, slot: this.name }, options).then(
+      () => settle("ok"),
+      (error) => {
+        settle("failed");
+        const hasLeft = !component.isBinding && !this.components.includes(component);
+        // A topic that has never been joined isn't known to retry its pushes.
+        const isPlain = topic.startsWith("plain") || (error.status === "timeout" && !topic.endsWith(":1"));
+        const mayFail =
+          this.model.allows("all pushes fail", atMs) ||
+          (isPlain && this.model.allows("plain pushes fail", atMs));
+        this.model.require(hasLeft || mayFail, `push ${id} to ${topic} is lost: ${error.message}`);
+      },
+    );
+  }
+
+  moveCursor(id: number): void {
+    setPresence(this.board, { id, by: [...this.model.readers, ...this.model.authors] } as never); // The client has no types here.
+    this.cursor = this.model.allows("lists start again") ? undefined : id;
+  }
+
+  type(id: number): void {
+    if (!this.provider.canWrite) return;
+    this.provider.doc.getArray("typed").push([id]);
+    this.typed.push(id);
+  }
+
+  /** Call it when a connection may break. */
+  loseConnection(): void {
+    this.disturb("plain pushes fail");
+  }
+
+  /** The first token after a laptop's sleep is the old one. */
+  wakeUp(): void {
+    this.loseConnection();
+    this.disturb("lists are hidden");
+    this.#hasExpiredToken = true;
+    this.network.drop(0);
+  }
+
+  /** Calls `renewToken()`, with nothing new for the server. */
+  renew(): Promise<void> {
+    // Nobody can tell who has used the page between two sign-ins that the server has missed.
+    if (this.#hasRenewed) {
+      this.cursor = undefined;
+      this.disturb("all pushes fail");
+    }
+    this.#hasRenewed = true;
+    this.disturb("lists are hidden");
+
+    const stopWatching = this.client.onStatus(() => this.disturb("plain pushes fail"));
+    this.#signIns++;
+    return this.client.renewToken().then(() => {
+      this.#signIns--;
+      stopWatching();
+    });
+  }
+
+  /** Changes the account behind the client's back. */
+  change(changes: Partial<Account>): void {
+    Object.assign(this.account, changes);
+    this.cursor = undefined;
+    this.disturb("all pushes fail", "lists start again");
+    this.model.readers = [...this.model.readers, this.who];
+    this.model.authors = [...this.model.authors, this.who];
+  }
+
+  /** Changes the account, and tells the client. */
+  signIn(changes: Partial<Account>): void {
+    this.change(changes);
+    const current = () => (this.account.isSignedIn ? [this.who] : []);
+    this.model.authors = current();
+
+    void this.renew().then(() => {
+      this.model.readers = current();
+      this.look();
+    });
+  }
+
+  disturb(...allowances: Allowance[]): void {
+    this.model.allow(...allowances);
+    this.#disturbedAtMs = systemClock.now();
+  }
+
+  close(): void {
+    for (const component of this.components) component.unmount();
+    this.provider.destroy();
+    this.client.disconnect();
+  }
+
+  async #token(): Promise<string | null> {
+    await delay(this.#prng.between(1, 150));
+    const { user, role, isStaff, isSignedIn } = this.account;
+    if (!isSignedIn) return null;
+
+    const iat = systemClock.now() / 1_000 - (this.#hasExpiredToken ? 600 : 0);
+    this.#hasExpiredToken = false;
+    const topics = ["room:*", "chat:*", "plain:*", "doc", ...(isStaff ? ["staff"] : [])];
+    const may = Object.fromEntries(topics.map((topic) => [topic, ["*"]]));
+    return jsonToken({ sub: user, role, may, ipaddr: this.ipaddr, iat, exp: iat + TOKEN_LIFETIME_S });
+  }
+}
