@@ -42,8 +42,8 @@ if (isAll) env.SIMURGH_THOROUGH = "1";
 const totals = { passed: 0, failed: 0, skipped: 0 };
 /** @type {string[]} a command for each failure */
 const repeats = [];
-/** Ends a run of Vitest that hangs. */
-const vitestLimitMs = 30 * 60_000;
+/** Ends a run of Vitest that hangs. The longest stage, `servers`, needs over half an hour on two slow cores. */
+const vitestLimitMs = 60 * 60_000;
 /** How often a running stage prints its progress. */
 const progressMs = 10_000;
 
