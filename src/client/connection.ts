@@ -75,6 +75,8 @@ type State =
 export class Connection {
   /** The latest token. The probes for a WebSocket use it. */
   token = "";
+  /** The latest address, with the params. */
+  url = "";
   readonly #address: string;
   readonly #options: ConnectOptions;
   readonly #owner: ConnectionOwner;
@@ -212,7 +214,8 @@ export class Connection {
   }
 
   #currentUrl(): string {
-    return urlOf(this.#address, this.#options.params);
+    this.url = urlOf(this.#address, this.#options.params);
+    return this.url;
   }
 
   #listenTo(socket: SocketLike): void {

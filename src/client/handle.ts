@@ -49,7 +49,8 @@ export class Handle implements Subscriber {
   }
 
   get status(): ChannelStatus {
-    return this.#subscribedTopic?.status ?? "closed";
+    const topic = this.#subscribedTopic;
+    return topic?.newcomers.has(this) ? "joining" : (topic?.status ?? "closed");
   }
 
   get reply(): unknown {
@@ -81,10 +82,10 @@ export class Handle implements Subscriber {
     return this.#topic ?? this.#socket.findTopic(this.#name);
   }
 
-  /** The same, unless the topic has ended before the latest reset, and still holds the previous user's data. */
+  /** The same, unless it may hold the previous user's data: it has ended before the latest reset, or a sign-in is under way. */
   get #ownTopic(): Topic | undefined {
     const topic = this.#visibleTopic;
-    return topic?.resets === this.#socket.user.resets ? topic : undefined;
+    return topic?.resets === this.#socket.user.resets && !topic.newcomers.has(this) ? topic : undefined;
   }
 
   /** Sends a join if the topic is new, or if the params differ from those in use. `keepsParams`: only if none are in use. */
@@ -165,6 +166,7 @@ export class Handle implements Subscriber {
     const topic = this.#subscribedTopic;
     if (topic === undefined) {
       return this.#socket.pushes.warnings.refuse(
+        this.#name,
         event,
         this.hasEnded ? "room ended" : `join ${this.#name} first`,
       );
@@ -188,7 +190,7 @@ export class Handle implements Subscriber {
   onState(listener: Listener): () => void {
     const remove = add(this.#stateListeners, [listener]);
 
-    const state = this.#subscribedTopic?.room.state;
+    const state = this.#subscribedTopic && this.state;
     if (state !== undefined) safely(() => listener(state));
     return remove;
   }

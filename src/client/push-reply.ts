@@ -29,22 +29,22 @@ export class PushWarnings {
   readonly #logged = new Set<string>();
   #quietUntilMs = 0;
 
-  watch(reply: PushReply, event: string): PushReply {
+  watch(reply: PushReply, topic: string, event: string): PushReply {
     void reply.observe((error) => {
       // The application knows of a push that it has aborted itself.
       if (reply.isHandled || Object(error).name === "AbortError") return;
 
       const message = error instanceof ChannelError ? error.message : `push ${event}: ${error}`;
       // `await` calls `then` only in a later microtask.
-      after(0, () => reply.isHandled || this.#warn(message));
+      after(0, () => reply.isHandled || this.#warn(topic ? `${message} (in ${topic})` : message));
     });
     return reply;
   }
 
   /** The reply to a push that has no topic to go to. */
-  refuse(event: string, reason: string): PushReply {
+  refuse(topic: string, event: string, reason: string): PushReply {
     const error = new ChannelError(`push ${event}`, "closed", { reason });
-    return this.watch(new PushReply((_resolve, reject) => reject(error)), event);
+    return this.watch(new PushReply((_resolve, reject) => reject(error)), topic, event);
   }
 
   #warn(message: string): void {

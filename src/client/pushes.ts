@@ -15,6 +15,8 @@ const checkedEventsMax = 1_000;
 const replyMs = 10_000;
 /** The same in a topic with history or state, where the push is retried. The server remembers its id for twice as long. */
 const retryWindowMs = 60_000;
+/** A push with a shorter timeout is not held back for a token renewal. */
+const patientMsMin = 5_000;
 /** Maximum bytes of a push with all its retries. Its size may be why the connection is closed. */
 const retriedBytesMax = 1_000_000;
 
@@ -139,9 +141,10 @@ export class Pushes {
       if (signal?.aborted) abort();
       else signal?.addEventListener("abort", abort);
     });
-    this.warnings.watch(own, event);
+    this.warnings.watch(own, topic.name, event);
 
     const reply = this.#replaceUnsent(id, own);
+    if (timeoutMs !== undefined && timeoutMs < patientMsMin) this.release();
     if (topic.canPush) this.flush();
 
     const pending = this.#pending.get(id);
@@ -322,14 +325,14 @@ export class Pushes {
       .map(({ id, event }) => [refPrefixes.late + id, event]);
   }
 
-  /** Sends the queued pushes, as fast as the server allows. Those of `urgent` are not held back. */
-  flush(urgent?: PushTopic): void {
+  /** Sends the queued pushes, as fast as the server allows. */
+  flush(): void {
     this.#cancelFlush?.();
     if (!this.#sender.connection.isOpen) return;
     const nowMs = Date.now();
 
     for (const push of this.#queued) {
-      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== urgent;
+      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null;
       if (!push.topic.canPush || isHeldBack) continue;
       const frame = this.#prepare(push, nowMs);
       if (frame === undefined) continue;

@@ -109,9 +109,10 @@ export class TokenRenewal {
 
   /** If the new token has other claims, the server closes the connection, and the replies that it still owes are lost. */
   #awaitReplies(): Promise<void> {
-    const { pushes } = this.#socket;
+    const { pushes, user } = this.#socket;
     const waitMs = Math.max(0, Math.min(repliesWaitMsMax, (this.#expiresAtMs - Date.now()) / 2));
-    pushes.holdBack(2 * waitMs);
+    // Otherwise, the held pushes could not survive the reconnect either.
+    if (user.canCompareAssigns) pushes.holdBack(2 * waitMs);
 
     return new Promise((resolve) => {
       const cancel = after(waitMs, resolve);

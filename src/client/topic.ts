@@ -84,6 +84,8 @@ export class Topic implements PushTopic {
   /** The user's `resets` when the topic was last cleared. A topic that has ended misses later ones. */
   resets: number;
   readonly subscribers = new Set<Subscriber>();
+  /** The subscribers that have come during a sign-in. What the topic has may be the previous user's, so they don't see it yet. */
+  readonly newcomers = new Set<Subscriber>();
   readonly plugins = new Set<TopicPlugin>();
   /** What the application sees. It stays `errored` through all attempts after a failure. */
   status: ChannelStatus = "joining";
@@ -150,6 +152,7 @@ export class Topic implements PushTopic {
 
   subscribe(subscriber: Subscriber): void {
     this.subscribers.add(subscriber);
+    if (this.#socket.user.status === "signing in") this.newcomers.add(subscriber);
     this.#history.add(subscriber);
     this.#history.announceCaughtUp();
     if (this.room.state !== undefined) subscriber.stateChanged();
@@ -182,7 +185,7 @@ export class Topic implements PushTopic {
   leave(): void {
     if (this.#state.kind === "ended") return;
 
-    this.#socket.pushes.flush(this);
+    this.#socket.pushes.release();
     for (const frame of this.leaveMessages()) this.#socket.send(frame);
     this.end({ status: "closed" });
   }
@@ -190,8 +193,8 @@ export class Topic implements PushTopic {
   /** Sends a new join at the application's request. */
   join(): void {
     if (this.#state.kind === "ended") return;
-    // The pushes that a renewal holds back were made with the previous params.
-    this.#socket.pushes.flush(this);
+    // A join must not overtake the pushes that a renewal holds back.
+    this.#socket.pushes.release();
 
     this.error = undefined;
     this.status = "joining";
@@ -218,11 +221,23 @@ export class Topic implements PushTopic {
   /** Sends the join if it has had to wait. A topic that has stayed joined through a sign-in serves the handles that came meanwhile. */
   resumeJoin(): void {
     if (this.#state.kind === "disconnected") this.sendJoin();
-    if (!this.canPush) return;
 
-    this.#resolveCalls();
-    this.#history.resume();
-    this.#history.announceCaughtUp();
+    if (this.canPush) {
+      this.#resolveCalls();
+      this.#history.resume();
+      this.#history.announceCaughtUp();
+    }
+
+    for (const subscriber of this.newcomers) {
+      // A listener may have begun the next sign-in.
+      if (this.#socket.user.status === "signing in") return;
+      this.newcomers.delete(subscriber);
+      if (!this.subscribers.has(subscriber)) continue;
+
+      subscriber.changed();
+      subscriber.stateChanged();
+      subscriber.deliver(presenceChanged, undefined);
+    }
   }
 
   /** The join waits for a connection, and for the end of a sign-in. A return to a room also waits for the features of the server. */

@@ -7,6 +7,7 @@ const otherClaims = { reason: "claims changed" };
 
 interface UserSocket {
   readonly options: { readonly token?: unknown };
+  readonly connection: { readonly url: string };
   readonly pushes: Pushes;
   clearTopics(): void;
   rejoinRefusedTopics(): void;
@@ -58,6 +59,8 @@ export class User {
   #state: Known | Unknown | SigningIn = { kind: "known", identity: {} };
   /** Who is using the page. Each sign-in makes a new object, whose `id` changes if the user turns out to be another one. */
   #author = { id: 0 };
+  /** That of the last connection that the server has greeted. */
+  #url = "";
 
   constructor(socket: UserSocket) {
     this.#socket = socket;
@@ -65,6 +68,10 @@ export class User {
 
   get status(): "known" | "unknown" | "signing in" {
     return this.#state.kind;
+  }
+
+  get canCompareAssigns(): boolean {
+    return this.#confirmed?.assigns_hash !== undefined;
   }
 
   /** The last identity that the server has confirmed, unless that user has left. */
@@ -112,7 +119,7 @@ export class User {
     result: TokenResult,
     rejection = result === "other claims" ? otherClaims : otherUser,
   ): void {
-    const canCompare = !hasLeft(result) && this.#confirmed?.assigns_hash !== undefined;
+    const canCompare = !hasLeft(result) && this.canCompareAssigns;
     const canWait = ({ transmissions, topic }: Push) => canCompare && (transmissions === 0 || topic.canRetry);
     this.#socket.pushes.reject(
       this.#earlierPushes.filter((push) => !canWait(push)),
@@ -167,6 +174,7 @@ export class User {
   greeted(hello: Identity): void {
     const before = this.#current;
     if (before.kind === "unknown") this.#settle(before, hello);
+    this.#url = this.#socket.connection.url;
 
     const identity = hello.claims_hash === undefined ? before.identity : hello;
     if (this.#state.kind === "signing in") this.#state.before = { kind: "known", identity };
@@ -190,14 +198,17 @@ export class User {
 
   /** Decides about what the previous user has left. */
   #settle(state: Unknown, hello: Identity): void {
-    const { previous = {}, earlierPushes = [] } = state;
+    const { previous = {}, earlierPushes } = state;
+    const { options, connection, pushes } = this.#socket;
     const isSameUser = hasSameSubject(previous, hello);
     if (awaitsSubject(state) && !isSameUser) this.#author.id++;
 
-    // Equal claims are not enough, because a sign-in can also announce another tenant in a cookie or the params.
-    if (!hasSameAssigns(previous, hello))
-      this.#socket.pushes.reject(earlierPushes, isSameUser ? otherClaims : otherUser);
-    if (!continues(previous, hello)) this.#discard();
+    if (hasSameAssigns(previous, hello)) return;
+    pushes.reject(earlierPushes ?? [], isSameUser ? otherClaims : otherUser);
+
+    // With equal claims, a sign-in can still announce another tenant, in a cookie or the params.
+    const mayBeOtherTenant = earlierPushes !== undefined && (!options.token || connection.url !== this.#url);
+    if (mayBeOtherTenant || !continues(previous, hello)) this.#discard();
   }
 
   #becomeUnknown(): void {

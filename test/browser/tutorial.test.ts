@@ -97,7 +97,7 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
   async function addRefusedNote(page: Page, text: string): Promise<string> {
     const alerted = page.waitForEvent("dialog", (dialog) => dialog.type() === "alert");
     page.once("dialog", (dialog) => dialog.accept(text));
-    const clicked = page.mouse.dblclick(20, 300);
+    const clicked = page.mouse.dblclick(100, 280);
 
     const alert = await alerted;
     await alert.accept();

@@ -110,15 +110,16 @@ describe("a claim that the server never reads", () => {
   });
 });
 
-it("renewToken() does not send earlier pushes to another tenant in the params", async () => {
-  const { client, network, session, page, server } = await open();
+it("renewToken() passes neither pushes nor lists to another tenant in the params", async () => {
+  const { client, network, session, page, server, lengths } = await open();
   network.drop(500);
   const pushed = page.push("order");
   session.params = { tenant: "other" };
   await client.renewToken();
 
   await expect(settled(pushed)).rejects.toMatchObject({ status: "closed" });
-  expect(server.orders).toBe(0);
+  await pass(1_000);
+  expect([server.orders, lengths]).toEqual([0, [1, 0]]);
 });
 
 describe("an automatic renewal", () => {
@@ -138,6 +139,21 @@ describe("an automatic renewal", () => {
     const { network, page } = await open({ lifetimeS: 4 });
     await settled(page.push("order", { ms: 8_000 }));
     expect(network.connects).toBe(1);
+  });
+
+  it.each([
+    ["a short timeout", {}, { timeoutMs: 500 }],
+    ["assigns that can't be compared", { at: new Date(0) }, {}],
+  ])("doesn't hold a push with %s", async (_what, assigns, options) => {
+    const { client, page, server } = await open({ lifetimeS: 10, assigns });
+    const other = client.channel("shop:2");
+    await settled(other.join());
+    void page.push("order", { ms: 8_000 });
+    await pass(5_500);
+
+    void other.push("order", {}, options);
+    await pass(100);
+    expect(server.orders).toBe(2);
   });
 
   it.each(["leave", "disconnect"])("sends the pushes that it holds before %s()", async (end) => {
@@ -213,6 +229,14 @@ it("a handle that joins during renewToken() shares the join, and pending pushes 
   const pushed = page.push("order", { ms: 500 });
   void client.renewToken();
 
-  expect(await settled(client.channel("shop:1").join())).toEqual({ join: 1 });
+  const handle = client.channel("shop:1");
+  const seen: unknown[] = [];
+  handle.onStatus(() => seen.push([handle.status, handle.reply]));
+
+  expect(await settled(handle.join())).toEqual({ join: 1 });
+  expect(seen).toEqual([
+    ["joining", undefined],
+    ["joined", { join: 1 }],
+  ]);
   expect(await settled(pushed)).toEqual({ isDone: true });
 });

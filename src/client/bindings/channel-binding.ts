@@ -109,29 +109,18 @@ export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   return binding as ChannelBinding<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
 }
 
-/**
- * `getParams` is called for each join. It returns the params, or a function that returns them. `getTopic` returns the topic that these
- * are meant for, because a component may have moved on to another one.
- */
+/** `getParams` is called for each join. It returns the params, or a function that returns them. */
 export function createChannelBinding(
   client: object,
   topic: string | null | undefined,
   getParams: () => unknown,
-  getTopic: () => unknown = () => topic,
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
-  let params: Params = {};
-
-  const binding = bindingOfTopic(client as UntypedClient, topic, () => {
-    // The topic joins again only for its last pushes, which must not run with the next topic's params.
-    if (binding.lease?.heldLeases.length === 0 && getTopic() !== topic) return params;
-
+  return bindingOfTopic(client as UntypedClient, topic, () => {
     const given = getParams();
-    params = { ...(typeof given === "function" ? given() : given) };
-    return params;
+    return typeof given === "function" ? given() : given;
   });
-  return binding;
 }
 
 /** `push` and `rejoin` of a channel whose topic can change. They call the binding that `getBinding` returns at that moment. */
@@ -156,7 +145,7 @@ function bindingOfTopic(
 
   function push(event: string, payload?: unknown, options?: object): Promise<unknown> {
     lease.touch();
-    if (lease.shown !== channel) return warnings.refuse(event, "room ended");
+    if (lease.shown !== channel) return warnings.refuse(topic, event, "room ended");
 
     return channel.push(event, payload, options);
   }
@@ -222,7 +211,7 @@ function presenceBinding(lease: ChannelLease): Binding<readonly unknown[]> {
 function bindingWithoutTopic(): UntypedChannelBinding {
   const warnings = new PushWarnings();
   const methods: ChannelMethods = {
-    push: (event) => warnings.refuse(event, "no topic"),
+    push: (event) => warnings.refuse("", event, "no topic"),
     rejoin: () => rejectAsClosed("join", "no topic"),
     on: () => () => {},
     onHistory: () => () => {},

@@ -68,16 +68,10 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Topic | null | undefined,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const latest = useLatest({ topic, params });
+  const latestParams = useLatest(params);
   const binding = useMemo(
-    () =>
-      createChannelBinding(
-        client,
-        topic,
-        () => latest.current.params,
-        () => latest.current.topic,
-      ),
-    [client, topic, latest],
+    () => createChannelBinding(client, topic, () => latestParams.current),
+    [client, topic, latestParams],
   );
 
   return useBinding(binding);

@@ -44,14 +44,11 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
+  const bindingOf = memoizeLast((name?: string | null) => createChannelBinding(client, name, () => params));
   const topics = toReadable(topic);
-  // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
-  const getTopic = () => (typeof topic === "function" ? topic() : get(topics));
-  const bindingOf = memoizeLast((name?: string | null) =>
-    createChannelBinding(client, name, () => params, getTopic),
-  );
   const current = derived(topics, bindingOf);
-  const getBinding = () => bindingOf(getTopic());
+  // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
+  const getBinding = () => bindingOf(typeof topic === "function" ? topic() : get(topics));
 
   const channel: unknown = {
     ...useBinding(current),

@@ -62,12 +62,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
 ): BoundChannel<TypesAt<App, Topic>> {
   const bindingOf = memoizeLast((name?: string | null) =>
-    createChannelBinding(
-      client,
-      name,
-      () => toValue(params),
-      () => toValue(topic),
-    ),
+    createChannelBinding(client, name, () => toValue(params)),
   );
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);

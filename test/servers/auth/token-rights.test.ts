@@ -14,7 +14,7 @@ import { ask } from "../../support/http.js";
 import { codeBlocks } from "../../support/manual/code-blocks.js";
 import { fixture, startProgram } from "../../support/program.js";
 import { Relay } from "../../support/relay.js";
-import { moduleOf } from "../../support/releases/releases.js";
+import { loadReleasedProvider, moduleOf } from "../../support/releases/releases.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
@@ -115,6 +115,37 @@ describe("a demoted admin", () => {
     await expect.poll(who, { timeout: 10_000 }).toEqual({ role: "guest", connect: 2 });
   });
 });
+
+it.each([
+  ["this one", "this one", "ok"],
+  ["this one", "0.6.0", "claims changed"],
+  ["0.6.0", "this one", "claims changed"],
+  ["0.5.0", "this one", "ok"],
+])(
+  "client %s, node %s: a push that waits while an unused claim changes gets %s",
+  async (ofClient, ofNode, expected) => {
+    const { port } = await startNode({ RELEASE: moduleOf(ofNode), TEST_SAME_ASSIGNS: "1" });
+    const release = ofClient === "this one" ? { connect } : await loadReleasedProvider(ofClient);
+    let [ipaddr, role] = [0, "admin"];
+    const token = () => tokenOf("ada", { role, ipaddr: ++ipaddr }, ipaddr === 1 ? 4 : 600);
+    const client = release.connect(`ws://127.0.0.1:${port}/socket`, { token });
+    onTestFinished(() => client.disconnect());
+    const chat = client.channel("chat:lobby");
+    await chat.join();
+
+    await new Promise<void>((resolve) => client.onStatus(resolve));
+    expect(
+      await chat.push("who").then(
+        () => "ok",
+        ({ reason }) => reason,
+      ),
+    ).toBe(expected);
+
+    role = "guest";
+    await client.renewToken();
+    expect(await chat.push("who")).toMatchObject({ role: "guest" });
+  },
+);
 
 it("a native client sends its token in the header Authorization", async () => {
   const { port, publisher } = await startNode();
