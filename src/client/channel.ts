@@ -103,6 +103,8 @@ export function createChannel(socket: Socket, topic: string) {
     presences: () => handle.presences,
     /** For `documentProvider`, `setPresence` and `otherPresences`. */
     socket: () => socket,
+    /** For `otherPresences`. */
+    isNewcomer: () => handle.isNewcomer,
     /** `keepsParams`, for components: these params apply only if no other handle has joined the topic with params. */
     join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
     rejoin: (params?: GivenParams) => handle.rejoin(params),

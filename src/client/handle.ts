@@ -85,7 +85,12 @@ export class Handle implements Subscriber {
   /** The same, unless it may hold the previous user's data: it has ended before the latest reset, or a sign-in is under way. */
   get #ownTopic(): Topic | undefined {
     const topic = this.#visibleTopic;
-    return topic?.resets === this.#socket.user.resets && !topic.newcomers.has(this) ? topic : undefined;
+    return topic?.resets === this.#socket.user.resets && !this.isNewcomer ? topic : undefined;
+  }
+
+  /** Whether a sign-in is under way, and the handle had not joined before it. */
+  get isNewcomer(): boolean {
+    return this.#socket.user.status === "signing in" && (this.#topic?.newcomers.has(this) ?? true);
   }
 
   /** Sends a join if the topic is new, or if the params differ from those in use. `keepsParams`: only if none are in use. */
@@ -113,7 +118,7 @@ export class Handle implements Subscriber {
     const topic = this.#socket.findTopic(this.#name);
 
     if (params && topic?.subscribers.size === 0) {
-      if (topic.paramsKey === params.key) useParams(topic, params);
+      if (topic.latestParamsKey === params.key) useParams(topic, params);
       else topic.leave();
     }
     return this.#socket.findTopic(this.#name);
@@ -283,4 +288,5 @@ function readParams(given: GivenParams = {}): ReadParams {
 function useParams(topic: Topic, { make, key }: Pick<ReadParams, "make" | "key">): void {
   topic.makeParams = make;
   topic.paramsKey = key;
+  topic.latestParamsKey = key;
 }

@@ -73,6 +73,9 @@ export class TopicHistory {
 
   add(subscriber: Subscriber): void {
     this.#loading.add(subscriber);
+    // What arrives during a sign-in is for the previous user, so the subscriber asks for it afterwards.
+    if (this.#topic.isJoined && !this.#topic.canPush && !startOf(subscriber))
+      subscriber.position = this.position;
 
     if (startOf(subscriber)) {
       this.#subscribers.set(subscriber, { kind: "behind" });

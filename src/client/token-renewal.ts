@@ -164,6 +164,8 @@ export class TokenRenewal {
 
     this.#socket.resumeJoins();
     this.#socket.pushes.resume();
+    // A room that has ended meanwhile tells its newcomers nothing.
+    this.#socket.user.listeners.call();
     this.#socket.rejoinRefusedTopics();
   }
 }

@@ -102,6 +102,8 @@ export class Topic implements PushTopic {
   makeParams: () => Params = () => ({});
   /** The params that the application gave last, as JSON and without `since`. */
   paramsKey = "{}";
+  /** The same for the latest result of `makeParams`. */
+  latestParamsKey = "{}";
   readonly #socket: Socket;
   readonly #history: TopicHistory;
   readonly #backoff = new Backoff(1_000, 10_000);
@@ -140,6 +142,10 @@ export class Topic implements PushTopic {
 
   get canRetry(): boolean {
     return this.#hasHistory || this.room.hasState || this.#roomJoinRef !== undefined;
+  }
+
+  get hasPushes(): boolean {
+    return this.#socket.pushes.all(this).length > 0;
   }
 
   get #hasHistory(): boolean {
@@ -240,12 +246,14 @@ export class Topic implements PushTopic {
     }
   }
 
-  /** The join waits for a connection, and for the end of a sign-in. A return to a room also waits for the features of the server. */
+  /** The join waits for a connection, and for the end of a sign-in. */
   sendJoin(): void {
     if (this.#state.kind === "ended") return;
 
+    // A return to a room needs the server's features. The params can depend on whether earlier pushes outlast the greeting.
+    const needsGreeting = this.room.epoch || (this.joinRef !== null && this.hasPushes);
     const { connection, user, isGreeted } = this.#socket;
-    if (!connection.isOpen || user.status === "signing in" || (this.room.epoch && !isGreeted)) {
+    if (!connection.isOpen || user.status === "signing in" || (needsGreeting && !isGreeted)) {
       this.#enter({ kind: "disconnected" });
       return;
     }
@@ -275,6 +283,8 @@ export class Topic implements PushTopic {
 
   #joinPayload(): string {
     const params = this.makeParams() ?? {};
+    this.latestParamsKey = JSON.stringify({ ...params, since: undefined });
+
     const since = sinceParam(
       this.#history.beginJoin(params, this.#hasBeenJoined),
       this.#hasHistory,

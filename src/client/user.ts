@@ -206,8 +206,8 @@ export class User {
     if (hasSameAssigns(previous, hello)) return;
     pushes.reject(earlierPushes ?? [], isSameUser ? otherClaims : otherUser);
 
-    // With equal claims, a sign-in can still announce another tenant, in a cookie or the params.
-    const mayBeOtherTenant = earlierPushes !== undefined && (!options.token || connection.url !== this.#url);
+    // With equal claims, another tenant can still be in the params, or in the cookies of a sign-in.
+    const mayBeOtherTenant = connection.url !== this.#url || (earlierPushes !== undefined && !options.token);
     if (mayBeOtherTenant || !continues(previous, hello)) this.#discard();
   }
 

@@ -101,6 +101,47 @@ describe("a push of a component that unmounts during a reconnect", () => {
   });
 });
 
+it.each([false, true])(
+  "the next user doesn't join with an unmounted component's params, offline: %s",
+  async (isOffline) => {
+    const { client, network, session, said } = await open();
+    let key = "ada";
+    const chat = bindChannel(client, "chat:1", () => ({ key }));
+    const unmount = chat.subscribe(() => {});
+    await pass(500);
+
+    if (isOffline) {
+      network.drop(0);
+      void chat.push("say", { text: "lost" });
+    }
+    unmount();
+    key = "omar";
+    session.claims = { sub: "omar" };
+    void client.renewToken();
+    await pass(600);
+
+    chat.subscribe(() => {});
+    await settled(chat.push("say", { text: "hi" }));
+    expect(said).toEqual(["chat:1 omar hi"]);
+  },
+);
+
+it("a handle that joins during renewToken() gets stored events only once its user is confirmed", async () => {
+  const { client, node } = await open();
+  await settled(client.channel("chat:1").join());
+  await pass(500);
+
+  const heard: string[] = [];
+  void client.renewToken();
+  const chat = client.channel("chat:1");
+  chat.on("said", () => heard.push(chat.status));
+  void chat.join();
+  node.core.broadcast("chat:1", "said", {});
+
+  await pass(1_000);
+  expect(heard).toEqual(["joined"]);
+});
+
 describe("a failed push", () => {
   const tooLong = { text: "too long" };
 

@@ -142,8 +142,9 @@ export class ChannelLease {
 
     return () => {
       const isAboutToLeave = this.#state === "active" && this.#heldLeases.length === 0;
-      const haveAllLeft = this.channel.socket?.().findTopic(this.channel.topic)?.subscribers.size === 0;
-      if (params === undefined || !(isAboutToLeave || haveAllLeft)) params = getParams();
+      const topic = this.channel.socket?.().findTopic(this.channel.topic);
+      const isOnlyForPushes = topic?.hasPushes && (isAboutToLeave || topic.subscribers.size === 0);
+      if (params === undefined || !isOnlyForPushes) params = getParams();
       return params;
     };
   }
