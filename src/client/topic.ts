@@ -144,10 +144,6 @@ export class Topic implements PushTopic {
     return this.#hasHistory || this.room.hasState || this.#roomJoinRef !== undefined;
   }
 
-  get hasPushes(): boolean {
-    return this.#socket.pushes.all(this).length > 0;
-  }
-
   get #hasHistory(): boolean {
     return this.#history.position !== undefined;
   }
@@ -246,24 +242,29 @@ export class Topic implements PushTopic {
     }
   }
 
-  /** The join waits for a connection, and for the end of a sign-in. */
+  /** The join waits for a connection, and for the end of a sign-in. A return to a room also waits for the features of the server. */
   sendJoin(): void {
     if (this.#state.kind === "ended") return;
 
-    // A return to a room needs the server's features. The params can depend on whether earlier pushes outlast the greeting.
-    const needsGreeting = this.room.epoch || (this.joinRef !== null && this.hasPushes);
     const { connection, user, isGreeted } = this.#socket;
-    if (!connection.isOpen || user.status === "signing in" || (needsGreeting && !isGreeted)) {
+    if (!connection.isOpen || user.status === "signing in" || (this.room.epoch && !isGreeted)) {
       this.#enter({ kind: "disconnected" });
       return;
     }
 
     const joinRef = this.#socket.createRef();
+    const earlierParamsKey = this.latestParamsKey;
     let frame: Frame;
     try {
       frame = encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload());
     } catch (cause) {
       this.#retry({ status: "error", response: { reason: `the params failed: ${cause}` } });
+      return;
+    }
+
+    // The pushes of a component that is gone must not run with other params.
+    if (this.subscribers.size === 0 && this.latestParamsKey !== earlierParamsKey) {
+      this.leave();
       return;
     }
 

@@ -35,7 +35,8 @@ describe("a push of a component that unmounts during a reconnect", () => {
   async function pushAndUnmount() {
     const opened = await open();
     const heard: unknown[] = [];
-    const chat = bindChannel(opened.client, "chat:1", { key: "a" });
+    const params = { key: "a" };
+    const chat = bindChannel(opened.client, "chat:1", () => params);
     const unmount = chat.on("said", (payload) => heard.push(payload));
     await pass(500);
 
@@ -43,7 +44,7 @@ describe("a push of a component that unmounts during a reconnect", () => {
     void chat.push("say", { text: "hi" });
     unmount();
     await pass(1_500);
-    return { ...opened, heard };
+    return { ...opened, heard, params };
   }
 
   it("arrives, and then the topic is left", async () => {
@@ -63,8 +64,9 @@ describe("a push of a component that unmounts during a reconnect", () => {
     expect([said, again.get().status]).toEqual([["chat:1 a hi"], "joined"]);
   });
 
-  it.each<[string, (opened: Awaited<ReturnType<typeof open>>) => unknown]>([
+  it.each<[string, (opened: Awaited<ReturnType<typeof pushAndUnmount>>) => unknown]>([
     ["other params", ({ client }) => bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {})],
+    ["a change of its own params", ({ params }) => Object.assign(params, { key: "b" })],
     ["disconnect()", ({ client }) => client.disconnect()],
     [
       "a sign-out",

@@ -18,6 +18,7 @@ import type {
 import { type Binding, constantBinding, createBinding, emptyList, stopAll } from "./binding.js";
 import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
 import { createEventList, type EventList } from "./event-list.js";
+import { memoizeLast } from "./memoize-last.js";
 
 /** The names of the events that the server sends in a channel. */
 export type EventName<Types> = keyof Sends<Types> & string;
@@ -109,17 +110,43 @@ export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   return binding as ChannelBinding<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
 }
 
-/** `getParams` is called for each join. It returns the params, or a function that returns them. */
+/**
+ * `getParams` is called for each join. It returns the params, or a function that returns them. `getTopic` returns the topic that these
+ * are meant for, because a component may have moved on to another one.
+ */
 export function createChannelBinding(
   client: object,
   topic: string | null | undefined,
   getParams: () => unknown,
+  getTopic: () => unknown = () => topic,
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
-  return bindingOfTopic(client as UntypedClient, topic, () => {
+  let last: { readonly params: Params; readonly resets: number | undefined } | undefined;
+
+  const binding = bindingOfTopic(client as UntypedClient, topic, () => {
+    const resets = binding.lease?.user?.resets;
+    const hasMovedOn = getTopic() !== topic && binding.lease?.heldLeases.length === 0;
+    // The last pushes need this topic's params, unless those may be a previous user's.
+    if (hasMovedOn && last && last.resets === resets) return last.params;
+
     const given = getParams();
-    return typeof given === "function" ? given() : given;
+    last = { params: { ...(typeof given === "function" ? given() : given) }, resets };
+    return last.params;
+  });
+  return binding;
+}
+
+/** For a component whose topic can change. The function returns the same binding until it gets another topic. */
+export function bindingsByTopic(
+  client: object,
+  getParams: () => unknown,
+): (topic: string | null | undefined) => UntypedChannelBinding {
+  let latestTopic: unknown;
+
+  return memoizeLast((topic) => {
+    latestTopic = topic;
+    return createChannelBinding(client, topic, getParams, () => latestTopic);
   });
 }
 

@@ -1,7 +1,6 @@
 import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
 import { isOverChannelLimit } from "../refusals.js";
-import type { Socket } from "../socket.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 import type { User } from "../user.js";
@@ -30,7 +29,7 @@ export interface UntypedChannel {
   onState(listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
   /** A test may pass a client of its own making, which has neither of these. */
-  socket?(): Pick<Socket, "user" | "findTopic">;
+  socket?(): { readonly user: User };
   finishPushes?(): void;
 }
 
@@ -86,7 +85,7 @@ export class ChannelLease {
   }
 
   /** The leases of this topic that something holds. */
-  get #heldLeases(): ChannelLease[] {
+  get heldLeases(): ChannelLease[] {
     const { topic } = this.channel;
     return [...this.#active].filter((other) => other.channel.topic === topic && other.#holders > 0);
   }
@@ -131,27 +130,14 @@ export class ChannelLease {
     const others = this.#othersInEndedRoom();
 
     this.#ended = undefined;
-    const joined = this.channel.rejoin(this.#whileUsed(this.#paramsOfRejoin()));
+    const joined = this.channel.rejoin(this.#paramsOfRejoin());
     for (const other of others) other.#join();
     return joined;
   }
 
-  /** A topic that joins only for its last pushes keeps its params. The component's current ones may be meant for another topic. */
-  #whileUsed(getParams: () => Params): () => Params {
-    let params: Params | undefined;
-
-    return () => {
-      const isAboutToLeave = this.#state === "active" && this.#heldLeases.length === 0;
-      const topic = this.channel.socket?.().findTopic(this.channel.topic);
-      const isOnlyForPushes = topic?.hasPushes && (isAboutToLeave || topic.subscribers.size === 0);
-      if (params === undefined || !isOnlyForPushes) params = getParams();
-      return params;
-    };
-  }
-
   /** A lease without params claims none, so it takes those of another one that is held. */
   #paramsOfRejoin(): () => Params {
-    const source = [this, ...this.#heldLeases].find((lease) => lease.#hasParams) ?? this;
+    const source = [this, ...this.heldLeases].find((lease) => lease.#hasParams) ?? this;
     if (source === this) return this.#getParams;
 
     return () => {
@@ -187,7 +173,7 @@ export class ChannelLease {
     this.#beforeJoin?.();
 
     // A refusal is not lost: it becomes the `error` of the channel.
-    this.channel.join(this.#whileUsed(this.#getParams), true).catch(() => {});
+    this.channel.join(this.#getParams, true).catch(() => {});
   }
 
   /**

@@ -68,10 +68,16 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Topic | null | undefined,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const latestParams = useLatest(params);
+  const latest = useLatest({ topic, params });
   const binding = useMemo(
-    () => createChannelBinding(client, topic, () => latestParams.current),
-    [client, topic, latestParams],
+    () =>
+      createChannelBinding(
+        client,
+        topic,
+        () => latest.current.params,
+        () => latest.current.topic,
+      ),
+    [client, topic, latest],
   );
 
   return useBinding(binding);

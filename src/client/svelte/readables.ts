@@ -4,9 +4,9 @@ import { derived, get, type Readable, readable, writable } from "svelte/store";
 import type { Binding } from "../bindings/binding.js";
 import {
   actionsOf,
+  bindingsByTopic,
   type ChannelActions,
   type BoundChannel as ChannelSnapshot,
-  createChannelBinding,
   type EventName,
   type EventPayload,
   type PresentEntries,
@@ -44,7 +44,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = memoizeLast((name?: string | null) => createChannelBinding(client, name, () => params));
+  const bindingOf = bindingsByTopic(client, () => params);
   const topics = toReadable(topic);
   const current = derived(topics, bindingOf);
   // The store of a function changes only with the next effects. A push before them must not go to the previous topic.

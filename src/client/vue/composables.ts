@@ -2,8 +2,8 @@ import { type ComputedRef, computed, type Ref, shallowRef, unref, watch, watchPo
 import type { Binding } from "../bindings/binding.js";
 import {
   actionsOf,
+  bindingsByTopic,
   type ChannelActions,
-  createChannelBinding,
   type EventName,
   type EventPayload,
   type PresentEntries,
@@ -61,9 +61,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = memoizeLast((name?: string | null) =>
-    createChannelBinding(client, name, () => toValue(params)),
-  );
+  const bindingOf = bindingsByTopic(client, () => toValue(params));
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
