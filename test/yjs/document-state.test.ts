@@ -16,7 +16,9 @@ function storing(doc: Y.Doc) {
     append(state, update, deletedLength);
   });
 
-  const timesDocument = () => JSON.stringify(state).length / Y.encodeStateAsUpdate(doc).length;
+  // The estimate of the memory takes a few bytes at any size.
+  const timesDocument = () =>
+    JSON.stringify({ ...state, heapBytes: undefined }).length / Y.encodeStateAsUpdate(doc).length;
   return { state, timesDocument };
 }
 
@@ -61,8 +63,9 @@ describe("the state of a document", () => {
     },
   );
 
-  it("shrinks with the document", () => {
-    const doc = new Y.Doc();
+  // The length of the id decides when compactions happen.
+  it.each([1, 2 ** 21, 2 ** 27, 2 ** 31])("shrinks with the document of client %i", (clientID) => {
+    const doc = Object.assign(new Y.Doc(), { clientID });
     doc.getText().insert(0, "x".repeat(100_000));
     const { timesDocument } = storing(doc);
 
