@@ -105,12 +105,23 @@ export class Handle implements Subscriber {
       this.position = undefined;
     }
     const topic = current ?? this.#createTopic();
-    const needsJoin = current === undefined || replacesParams;
+    const replacesKeptParams = this.#endKeptParams(topic, params);
+    const needsJoin = current === undefined || replacesParams || replacesKeptParams;
     if (needsJoin) useParams(topic, params);
 
     // During a sign-in, a join that is under way may be answered for the previous user.
     const isOutdated = this.#socket.user.status === "signing in" && !topic.isJoined;
     return this.#enter(topic, needsJoin || isOutdated);
+  }
+
+  /** Params that were kept for a component's last pushes give way to the next ones. If those differ, it ends the pushes and returns true. */
+  #endKeptParams(topic: Topic, { key }: ReadParams): boolean {
+    if (!topic.hasKeptParams || key === "{}") return false;
+    topic.hasKeptParams = false;
+    if (key === topic.latestParamsKey) return false;
+
+    this.#socket.pushes.reject(this.#socket.pushes.all(topic));
+    return true;
   }
 
   /** A topic that only waits for its last pushes is taken over, or left if they would run with other params. */
@@ -289,4 +300,5 @@ function useParams(topic: Topic, { make, key }: Pick<ReadParams, "make" | "key">
   topic.makeParams = make;
   topic.paramsKey = key;
   topic.latestParamsKey = key;
+  topic.hasKeptParams = false;
 }

@@ -104,6 +104,8 @@ export class Topic implements PushTopic {
   paramsKey = "{}";
   /** The same for the latest result of `makeParams`. */
   latestParamsKey = "{}";
+  /** Whether these are the params that a component had before it moved on. */
+  hasKeptParams = false;
   readonly #socket: Socket;
   readonly #history: TopicHistory;
   readonly #backoff = new Backoff(1_000, 10_000);
@@ -262,6 +264,12 @@ export class Topic implements PushTopic {
       return;
     }
 
+    // Only the greeting tells whether kept params are this user's.
+    if (this.hasKeptParams && !isGreeted) {
+      this.#enter({ kind: "disconnected" });
+      return;
+    }
+
     // The pushes of a component that is gone must not run with other params.
     if (this.subscribers.size === 0 && this.latestParamsKey !== earlierParamsKey) {
       this.leave();
@@ -283,6 +291,7 @@ export class Topic implements PushTopic {
   }
 
   #joinPayload(): string {
+    this.hasKeptParams = false;
     const params = this.makeParams() ?? {};
     this.latestParamsKey = JSON.stringify({ ...params, since: undefined });
 

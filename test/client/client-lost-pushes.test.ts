@@ -83,24 +83,28 @@ describe("a push of a component that unmounts during a reconnect", () => {
     expect([opened.said, opened.pushWarnings()]).toEqual([[], [expect.stringContaining("push say")]]);
   });
 
-  it("keeps the params of its topic if the component changes both", async () => {
-    const { client, network, said } = await open();
-    const id = ref(1);
-    const chat = effectScope().run(() =>
-      useChannel(
-        client,
-        () => `chat:${id.value}`,
-        () => ({ key: `key${id.value}` }),
-      ),
-    );
-    await pass(500);
+  it.each([false, true])(
+    "keeps the params of its topic if the component changes both, with renewToken(): %s",
+    async (renews) => {
+      const { client, network, said } = await open();
+      const id = ref(1);
+      const chat = effectScope().run(() =>
+        useChannel(
+          client,
+          () => `chat:${id.value}`,
+          () => ({ key: `key${id.value}` }),
+        ),
+      );
+      await pass(500);
 
-    network.drop(2_000);
-    void chat?.push("say", { text: "hi" });
-    id.value = 2;
-    await pass(10_000);
-    expect(said).toEqual(["chat:1 key1 hi"]);
-  });
+      network.drop(2_000);
+      void chat?.push("say", { text: "hi" });
+      id.value = 2;
+      if (renews) await client.renewToken();
+      await pass(10_000);
+      expect(said).toEqual(["chat:1 key1 hi"]);
+    },
+  );
 });
 
 it.each([false, true])(
@@ -142,6 +146,24 @@ it("a handle that joins during renewToken() gets stored events only once its use
 
   await pass(1_000);
   expect(heard).toEqual(["joined"]);
+});
+
+it("a component that returns to its topic joins with its current params", async () => {
+  const { client, network, said } = await open();
+  const [topic, key] = [ref<string | null>("chat:1"), ref("old")];
+  const chat = effectScope().run(() => useChannel(client, topic, () => ({ key: key.value })));
+  await pass(500);
+
+  network.drop(0);
+  topic.value = null;
+  key.value = "new";
+  await pass(900);
+  topic.value = "chat:1";
+  await pass(500);
+
+  void chat?.push("say", { text: "hi" });
+  await pass(500);
+  expect(said).toEqual(["chat:1 new hi"]);
 });
 
 describe("a failed push", () => {

@@ -122,16 +122,23 @@ export function createChannelBinding(
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
-  let last: { readonly params: Params; readonly resets: number | undefined } | undefined;
+  let last: { readonly params: Params; readonly discards: number | undefined } | undefined;
 
   const binding = bindingOfTopic(client as UntypedClient, topic, () => {
-    const resets = binding.lease?.user?.resets;
-    const hasMovedOn = getTopic() !== topic && binding.lease?.heldLeases.length === 0;
+    const { lease } = binding;
+    const discards = lease?.user?.discards;
+    const shared = lease?.channel.socket?.().findTopic(topic);
+    const hasMovedOn = getTopic() !== topic && lease?.heldLeases.length === 0;
+    const isLeaving = lease?.state === "active" || shared?.subscribers.size === 0;
+
     // The last pushes need this topic's params, unless those may be a previous user's.
-    if (hasMovedOn && last && last.resets === resets) return last.params;
+    if (hasMovedOn && isLeaving && shared && last && last.discards === discards) {
+      shared.hasKeptParams = true;
+      return last.params;
+    }
 
     const given = getParams();
-    last = { params: { ...(typeof given === "function" ? given() : given) }, resets };
+    last = { params: { ...(typeof given === "function" ? given() : given) }, discards };
     return last.params;
   });
   return binding;

@@ -1,6 +1,7 @@
 import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
 import { isOverChannelLimit } from "../refusals.js";
+import type { Socket } from "../socket.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 import type { User } from "../user.js";
@@ -29,7 +30,7 @@ export interface UntypedChannel {
   onState(listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
   /** A test may pass a client of its own making, which has neither of these. */
-  socket?(): { readonly user: User };
+  socket?(): Pick<Socket, "user" | "findTopic">;
   finishPushes?(): void;
 }
 
