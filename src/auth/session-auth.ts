@@ -49,6 +49,8 @@ export class SessionAuth implements SessionAttachment {
   readonly #refreshes: Refresh[] = [];
   /** Undefined until they are needed, to save memory in idle connections. */
   #permissionsByTopic: Map<string, TopicPermissions> | undefined = undefined;
+  /** Cached, because a client can repeat its greeting and the assigns can be large. */
+  #hello: object | undefined = undefined;
 
   constructor(session: AttachedSession, mount: MountAuth, credential: Credential) {
     this.#session = session;
@@ -60,11 +62,12 @@ export class SessionAuth implements SessionAttachment {
   /** The client compares these with the hashes of its previous connection. */
   hello(): object {
     const { subject, claimsHash } = this.#credential;
-    return {
+    this.#hello ??= {
       user_hash: subject === undefined ? "" : hashOf(subject),
       claims_hash: claimsHash,
       assigns_hash: this.#assignsHash(this.#credential),
     };
+    return this.#hello;
   }
 
   /** Equal for two connections that the application cannot tell apart. Undefined in doubt. */
@@ -199,6 +202,7 @@ export class SessionAuth implements SessionAttachment {
 
     this.#credential = credential;
     this.#permissionsByTopic = undefined;
+    this.#hello = undefined;
     this.#isExpiring = false;
     this.#schedule();
     if (credential.permissions !== undefined) this.#applyPermissions();
