@@ -155,7 +155,7 @@ export function mountAuth(
 
     const fix =
       "if routine renewals change a claim, list the claims that connect reads in auth.watchedClaims";
-    logger.warn("a renewed token has other claims, so its client reconnects", { path, fix });
+    logger.warn("a renewed token has different claims, so its client reconnects", { path, fix });
   };
 
   return {

@@ -24,7 +24,7 @@ export class PushReply extends Promise<unknown> {
   }
 }
 
-/** Logs the failed pushes that nobody handles. They are no unhandled rejections, which would end a Node process. */
+/** Logs the failed pushes that nobody handles. They never become unhandled rejections, which would end a Node process. */
 export class PushWarnings {
   readonly #logged = new Set<string>();
   #quietUntilMs = 0;

@@ -4,7 +4,7 @@ import type { ServerLimits } from "./message-rate.js";
 import type { ConnectOptions } from "./options.js";
 import type { ServerReply } from "./wire.js";
 
-/** Who the server takes a connection for. */
+/** A connection's user, as the server sees them. */
 export interface Identity {
   /** From 0.6 on, a socket with `auth` sends both. They are empty for a client without a token. */
   readonly user_hash?: string | undefined;

@@ -111,7 +111,7 @@ export class TokenRenewal {
   #awaitReplies(): Promise<void> {
     const { pushes, user } = this.#socket;
     const waitMs = Math.max(0, Math.min(repliesWaitMsMax, (this.#expiresAtMs - Date.now()) / 2));
-    // Otherwise, the held pushes could not survive the reconnect either.
+    // If the assigns can't be compared, a reconnect would reject the held pushes too.
     if (user.canCompareAssigns) pushes.holdBack(2 * waitMs);
 
     return new Promise((resolve) => {

@@ -16,12 +16,12 @@ interface UserSocket {
 /** The data is shown. */
 interface Known {
   readonly kind: "known";
-  /** As whom pushes are made. A missing hash accepts that of the next connection. */
+  /** Who new pushes belong to. A missing hash matches any next connection. */
   readonly identity: Identity;
   readonly earlierPushes?: undefined;
 }
 
-/** The data is hidden until the server says whose the next connection is. */
+/** The data is hidden until the server identifies the next connection's user. */
 interface Unknown {
   readonly kind: "unknown";
   readonly identity: Identity;
@@ -59,7 +59,7 @@ export class User {
   #state: Known | Unknown | SigningIn = { kind: "known", identity: {} };
   /** Who is using the page. Each sign-in makes a new object, whose `id` changes if the user turns out to be another one. */
   #author = { id: 0 };
-  /** That of the last connection that the server has greeted. */
+  /** The URL of the last connection that the server has greeted. */
   #url = "";
 
   constructor(socket: UserSocket) {
@@ -90,7 +90,7 @@ export class User {
     return this.#state.kind === "signing in" ? this.#state.before : this.#state;
   }
 
-  /** Returns a function that tells whether the user is still that of this call. It returns undefined while that is open. */
+  /** Returns a function that tells whether the user is still the same as now, or undefined if that isn't known yet. */
   remember(): () => boolean | undefined {
     const author = this.#author;
 
@@ -114,7 +114,7 @@ export class User {
     if (awaitsSubject(before)) author.id = -1;
   }
 
-  /** The connection ends for a new token. A push waits for the next one only if that can prove to have the same assigns. */
+  /** The connection ends for a new token. A push waits for the next one only if their assigns can be compared. */
   rejectEarlierPushes(
     result: TokenResult,
     rejection = result === "other claims" ? otherClaims : otherUser,
@@ -196,7 +196,7 @@ export class User {
     if (!isExpected) this.#socket.rejoinRefusedTopics();
   }
 
-  /** Decides about what the previous user has left. */
+  /** Keeps or drops the previous user's pushes, lists and presence. */
   #settle(state: Unknown, hello: Identity): void {
     const { previous = {}, earlierPushes } = state;
     const { options, connection, pushes } = this.#socket;
