@@ -114,14 +114,11 @@ export class Handle implements Subscriber {
     return this.#enter(topic, needsJoin || isOutdated);
   }
 
-  /** Params that were kept for a component's last pushes give way to the next ones. If those differ, it ends the pushes and returns true. */
+  /** Params that were kept for a component's last pushes give way to the next ones. Returns whether those differ. */
   #endKeptParams(topic: Topic, { key }: ReadParams): boolean {
     if (!topic.hasKeptParams || key === "{}") return false;
     topic.hasKeptParams = false;
-    if (key === topic.latestParamsKey) return false;
-
-    this.#socket.pushes.reject(this.#socket.pushes.all(topic));
-    return true;
+    return key !== topic.latestParamsKey;
   }
 
   /** A topic that only waits for its last pushes is taken over, or left if they would run with other params. */
@@ -165,6 +162,9 @@ export class Handle implements Subscriber {
 
   /** Keeps the topic joined until the pushes that this handle has made so far have settled, even if the handle leaves. */
   finishPushes(): void {
+    // From now on, the params belong to the handles that stay.
+    if (this.#topic) this.#topic.hasKeptParams = false;
+
     const pushes = this.#socket.pushes.all(this.#topic);
     this.#topic?.stayFor(pushes.filter(({ caller }) => caller.promise && this.#replies.has(caller.promise)));
   }

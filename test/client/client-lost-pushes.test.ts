@@ -166,6 +166,24 @@ it("a component that returns to its topic joins with its current params", async 
   expect(said).toEqual(["chat:1 new hi"]);
 });
 
+it("a component that has moved on doesn't affect the pushes of those that stay", async () => {
+  const { client, network, said } = await open();
+  const topic = ref("chat:1");
+  effectScope().run(() => useChannel(client, topic, { key: "a" }));
+  const stays = client.channel("chat:1");
+  await settled(stays.join());
+
+  network.drop(0);
+  topic.value = "chat:2";
+  await pass(5_000);
+
+  network.drop(500);
+  const pushed = stays.push("say", { text: "hi" });
+  bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {});
+  await settled(pushed);
+  expect(said).toEqual(["chat:1 a hi"]);
+});
+
 describe("a failed push", () => {
   const tooLong = { text: "too long" };
 
