@@ -2,6 +2,7 @@ import type { ChannelError } from "./errors.js";
 import { type GivenParams, Handle } from "./handle.js";
 import type { PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
+import type { Lease } from "./subscriber.js";
 import type { ChannelStatus } from "./topic.js";
 import type {
   HistoryEvent,
@@ -109,6 +110,10 @@ export function createChannel(socket: Socket, topic: string) {
     join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),
+    /** For components, before their `join`. */
+    leasedBy(lease: Lease): void {
+      handle.lease = lease;
+    },
     /** For components, before their `leave`. */
     finishPushes: () => handle.finishPushes(),
     push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),

@@ -1,11 +1,12 @@
 import type { Json } from "../shared/json.js";
 import type { ChannelError } from "./errors.js";
 import { fallbackEvent } from "./history.js";
+import { keyOf, noParams, type ParamsSource } from "./join-params.js";
 import { add, Listeners, safely } from "./listeners.js";
 import type { RoomPushOptions } from "./options.js";
 import { Presences } from "./presence.js";
 import type { Socket } from "./socket.js";
-import type { Params, Subscriber } from "./subscriber.js";
+import type { Lease, Params, Subscriber } from "./subscriber.js";
 import type { ChannelStatus, Topic } from "./topic.js";
 import type { HistoryEvent } from "./types.js";
 
@@ -15,10 +16,7 @@ export type GivenParams = Params | (() => Params);
 type Listener = (payload: unknown) => void;
 
 /** Given params, as a handle and its topic need them. */
-interface ReadParams {
-  readonly make: () => Params;
-  /** What all handles of the topic share, as JSON. */
-  readonly key: string;
+interface ReadParams extends ParamsSource {
   readonly since: string | undefined;
 }
 
@@ -28,6 +26,7 @@ const noPresences = new Presences();
 export class Handle implements Subscriber {
   since: string | undefined;
   position: string | undefined;
+  lease: Lease | undefined;
   readonly statusListeners = new Listeners();
   readonly #socket: Socket;
   readonly #name: string;
@@ -97,28 +96,21 @@ export class Handle implements Subscriber {
   join(given: GivenParams | undefined, keepsParams: boolean): Promise<unknown> {
     const params = readParams(given);
     const current = this.#findTopicFor(params);
-    const mayReplace = !keepsParams || current?.paramsKey === "{}";
-    const replacesParams = given !== undefined && mayReplace && params.key !== current?.paramsKey;
+    const currentKey = current?.params.source.key;
+    const mayReplace = !keepsParams || currentKey === noParams;
+    const replacesParams = given !== undefined && mayReplace && params.key !== currentKey;
 
     if (!this.#subscribedTopic) {
       this.since = params.since;
       this.position = undefined;
     }
     const topic = current ?? this.#createTopic();
-    const replacesKeptParams = this.#endKeptParams(topic, params);
-    const needsJoin = current === undefined || replacesParams || replacesKeptParams;
-    if (needsJoin) useParams(topic, params);
+    const needsJoin = current === undefined || replacesParams;
+    if (needsJoin) topic.params.use(params);
 
     // During a sign-in, a join that is under way may be answered for the previous user.
     const isOutdated = this.#socket.user.status === "signing in" && !topic.isJoined;
     return this.#enter(topic, needsJoin || isOutdated);
-  }
-
-  /** Params that were kept for a component's last pushes give way to the next ones. Returns whether those differ. */
-  #endKeptParams(topic: Topic, { key }: ReadParams): boolean {
-    if (!topic.hasKeptParams || key === "{}") return false;
-    topic.hasKeptParams = false;
-    return key !== topic.latestParamsKey;
   }
 
   /** A topic that only waits for its last pushes is taken over, or left if they would run with other params. */
@@ -126,7 +118,7 @@ export class Handle implements Subscriber {
     const topic = this.#socket.findTopic(this.#name);
 
     if (params && topic?.subscribers.size === 0) {
-      if (topic.latestParamsKey === params.key) useParams(topic, params);
+      if (topic.params.latestKey === params.key) topic.params.use(params);
       else topic.leave();
     }
     return this.#socket.findTopic(this.#name);
@@ -139,7 +131,7 @@ export class Handle implements Subscriber {
       this.since = params.since ?? this.since;
 
     const topic = this.#findTopicFor(params) ?? this.#reviveTopic();
-    if (params) useParams(topic, params);
+    if (params) topic.params.use(params);
 
     const others = this.#socket.refusedSubscribersOf(this.#name).filter((other) => other !== this);
     const joined = this.#enter(topic, true);
@@ -162,9 +154,6 @@ export class Handle implements Subscriber {
 
   /** Keeps the topic joined until the pushes that this handle has made so far have settled, even if the handle leaves. */
   finishPushes(): void {
-    // From now on, the params belong to the handles that stay.
-    if (this.#topic) this.#topic.hasKeptParams = false;
-
     const pushes = this.#socket.pushes.all(this.#topic);
     this.#topic?.stayFor(pushes.filter(({ caller }) => caller.promise && this.#replies.has(caller.promise)));
   }
@@ -269,7 +258,7 @@ export class Handle implements Subscriber {
   /** A new topic with the params of the one that has ended. */
   #reviveTopic(): Topic {
     const topic = this.#createTopic();
-    if (this.#topic) useParams(topic, { make: this.#topic.makeParams, key: this.#topic.paramsKey });
+    if (this.#topic) topic.params.use(this.#topic.params.source);
     return topic;
   }
 
@@ -291,14 +280,8 @@ export class Handle implements Subscriber {
 /** Throws what the application's function throws, and for params that JSON cannot hold. */
 function readParams(given: GivenParams = {}): ReadParams {
   const make = typeof given === "function" ? given : () => given;
-  const { since, ...shared } = make() ?? {};
+  const params = make() ?? {};
+  const { since } = params;
   const hasSince = typeof since === "string" || typeof since === "number";
-  return { make, key: JSON.stringify(shared), since: hasSince ? String(since) : undefined };
-}
-
-function useParams(topic: Topic, { make, key }: Pick<ReadParams, "make" | "key">): void {
-  topic.makeParams = make;
-  topic.paramsKey = key;
-  topic.latestParamsKey = key;
-  topic.hasKeptParams = false;
+  return { make, key: keyOf(params), since: hasSince ? String(since) : undefined };
 }

@@ -7,7 +7,7 @@ import { Listeners } from "./listeners.js";
 import type { ConnectOptions } from "./options.js";
 import { followPage } from "./page.js";
 import { PendingJoins } from "./pending-joins.js";
-import { Pushes } from "./pushes.js";
+import { type Push, Pushes } from "./pushes.js";
 import { featuresOf, type Hello, withCode } from "./server-features.js";
 import type { Subscriber } from "./subscriber.js";
 import { after, type Cancel } from "./timer.js";
@@ -203,6 +203,10 @@ export class Socket implements ConnectionOwner {
     // All first, because a listener may read any topic.
     for (const topic of topics) topic.clear();
     for (const topic of topics) topic.announceClear();
+  }
+
+  requireSameParams(pushes: readonly Push[]): void {
+    for (const topic of this.#topics.values()) topic.requireSameParams(pushes);
   }
 
   opened(): void {

@@ -2,8 +2,16 @@ import type { HistoryEvent } from "./types.js";
 
 export type Params = Readonly<Record<string, unknown>>;
 
+/** What keeps a binding's handle joined. */
+export interface Lease {
+  /** Whether nothing holds it, and its component now has another topic. */
+  readonly hasMovedOn: boolean;
+  leave(): void;
+}
+
 /** A handle from `client.channel()`, as its topic sees it. All handles of a topic share one join. */
 export interface Subscriber {
+  readonly lease: Lease | undefined;
   /** Where the handle starts in a topic with history. Undefined: with the next message, and without a `HistoryEvent`. */
   since: string | undefined;
   /** Where the handle continues if it is behind its topic, or after the topic was refused. Undefined: at `since`. */

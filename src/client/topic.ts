@@ -10,6 +10,7 @@ import {
 import { Backoff } from "./backoff.js";
 import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
+import { JoinParams, noParams, paramsChanged } from "./join-params.js";
 import { Presences, presenceChanged } from "./presence.js";
 import { type Push, type PushTopic, whenSettled } from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
@@ -98,14 +99,7 @@ export class Topic implements PushTopic {
   /** The ref of the latest join. */
   joinRef: string | null = null;
   joinTimeoutMs = firstJoinTimeoutMs;
-  /** Returns the params of each join. */
-  makeParams: () => Params = () => ({});
-  /** The params that the application gave last, as JSON and without `since`. */
-  paramsKey = "{}";
-  /** The same for the latest result of `makeParams`. */
-  latestParamsKey = "{}";
-  /** Whether these are the params that a component had before it moved on. */
-  hasKeptParams = false;
+  readonly params: JoinParams;
   readonly #socket: Socket;
   readonly #history: TopicHistory;
   readonly #backoff = new Backoff(1_000, 10_000);
@@ -121,12 +115,15 @@ export class Topic implements PushTopic {
   #hasBeenJoined = false;
   /** How many calls of `stayFor` wait for their pushes. */
   #stays = 0;
+  /** Set between `requireSameParams` and the next accepted join. */
+  #carriedPushes: readonly Push[] | undefined;
 
   /** `position`: where the topic continues, if it has been joined before. */
   constructor(socket: Socket, name: string, position: string | undefined) {
     this.#socket = socket;
     this.name = name;
     this.resets = socket.user.resets;
+    this.params = new JoinParams(socket.user);
     this.#history = new TopicHistory(this, position);
   }
 
@@ -166,6 +163,7 @@ export class Topic implements PushTopic {
   unsubscribe(subscriber: Subscriber): void {
     if (!this.subscribers.delete(subscriber)) return;
     this.#history.remove(subscriber);
+    if (subscriber.lease?.hasMovedOn) this.params.hasMovedOn = true;
 
     this.#leaveIfUnused();
     subscriber.changed();
@@ -244,34 +242,33 @@ export class Topic implements PushTopic {
     }
   }
 
-  /** The join waits for a connection, and for the end of a sign-in. A return to a room also waits for the features of the server. */
+  /**
+   * The join waits for a connection, and for the end of a sign-in. Two kinds also wait for the greeting: a return to a room needs the
+   * server's features, and a join without subscribers must be the same user's.
+   */
   sendJoin(): void {
-    if (this.#state.kind === "ended") return;
-
     const { connection, user, isGreeted } = this.#socket;
-    if (!connection.isOpen || user.status === "signing in" || (this.room.epoch && !isGreeted)) {
+    const canSend = connection.isOpen && user.status !== "signing in";
+    if (canSend) this.#endAbandonedLeases();
+    if (this.status === "closed") return;
+
+    const isForLastPushes = this.subscribers.size === 0;
+    if (!canSend || (!isGreeted && (this.room.epoch || isForLastPushes))) {
       this.#enter({ kind: "disconnected" });
       return;
     }
 
     const joinRef = this.#socket.createRef();
-    const earlierParamsKey = this.latestParamsKey;
-    let frame: Frame;
+    let frame: Frame | undefined;
     try {
-      frame = encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload());
+      const params = isForLastPushes ? this.params.unchanged() : this.params.next();
+      frame = params && encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload(params));
     } catch (cause) {
       this.#retry({ status: "error", response: { reason: `the params failed: ${cause}` } });
       return;
     }
 
-    // Only the greeting tells whether kept params are this user's.
-    if (this.hasKeptParams && !isGreeted) {
-      this.#enter({ kind: "disconnected" });
-      return;
-    }
-
-    // The pushes of a component that is gone must not run with other params.
-    if (this.subscribers.size === 0 && this.latestParamsKey !== earlierParamsKey) {
+    if (frame === undefined) {
       this.leave();
       return;
     }
@@ -290,11 +287,15 @@ export class Topic implements PushTopic {
     this.#socket.send(frame);
   }
 
-  #joinPayload(): string {
-    this.hasKeptParams = false;
-    const params = this.makeParams() ?? {};
-    this.latestParamsKey = JSON.stringify({ ...params, since: undefined });
+  /** If all components have moved on, their params are those of other topics. Only their pushes are still worth a join. */
+  #endAbandonedLeases(): void {
+    const leases = [...this.subscribers].map(({ lease }) => lease);
+    if (this.params.latestKey === noParams || !leases.every((lease) => lease?.hasMovedOn)) return;
 
+    for (const lease of leases) lease?.leave();
+  }
+
+  #joinPayload(params: Params): string {
     const since = sinceParam(
       this.#history.beginJoin(params, this.#hasBeenJoined),
       this.#hasHistory,
@@ -429,6 +430,13 @@ export class Topic implements PushTopic {
     this.presences = new Presences();
   }
 
+  /** The user is the same, but the next join may select another tenant. If its params differ, these pushes and the event lists end. */
+  requireSameParams(pushes: readonly Push[]): void {
+    this.#carriedPushes = this.#socket.pushes
+      .all(this)
+      .filter((push) => pushes.includes(push) || this.#carriedPushes?.includes(push));
+  }
+
   announceClear(): void {
     for (const subscriber of [...this.subscribers]) {
       subscriber.changed();
@@ -468,6 +476,14 @@ export class Topic implements PushTopic {
 
   #accepted(reply: unknown): void {
     this.#acceptedJoinRef = this.joinRef;
+
+    const hasSameParams = this.params.accept();
+    if (this.#carriedPushes && !hasSameParams) {
+      this.#socket.pushes.reject(this.#carriedPushes, { reason: "claims changed" });
+      for (const subscriber of this.subscribers) subscriber.deliver(paramsChanged, undefined);
+    }
+    this.#carriedPushes = undefined;
+
     // A channel that this join has replaced sends no more replies. Its pushes are retried now, so that no later one overtakes them.
     if (this.room.epoch) this.#socket.pushes.repliesLost(this);
 

@@ -10,6 +10,7 @@ interface UserSocket {
   readonly connection: { readonly url: string };
   readonly pushes: Pushes;
   clearTopics(): void;
+  requireSameParams(pushes: readonly Push[]): void;
   rejoinRefusedTopics(): void;
 }
 
@@ -184,10 +185,11 @@ export class User {
     const isSameUser = user_hash === identity.user_hash;
     const isExpected = isSameUser && claims_hash === identity.claims_hash;
 
+    const { pushes } = this.#socket;
     if (isExpected || continues(before.identity, hello)) {
+      if (!isExpected) this.#socket.requireSameParams(pushes.all());
       this.listeners.call();
     } else {
-      const { pushes } = this.#socket;
       pushes.reject(pushes.all(), isSameUser ? otherClaims : otherUser);
       if (!isSameUser) this.#author = { id: this.#author.id + 1 };
       this.discards++;
@@ -203,6 +205,7 @@ export class User {
     const isSameUser = hasSameSubject(previous, hello);
     if (awaitsSubject(state) && !isSameUser) this.#author.id++;
 
+    if (earlierPushes) this.#socket.requireSameParams(earlierPushes);
     if (hasSameAssigns(previous, hello)) return;
     pushes.reject(earlierPushes ?? [], isSameUser ? otherClaims : otherUser);
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { effectScope, ref } from "vue";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
-import { channel, socket } from "../../src/index.js";
+import { channel, error, socket } from "../../src/index.js";
 import { useChannel } from "../../src/vue.js";
 import { pass, settled } from "../simulator/pages/time.js";
 import { jsonVerifier } from "../support/auth/json-tokens.js";
@@ -12,9 +12,13 @@ const start = useSimulatedClient();
 
 async function open() {
   const said: string[] = [];
+  const server = { isLocked: false };
   const chat = channel<{ said: object; waved: object; mentioned: object }, { key?: string | undefined }>()
     .history("said")
-    .join(z.object({ key: z.string().optional() }), (ch, { key }) => void Object.assign(ch.assigns, { key }))
+    .join(z.object({ key: z.string().optional() }), (ch, { key }) => {
+      ch.assigns.key = key;
+      return server.isLocked ? error({ reason: "locked" }) : {};
+    })
     .on("say", z.object({ text: z.string().max(5) }), (ch, { text }) => {
       said.push(`${ch.topic} ${ch.assigns.key} ${text}`);
       ch.broadcast("said", {});
@@ -26,9 +30,18 @@ async function open() {
     });
   const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) })
     .channel("chat:*", chat)
+    .channel(
+      "game",
+      channel()
+        .state(() => ({}))
+        .join()
+        .action("move", () => void said.push("move"))
+        .action("resign", (room) => room.after(1_500, "end"))
+        .timer("end", (room) => room.end()),
+    )
     .channel("inbox", channel<{ mentioned: object }>().history("mentioned").join());
 
-  return { ...(await start(app)), said };
+  return { ...(await start(app)), said, server };
 }
 
 describe("a push of a component that unmounts during a reconnect", () => {
@@ -67,6 +80,8 @@ describe("a push of a component that unmounts during a reconnect", () => {
   it.each<[string, (opened: Awaited<ReturnType<typeof pushAndUnmount>>) => unknown]>([
     ["other params", ({ client }) => bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {})],
     ["a change of its own params", ({ params }) => Object.assign(params, { key: "b" })],
+    ["a refused join", ({ server }) => Object.assign(server, { isLocked: true })],
+    ["the pause of useClient", ({ client }) => Object(client.channel("inbox")).socket().pause()],
     ["disconnect()", ({ client }) => client.disconnect()],
     [
       "a sign-out",
@@ -182,6 +197,83 @@ it("a component that has moved on doesn't affect the pushes of those that stay",
   bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {});
   await settled(pushed);
   expect(said).toEqual(["chat:1 a hi"]);
+});
+
+describe("a component that opens another chat", () => {
+  async function openWindow() {
+    const opened = await open();
+    const id = ref(1);
+    const params = () => ({ key: `${opened.session.claims?.sub ?? "ada"}${id.value}` });
+    const chat = effectScope().run(() => useChannel(opened.client, () => `chat:${id.value}`, params));
+    await pass(15_000);
+
+    function sendAndMoveOn(): void {
+      void chat?.push("say", { text: "hi" });
+      id.value = 2;
+    }
+    return { ...opened, sendAndMoveOn };
+  }
+
+  it.each([0, 2_000])(
+    "delivers its push after %i ms offline, although the user has changed earlier",
+    async (ms) => {
+      const { network, session, said, sendAndMoveOn } = await openWindow();
+      session.claims = { sub: "omar" };
+      network.drop(0);
+      await pass(15_000);
+
+      network.drop(ms);
+      sendAndMoveOn();
+      await pass(10_000);
+      expect(said).toEqual(["chat:1 omar1 hi"]);
+    },
+  );
+
+  it("doesn't lend the previous user's params to the next user's push", async () => {
+    const { client, network, session, said, sendAndMoveOn, pushWarnings } = await openWindow();
+    network.drop(2_000);
+    session.claims = { sub: "omar" };
+    await client.renewToken();
+
+    sendAndMoveOn();
+    await pass(10_000);
+    expect([said, pushWarnings()]).toEqual([[], [expect.stringContaining("push say")]]);
+  });
+
+  it("leaves the topic to the params of a component that stays", async () => {
+    const { client, network, said, sendAndMoveOn } = await openWindow();
+    bindChannel(client, "chat:1", { key: "ada1" }).subscribe(() => {});
+
+    network.drop(2_000);
+    sendAndMoveOn();
+    await pass(10_000);
+    expect(said).toEqual(["chat:1 ada1 hi"]);
+  });
+});
+
+it("an unmounted component's push ends with a warning if its room has ended", async () => {
+  const { client, network, said, pushWarnings } = await open();
+  const game = bindChannel(client, "game");
+  const unmount = game.subscribe(() => {});
+  await settled(game.push("resign"));
+
+  network.drop(3_000);
+  void game.push("move");
+  unmount();
+  await pass(15_000);
+  expect([said, pushWarnings()]).toEqual([[], [expect.stringContaining("push move: room ended")]]);
+});
+
+it("leave() ends a waiting push with a warning", async () => {
+  const { client, network, said, pushWarnings } = await open();
+  const chat = client.channel("chat:1");
+  await settled(chat.join());
+
+  network.drop(2_000);
+  void chat.push("say", { text: "hi" });
+  chat.leave();
+  await pass(10_000);
+  expect([said, pushWarnings()]).toEqual([[], [expect.stringContaining("push say")]]);
 });
 
 describe("a failed push", () => {

@@ -33,14 +33,15 @@ async function open({ auth, assigns, ...options }: Setup = {}) {
   }).channel("shop:*", shop);
 
   const started = await start(app, options);
-  const page = bindChannel(started.client, "shop:1");
+  const joinParams = { shelf: 1 };
+  const page = bindChannel(started.client, "shop:1", () => joinParams);
   const lengths: number[] = [];
   page.eventList("note").subscribe(({ length }) => length === lengths.at(-1) || lengths.push(length));
   await settled(page.push("note"));
   await pass(10);
   lengths.shift();
 
-  return { ...started, server, page, lengths };
+  return { ...started, server, page, lengths, joinParams };
 }
 
 describe("a claim that the server never reads", () => {
@@ -120,6 +121,26 @@ it("renewToken() passes neither pushes nor lists to another tenant in the params
   await expect(settled(pushed)).rejects.toMatchObject({ status: "closed" });
   await pass(1_000);
   expect([server.orders, lengths]).toEqual([0, [1, 0]]);
+});
+
+it.each<[string, (opened: Opened) => unknown]>([
+  ["renewToken()", ({ client }) => client.renewToken()],
+  ["a changed claim", ({ session }) => Object.assign(session, { claims: { shelf: 2 } })],
+])("%s passes neither pushes nor lists to a join with other params", async (_what, change) => {
+  const opened = await open();
+  const { client, network, page, server, lengths, joinParams } = opened;
+  const other = client.channel("shop:2");
+  await settled(other.join());
+
+  network.drop(500);
+  const pushes = Promise.allSettled([page.push("order"), other.push("order")]);
+  joinParams.shelf = 2;
+  await change(opened);
+
+  expect(await settled(pushes)).toMatchObject([{ reason: { status: "closed" } }, { status: "fulfilled" }]);
+  await settled(page.push("note"));
+  await pass(1_000);
+  expect([server.orders, lengths]).toEqual([1, [1, 0, 1]]);
 });
 
 describe("an automatic renewal", () => {

@@ -1,6 +1,7 @@
 import type { ClientChannel } from "../channel.js";
 import type { Client } from "../connect.js";
 import { ChannelError } from "../errors.js";
+import { keyOf } from "../join-params.js";
 import { type PresenceMeta, type PresentEntry, presenceList } from "../presence.js";
 import { PushWarnings } from "../push-reply.js";
 import type { ChannelStatus } from "../topic.js";
@@ -16,7 +17,7 @@ import type {
   TopicOf,
 } from "../types.js";
 import { type Binding, constantBinding, createBinding, emptyList, stopAll } from "./binding.js";
-import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
+import { ChannelLease, type LeaseOptions, type Params, type UntypedClient } from "./channel-lease.js";
 import { createEventList, type EventList } from "./event-list.js";
 import { memoizeLast } from "./memoize-last.js";
 
@@ -122,26 +123,12 @@ export function createChannelBinding(
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
-  let last: { readonly params: Params; readonly discards: number | undefined } | undefined;
-
-  const binding = bindingOfTopic(client as UntypedClient, topic, () => {
-    const { lease } = binding;
-    const discards = lease?.user?.discards;
-    const shared = lease?.channel.socket?.().findTopic(topic);
-    const hasMovedOn = getTopic() !== topic && lease?.heldLeases.length === 0;
-    const isLeaving = lease?.state === "active" || shared?.subscribers.size === 0;
-
-    // The last pushes need this topic's params, unless those may be a previous user's.
-    if (hasMovedOn && isLeaving && shared && last && last.discards === discards) {
-      shared.hasKeptParams = true;
-      return last.params;
-    }
-
+  function readParams(): Params {
     const given = getParams();
-    last = { params: { ...(typeof given === "function" ? given() : given) }, discards };
-    return last.params;
-  });
-  return binding;
+    return { ...(typeof given === "function" ? given() : given) };
+  }
+  // The application's types only restrict the callers of its client.
+  return bindingOfTopic({ client: client as UntypedClient, topic, getParams: readParams, getTopic });
 }
 
 /** For a component whose topic can change. The function returns the same binding until it gets another topic. */
@@ -165,15 +152,21 @@ export function actionsOf(getBinding: () => ChannelMethods): Pick<ChannelMethods
   };
 }
 
-function bindingOfTopic(
-  client: UntypedClient,
-  topic: string,
-  getGivenParams: () => Params,
-): UntypedChannelBinding {
+function bindingOfTopic(given: LeaseOptions): UntypedChannelBinding {
+  const { topic } = given;
   let overrides: Params = {};
-  const getParams = (): Params => ({ ...getGivenParams(), ...overrides });
+  let keyBeforeMove: string | undefined;
 
-  const lease = new ChannelLease(client, topic, getParams);
+  function getParams(): Params {
+    const own = given.getParams();
+    if (!lease.hasMovedOn) keyBeforeMove = keyOf(own);
+
+    // Params that have changed since are meant for the component's next topic.
+    const replacements = keyOf(own) === keyBeforeMove ? undefined : lease.successorParams();
+    return { ...own, ...replacements, ...overrides };
+  }
+
+  const lease = new ChannelLease({ ...given, getParams });
   const { channel } = lease;
   const warnings = new PushWarnings();
 
@@ -202,7 +195,7 @@ function bindingOfTopic(
     lease,
     on: (event, listener) => stopAll(channel.on(event, listener), lease.hold()),
     onHistory: (listener) => stopAll(channel.onHistory(listener), lease.hold()),
-    eventList: (event, max = 1_000) => createEventList({ client, parent: lease, getParams, event, max }),
+    eventList: (event, max = 1_000) => createEventList({ ...given, parent: lease, getParams, event, max }),
   };
   return { ...snapshotBinding(createSnapshot(topic, "joining", methods), lease), ...methods };
 }

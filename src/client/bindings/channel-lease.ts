@@ -2,6 +2,7 @@ import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
 import { isOverChannelLimit } from "../refusals.js";
 import type { Socket } from "../socket.js";
+import type { Lease } from "../subscriber.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 import type { User } from "../user.js";
@@ -29,13 +30,24 @@ export interface UntypedChannel {
   onHistory(listener: (event: HistoryEvent) => void): () => void;
   onState(listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
-  /** A test may pass a client of its own making, which has neither of these. */
-  socket?(): Pick<Socket, "user" | "findTopic">;
+  /** A test may pass a client of its own making, which has none of these. */
+  socket?(): Pick<Socket, "user">;
+  leasedBy?(lease: Lease): void;
   finishPushes?(): void;
 }
 
 export interface UntypedClient {
   channel(topic: string): UntypedChannel;
+}
+
+export interface LeaseOptions {
+  readonly client: UntypedClient;
+  readonly topic: string;
+  readonly getParams: () => Params;
+  /** Returns the topic that the component has now. */
+  readonly getTopic: () => unknown;
+  /** Called whenever the channel starts afresh, and not when it continues after a lost connection. */
+  readonly beforeJoin?: () => void;
 }
 
 /** The active leases of each client. */
@@ -48,10 +60,11 @@ const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
  * All leases of a topic are in the same room. While one holds a room that has ended, a new one shows that room, because its join would
  * begin the next. When one enters the next room, all do.
  */
-export class ChannelLease {
+export class ChannelLease implements Lease {
   readonly channel: UntypedChannel;
   readonly #active: Set<ChannelLease>;
   readonly #getParams: () => Params;
+  readonly #getTopic: () => unknown;
   readonly #beforeJoin: (() => void) | undefined;
   readonly #backoff = new Backoff(100, 4_000);
   #state: "unused" | "active" | "expired" = "unused";
@@ -61,14 +74,15 @@ export class ChannelLease {
   /** The channel of an ended room, which this lease shows without a join of its own. */
   #ended: UntypedChannel | undefined;
 
-  /** `beforeJoin` is called whenever the channel starts afresh, and not when it continues after a lost connection. */
-  constructor(client: UntypedClient, topic: string, getParams: () => Params, beforeJoin?: () => void) {
+  constructor({ client, topic, getParams, getTopic, beforeJoin }: LeaseOptions) {
     this.channel = client.channel(topic);
     this.#active = activeLeases.get(client) ?? new Set();
     activeLeases.set(client, this.#active);
     this.#getParams = getParams;
+    this.#getTopic = getTopic;
     this.#beforeJoin = beforeJoin;
 
+    this.channel.leasedBy?.(this);
     this.channel.onStatus(() => this.#retryIfOverLimit());
   }
 
@@ -85,8 +99,22 @@ export class ChannelLease {
     return this.channel.socket?.().user;
   }
 
+  get hasMovedOn(): boolean {
+    return this.#holders === 0 && this.#getTopic() !== this.channel.topic;
+  }
+
+  /** The params of a component that still uses the topic after this one has moved on. */
+  successorParams(): Params | undefined {
+    const isSuccessor = (lease: ChannelLease) => lease.#getTopic() === this.channel.topic && lease.#hasParams;
+    const successor = this.#heldLeases.find(isSuccessor);
+    if (successor === undefined) return undefined;
+
+    const { since: _since, ...shared } = successor.#getParams();
+    return shared;
+  }
+
   /** The leases of this topic that something holds. */
-  get heldLeases(): ChannelLease[] {
+  get #heldLeases(): ChannelLease[] {
     const { topic } = this.channel;
     return [...this.#active].filter((other) => other.channel.topic === topic && other.#holders > 0);
   }
@@ -108,7 +136,7 @@ export class ChannelLease {
       isReleased = true;
 
       this.#holders -= 1;
-      if (this.#holders === 0) this.#leaveTimer = setTimeout(() => this.#leave(), leaveDelayMs);
+      if (this.#holders === 0) this.#leaveTimer = setTimeout(() => this.leave(), leaveDelayMs);
     };
   }
 
@@ -138,7 +166,7 @@ export class ChannelLease {
 
   /** A lease without params claims none, so it takes those of another one that is held. */
   #paramsOfRejoin(): () => Params {
-    const source = [this, ...this.heldLeases].find((lease) => lease.#hasParams) ?? this;
+    const source = [this, ...this.#heldLeases].find((lease) => lease.#hasParams) ?? this;
     if (source === this) return this.#getParams;
 
     return () => {
@@ -191,7 +219,8 @@ export class ChannelLease {
     this.#retryTimer = setTimeout(() => void this.channel.rejoin(), delayMs);
   }
 
-  #leave(): void {
+  leave(): void {
+    clearTimeout(this.#leaveTimer);
     clearTimeout(this.#retryTimer);
     this.#state = "expired";
     this.#active.delete(this);

@@ -1,7 +1,8 @@
 import { caughtUp } from "../history.js";
+import { paramsChanged } from "../join-params.js";
 import { Listeners } from "../listeners.js";
 import { type Binding, createBinding, emptyList, stopAll } from "./binding.js";
-import { ChannelLease, type Params, type UntypedClient } from "./channel-lease.js";
+import { ChannelLease, type LeaseOptions, type Params } from "./channel-lease.js";
 
 /** The payloads of events, the oldest first. */
 export interface EventList<Payload> extends ReadonlyArray<Payload> {
@@ -12,18 +13,16 @@ export interface EventList<Payload> extends ReadonlyArray<Payload> {
 /** The property is not enumerable, so that the list still equals `[]`. */
 const loadingList: EventList<never> = Object.defineProperty([], "isLoading", { value: true });
 
-interface EventListOptions {
-  readonly client: UntypedClient;
+interface EventListOptions extends LeaseOptions {
   /** The lease of the channel that the list belongs to. */
   readonly parent: ChannelLease;
-  readonly getParams: () => Params;
   readonly event: string;
   readonly max: number;
 }
 
 /** The latest events of a topic with one name. The list has no gaps: after a gap or a change of the user, it starts again. */
 export function createEventList(options: EventListOptions): Binding<EventList<unknown>> {
-  const { client, parent, getParams, event, max } = options;
+  const { parent, getParams, event, max } = options;
   const changes = new Listeners();
   let received: unknown[] = [];
   let hasCaughtUp = false;
@@ -65,7 +64,7 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
   }
 
   // A channel of its own, so that the list receives the messages that `since` asks for whenever it starts.
-  const lease = new ChannelLease(client, parent.channel.topic, paramsWithSince, start);
+  const lease = new ChannelLease({ ...options, getParams: paramsWithSince, beforeJoin: start });
   const { channel } = lease;
 
   /** A list without subscribers hears of no reset, so it checks before each use. */
@@ -88,6 +87,11 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
   }
 
   channel.onStatus(followUser);
+
+  channel.on(paramsChanged, () => {
+    visibility = "discarded";
+    followUser();
+  });
 
   channel.on(event, (payload) => {
     received.push(payload);

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { channel, socket } from "../../../src/index.js";
+import { channel, error, socket } from "../../../src/index.js";
 import { withDocument } from "../../../src/yjs.js";
 import { jsonVerifier } from "../../support/auth/json-tokens.js";
 import { delay } from "../../support/rooms/room-cluster.js";
@@ -46,7 +46,9 @@ export function createApp() {
 
   const chat = channel<{ note: Note }, Assigns>()
     .history("note")
-    .join((ch) => ({ for: ch.assigns.who }))
+    .join(z.object({ key: z.string().optional() }), (ch, { key = ch.topic }) =>
+      key === ch.topic ? { for: ch.assigns.who } : error({ reason: `the key is for ${key}` }),
+    )
     .on("say", numbered, (ch, { id }) => {
       record(id, ch.assigns);
       ch.broadcast("note", { id });

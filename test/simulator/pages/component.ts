@@ -1,4 +1,4 @@
-import { bindChannel } from "../../../src/bindings.js";
+import { bindingsByTopic, type UntypedChannelBinding } from "../../../src/client/bindings/channel-binding.js";
 import type { AnyChannels } from "../../../src/client/types.js";
 import type { Client } from "../../../src/client.js";
 import type { Note } from "./app.js";
@@ -13,10 +13,35 @@ export interface Component {
   notes?(): readonly Note[];
   push(event: string, payload: object, options: object): Promise<unknown>;
   unmount(): void;
+  /** Changes the topic and the params together. Returns what the component has become. */
+  moveTo?(topic: string): Component;
 }
 
 export function mountBinding(client: Client<AnyChannels>, topic: string, model: Model): Component {
-  const binding = bindChannel(client, topic, topic.startsWith("chat") ? { since: "-500" } : {});
+  const bindingOf = bindingsByTopic(client, () => (topic.startsWith("chat") ? { since: "-500" } : {}));
+  return show(bindingOf(topic), topic, model);
+}
+
+/** A chat window as the hooks make it. Each chat needs its own params. */
+export function mountChatWindow(client: Client<AnyChannels>, firstTopic: string, model: Model): Component {
+  let key = firstTopic;
+  const bindingOf = bindingsByTopic(client, () => ({ key, since: "-500" }));
+
+  function open(topic: string): Component {
+    key = topic;
+    const shown = show(bindingOf(topic), topic, model);
+    return {
+      ...shown,
+      moveTo(next) {
+        shown.unmount();
+        return open(next);
+      },
+    };
+  }
+  return open(firstTopic);
+}
+
+function show(binding: UntypedChannelBinding, topic: string, model: Model): Component {
   const list = binding.eventList("note");
   const notes = () => list.get() as readonly Note[]; // The client has no types here.
   const judge = model.listJudge(topic);

@@ -5,7 +5,7 @@ import { jsonToken } from "../../support/auth/json-tokens.js";
 import type { Prng } from "../../support/prng.js";
 import { delay } from "../../support/rooms/room-cluster.js";
 import type { View } from "./app.js";
-import { type Component, mountBinding, mountHandle } from "./component.js";
+import { type Component, mountBinding, mountChatWindow, mountHandle } from "./component.js";
 import { type Allowance, Model } from "./model.js";
 import type { Network } from "./network.js";
 
@@ -25,6 +25,9 @@ export interface MadePush {
   /** Whether it had to cross a reconnect. */
   mayRunTwice: boolean;
 }
+
+/** The topics of chat windows. */
+export const LOCKED_CHATS = ["chat:a", "chat:b", "chat:c"];
 
 const TOKEN_LIFETIME_S = 12;
 const userOf = (who: string) => who.split(" ")[0];
@@ -111,8 +114,20 @@ export class Page {
   }
 
   mount(topic: string): void {
-    const mount = this.#prng.chance(0.7) ? mountBinding : mountHandle;
+    const mountPlain = this.#prng.chance(0.7) ? mountBinding : mountHandle;
+    const mount = LOCKED_CHATS.includes(topic) ? mountChatWindow : mountPlain;
     this.components.push(mount(this.client, topic, this.model));
+  }
+
+  sendAndOpenChat(topic: string, id: number): void {
+    const window = this.#prng.pick(this.components.filter(({ moveTo }) => moveTo));
+    if (window?.moveTo === undefined) {
+      this.mount(topic);
+      return;
+    }
+
+    this.push(window, id);
+    this.components[this.components.indexOf(window)] = window.moveTo(topic);
   }
 
   /** The first three components stay. */

@@ -8,11 +8,11 @@ import { createApp, type View } from "./app.js";
 import { mountBinding } from "./component.js";
 import { checkPushes, checkValues, type ServerData } from "./final-checks.js";
 import { Network } from "./network.js";
-import { Page } from "./page.js";
+import { LOCKED_CHATS, Page } from "./page.js";
 import { pass, settled } from "./time.js";
 
 const STEPS = 120;
-const TOPICS = ["room:1", "room:2", "chat:1", "chat:2", "plain:1", "plain:2"];
+const TOPICS = ["room:1", "room:2", "chat:1", "chat:2", "plain:1", "plain:2", ...LOCKED_CHATS];
 
 type Action = (page: Page, prng: Prng, id: number) => void;
 
@@ -52,6 +52,7 @@ const actions: Record<string, readonly [number, Action]> = {
       page.mount(prng.pick([prng.pick(TOPICS), page.pushes.at(-1)?.component.topic]) ?? "room:1"),
   ],
   unmount: [10, unmount],
+  "send and open a chat": [10, (page, prng, id) => page.sendAndOpenChat(prng.pick(LOCKED_CHATS) ?? "", id)],
   cursor: [4, (page, _prng, id) => page.moveCursor(id)],
   type: [4, (page, _prng, id) => page.type(id)],
   drop: [4, drop],
