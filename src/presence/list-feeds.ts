@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { ListSnapshot } from "./list-snapshot.js";
+import type { MoveSubscriptions } from "./move-subscriptions.js";
 
 /** The least time between two messages to a reader. */
 const INTERVAL_MS = 50;
@@ -24,6 +25,8 @@ export interface ListReader {
 
 interface Feed {
   readonly readers: Set<ListReader>;
+  /** False while the node fetches the moves that it has missed. */
+  isCurrent: boolean;
   /** Undefined after a change. */
   list: ListSnapshot | undefined;
   /** Monotonic. */
@@ -38,13 +41,15 @@ interface Feed {
 export class ListFeeds {
   readonly #clock: Clock;
   readonly #takeSnapshot: (topic: string) => ListSnapshot;
+  readonly #moves: MoveSubscriptions | undefined;
   readonly #feeds = new Map<string, Feed>();
   /** Since when each reader has skipped rounds. Monotonic. */
   readonly #skippingSinceMs = new WeakMap<ListReader, number>();
 
-  constructor(clock: Clock, takeSnapshot: (topic: string) => ListSnapshot) {
+  constructor(clock: Clock, takeSnapshot: (topic: string) => ListSnapshot, moves?: MoveSubscriptions) {
     this.#clock = clock;
     this.#takeSnapshot = takeSnapshot;
+    this.#moves = moves;
   }
 
   /** Number of topics with a round to come. */
@@ -52,19 +57,31 @@ export class ListFeeds {
     return [...this.#feeds.values()].filter(({ cancelRound }) => cancelRound !== undefined).length;
   }
 
-  /** The reader gets the current list at once. */
+  /** The reader gets the current list as soon as this node has it. */
   add(topic: string, reader: ListReader): void {
-    const feed = this.#feeds.get(topic) ?? {
+    const feed = this.#feeds.get(topic) ?? this.#open(topic);
+    feed.readers.add(reader);
+    if (!feed.isCurrent) return;
+
+    feed.list ??= this.#takeSnapshot(topic);
+    reader.send(feed.list, (_format, compute) => compute());
+  }
+
+  #open(topic: string): Feed {
+    const feed: Feed = {
       readers: new Set(),
+      isCurrent: this.#moves === undefined,
       list: undefined,
       sentAtMs: Number.NEGATIVE_INFINITY,
       cancelRound: undefined,
     };
     this.#feeds.set(topic, feed);
-    feed.readers.add(reader);
 
-    feed.list ??= this.#takeSnapshot(topic);
-    reader.send(feed.list, (_format, compute) => compute());
+    this.#moves?.open(topic, () => {
+      feed.isCurrent = true;
+      if (feed.readers.size > 0) this.#scheduleRound(topic, feed);
+    });
+    return feed;
   }
 
   remove(topic: string, reader: ListReader): void {
@@ -73,11 +90,12 @@ export class ListFeeds {
 
     feed.cancelRound?.();
     this.#feeds.delete(topic);
+    this.#moves?.close(topic);
   }
 
   changed(topic: string): void {
     const feed = this.#feeds.get(topic);
-    if (feed === undefined) return;
+    if (!feed?.isCurrent) return;
 
     feed.list = undefined;
     this.#scheduleRound(topic, feed);

@@ -93,10 +93,12 @@ export class NodePresence {
       this.#sendUpdate(update),
     );
     this.fetcher = new Fetcher(settings, context);
-    this.feeds = new ListFeeds(context.clock, (topic) => {
+
+    const takeSnapshot = (topic: string): ListSnapshot => {
       const { entries, count } = this.#delivery.stateFor(topic);
       return new ListSnapshot(entries, count ?? this.count(topic), count !== undefined);
-    });
+    };
+    this.feeds = new ListFeeds(context.clock, takeSnapshot, this.#tracker.moveSubscriptions);
     this.replacements = settings.isSetByClients
       ? new Replacements(context.pubsub, `${PRESENCE_PREFIX}${settings.name}:replaced`)
       : undefined;
@@ -161,9 +163,13 @@ export class NodePresence {
     const copy = copyMeta(meta, this.settings.metaBytesMax);
     if (typeof copy === "string") return this.#refuse(topic, copy);
 
-    const updated = this.#tracker.own.add(topic, key, copy, current);
-    const entries = this.presencesOf(channel).map((entry) => (entry === current ? updated : entry));
-    this.#channels.set(channel, entries);
+    const replace = (before: Entry, after: Entry): void => {
+      const entries = this.presencesOf(channel).map((entry) => (entry === before ? after : entry));
+      this.#channels.set(channel, entries);
+    };
+    const updated = this.#tracker.update(current, copy, replace);
+    replace(current, updated);
+
     this.#settleChange(channel, topic);
     return { ok: true, ref: updated.ref };
   }

@@ -14,7 +14,7 @@ import { getsPhoenixEvents, PresenceDefinition } from "./presence.js";
 import type { Claim } from "./replacements.js";
 import { clientSettings } from "./settings.js";
 import type { Entry } from "./state/entry.js";
-import { heapBytesOf, isLarge } from "./state/text-entry.js";
+import { hasGrown, heapBytesOf } from "./state/text-entry.js";
 
 /** 66 bits. Each change of a presence is sent with its key. */
 const KEY_LENGTH = 11;
@@ -74,7 +74,7 @@ export class PublishedPresence implements ChannelAttachment {
   }
 
   onEnd(channel: AttachedChannel): void {
-    this.#stopReading(channel);
+    if (this.#reader !== undefined) this.#node.feeds.remove(channel.topic, this.#reader);
     if (this.#claim !== undefined) this.#node.replacements?.remove(this.#claim);
   }
 
@@ -102,15 +102,13 @@ export class PublishedPresence implements ChannelAttachment {
   }
 
   #read(channel: AttachedChannel, reader: ListReader): void {
-    this.#stopReading(channel);
+    const previous = this.#reader;
     this.#reader = reader;
 
     channel.session.watchLag();
     this.#node.feeds.add(channel.topic, reader);
-  }
-
-  #stopReading({ topic }: AttachedChannel): void {
-    if (this.#reader !== undefined) this.#node.feeds.remove(topic, this.#reader);
+    // Last, so that the node stays subscribed to the topic's moves.
+    if (previous !== undefined) this.#node.feeds.remove(channel.topic, previous);
   }
 
   /** Messages that wait for an asynchronous schema count like pushes that wait for their handler. */
@@ -216,7 +214,7 @@ export class PublishedPresence implements ChannelAttachment {
    */
   #checkMemory(channel: AttachedChannel, key: string, before: Entry | undefined): Reply | undefined {
     const entry = this.#node.find(channel, channel.topic, key);
-    if (!isLarge(entry) || kilobytesOf(entry) <= kilobytesOf(before)) return undefined;
+    if (!hasGrown(before, entry)) return undefined;
 
     let connectionBytes = 0;
     for (const joined of channel.session.channels) {
@@ -228,7 +226,7 @@ export class PublishedPresence implements ChannelAttachment {
     const [earlier, ...more] = this.#node.topics
       .getByKey(channel.topic, key)
       .filter((other) => other !== entry);
-    const isReturning = more.length === 0 && kilobytesOf(entry) <= kilobytesOf(earlier);
+    const isReturning = more.length === 0 && !hasGrown(earlier, entry);
 
     const { presences } = this.#guards;
     const reason =
@@ -236,9 +234,4 @@ export class PublishedPresence implements ChannelAttachment {
       (isReturning ? undefined : presences.refusalForNode(channel.topic));
     return reason === undefined ? undefined : error({ reason });
   }
-}
-
-/** Rounded, so that another digit in a position rarely counts as growth. */
-function kilobytesOf(entry: Entry | undefined): number {
-  return entry === undefined ? 0 : Math.ceil(heapBytesOf([entry]) / 1_000);
 }

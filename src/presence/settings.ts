@@ -78,7 +78,7 @@ export function clientSettings(options: ErasedOptions): PresenceSettings {
   return {
     ...settings,
     isSetByClients: true,
-    tracker: { ...settings.tracker, flushMs: 50, entryForm: asText },
+    tracker: { ...settings.tracker, flushMs: 50, entryForm: asText, allowsMoves: true },
   };
 }
 

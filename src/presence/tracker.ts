@@ -2,11 +2,14 @@ import type { Broadcast } from "../channels/delivery/broadcast.js";
 import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
 import type { Cancel, Clock } from "../shared/clock.js";
+import type { JsonObject } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import { type Random, randomText } from "../shared/random.js";
 import { LeaveDelay } from "./leave-delay.js";
+import { MoveSender, type OnReplaced } from "./move-sender.js";
+import { MoveSubscriptions } from "./move-subscriptions.js";
 import type { Entry } from "./state/entry.js";
-import { type Changes, type Message, noProgress, parseMessage } from "./state/message.js";
+import { type Changes, type Message, noProgress, type Progress, parseMessage } from "./state/message.js";
 import { OwnPresences } from "./state/own-presences.js";
 import { PresenceReplica } from "./state/replica.js";
 import { nameOf, type ReplicaId, replicaId } from "./state/replica-id.js";
@@ -16,6 +19,7 @@ import { type PresenceDiff, TopicIndex } from "./state/topic-index.js";
 /** Prefix of the topics that trackers use between nodes. */
 export const PRESENCE_PREFIX = "phx_presence:";
 
+const MOVES_PREFIX = "phx_moves:";
 const EVENT = "tracker";
 
 /** Ticks after which an unanswered request is retried. */
@@ -42,6 +46,8 @@ export const trackerDefaults = {
   /** Time that a key stays listed after its last presence was removed. */
   leaveDelayMs: 0,
   entryForm: asTextIfCostly,
+  /** Whether a node without readers in a topic may get its updates up to a tick late. Needs entries that are kept as text. */
+  allowsMoves: false,
 };
 
 export type TrackerOptions = Readonly<typeof trackerDefaults>;
@@ -63,6 +69,9 @@ export class Tracker implements Subscriber {
   readonly topics: TopicIndex;
   /** After a change, the caller MUST call `settle`. */
   readonly own: OwnPresences;
+  /** Undefined if every node gets every update. */
+  readonly moveSubscriptions: MoveSubscriptions | undefined;
+  readonly #moveSender: MoveSender;
   readonly #self: ReplicaId;
   readonly #leaveDelay: LeaveDelay;
   /** All replicas subscribe to it. */
@@ -104,6 +113,25 @@ export class Tracker implements Subscriber {
     const salt = randomText(random, 6, "base64url");
     this.#self = replicaId(pubsub.nodeName, clock.now(), salt);
     this.own = new OwnPresences(this.topics, salt, options.removalsMax);
+
+    const from = this.#self;
+    const movesPrefix = `${MOVES_PREFIX}${name}:`;
+    this.#moveSender = new MoveSender({
+      ...options,
+      own: this.own,
+      clock,
+      send: (topic, moves) => pubsub.sendToOthers(movesPrefix + topic, EVENT, { type: "moves", from, moves }),
+    });
+
+    // With PostgreSQL, every node gets every message anyway.
+    if (!options.allowsMoves || pubsub.engine === "postgres") return;
+    this.moveSubscriptions = new MoveSubscriptions({
+      clock,
+      subscribe: (topic) => pubsub.subscribe(movesPrefix + topic, this),
+      unsubscribe: (topic) => pubsub.unsubscribe(movesPrefix + topic, this),
+      moversOf: (topic) => this.#moversOf(topic),
+      request: (topic, mover) => this.#send({ type: "moves_request", from, topic }, mover),
+    });
   }
 
   get replicaCount(): number {
@@ -130,8 +158,16 @@ export class Tracker implements Subscriber {
     this.#send({ type: "shutdown", from: this.#self });
 
     this.#leaveDelay.stop();
+    this.#moveSender.stop();
     for (const cancel of this.#cancels) cancel();
     for (const topic of this.#subscriptions) pubsub.unsubscribe(topic, this);
+  }
+
+  /** Replaces the meta of an own entry. A checkpoint may replace the result later. The caller MUST call `settle`. */
+  update(before: Entry, meta: JsonObject, onReplaced: OnReplaced): Entry {
+    const mayMove = before.clock <= this.#sent.upTo && this.#usesMoves;
+    const moved = mayMove ? this.#moveSender.move(before, meta, onReplaced) : undefined;
+    return moved ?? this.own.add(before.topic, before.key, meta, before);
   }
 
   /** Reports the changes of `topics`, and sends those of `own` soon. */
@@ -155,16 +191,59 @@ export class Tracker implements Subscriber {
     replica.receivedAt = this.#ticks;
     replica.isLost = false;
 
-    if (message.type === "changes") {
-      this.#merge(replica, message);
-    } else if (message.type === "request") {
-      const changes = this.own.changesSince(message.known, this.#options.messageBytesMax);
-      this.#send({ type: "changes", from: this.#self, ...changes }, replica.id);
-    } else {
-      replica.hasEnded = true;
-      replica.clear();
-    }
+    this.#handle(message, replica);
     this.settle();
+
+    if (message.type === "moves" && message.answers !== undefined)
+      this.moveSubscriptions?.answered(message.answers, replica.id);
+  }
+
+  #handle(message: Message, replica: PresenceReplica): void {
+    switch (message.type) {
+      case "changes":
+        replica.readsMoves = message.readsMoves === true;
+        this.#merge(replica, message);
+        return;
+      case "request":
+        this.#sendChanges(message.known, replica.id);
+        return;
+      case "moves":
+        for (const move of message.moves) replica.move(move);
+        if (replica.isBehind && !this.#isAwaited(replica)) this.#request(replica);
+        return;
+      case "moves_request":
+        this.#sendMissedMoves(message.topic, replica.id);
+        return;
+      case "shutdown":
+        replica.hasEnded = true;
+        replica.clear();
+    }
+  }
+
+  #sendMissedMoves(topic: string, to: ReplicaId): void {
+    const batches = this.#moveSender.sinceCheckpoint(topic);
+    const last = batches.pop() ?? [];
+
+    for (const moves of batches) this.#send({ type: "moves", from: this.#self, moves }, to);
+    this.#send({ type: "moves", from: this.#self, moves: last, answers: topic }, to);
+  }
+
+  /** Moves need a message for each topic, so they aren't worth it if the broker charges for each. */
+  get #usesMoves(): boolean {
+    if (this.moveSubscriptions === undefined || this.#context.pubsub.idlePeriodMs > 0) return false;
+
+    for (const { readsMoves, hasEnded } of this.#replicas.values())
+      if (!readsMoves && !hasEnded) return false;
+    return this.#replicas.size > 0;
+  }
+
+  #moversOf(topic: string): ReplicaId[] {
+    if (!this.#usesMoves) return [];
+
+    const entries = [...this.topics.list(topic).values()].flat();
+    return [...this.#replicas.values()]
+      .filter((replica) => !replica.isLost && entries.some((entry) => replica.has(entry)))
+      .map(({ id }) => id);
   }
 
   #expire(entries: readonly Entry[]): void {
@@ -234,6 +313,10 @@ export class Tracker implements Subscriber {
     const downTicks = this.#downTicks;
     this.#ticks += 1;
 
+    const clockBefore = this.own.clock;
+    this.#moveSender.checkpoint();
+    if (this.own.clock > clockBefore) this.#changedAt = this.#ticks;
+
     const isHeartbeatDue = this.#ticks % Math.floor(downTicks / 2) === 0;
     const hasJustChanged = this.#ticks - this.#changedAt <= HEARTBEATS_AFTER_CHANGE;
     if (isHeartbeatDue || hasJustChanged) this.#flush();
@@ -283,11 +366,18 @@ export class Tracker implements Subscriber {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
 
-    do {
-      const changes = this.own.changesSince(this.#sent, this.#options.messageBytesMax);
-      this.#send({ type: "changes", from: this.#self, ...changes });
-      this.#sent = changes.known;
-    } while (this.#sent.upTo < this.own.clock);
+    do this.#sent = this.#sendChanges(this.#sent);
+    while (this.#sent.upTo < this.own.clock);
+  }
+
+  /** Sends one message. Returns what its receivers then know. */
+  #sendChanges(known: Progress, to?: ReplicaId): Progress {
+    const changes = this.own.changesSince(known, this.#options.messageBytesMax);
+    this.#send(
+      { type: "changes", from: this.#self, ...changes, ...(this.moveSubscriptions && { readsMoves: true }) },
+      to,
+    );
+    return changes.known;
   }
 
   #send(message: Message, to?: ReplicaId): void {

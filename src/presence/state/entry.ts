@@ -4,9 +4,9 @@ import type { JsonObject } from "../../shared/json.js";
 export interface Entry {
   readonly topic: string;
   readonly key: string;
-  /** The clock of its node when the presence was added. Unique on this node. */
+  /** The clock of its node when the presence was added. Unique on this node. A move keeps it. */
   readonly clock: number;
-  /** Identifies the meta to applications and clients. Unique in the cluster. */
+  /** Identifies the meta to applications and clients. Unique in the cluster. A node's later refs are greater. */
   readonly ref: string;
   /** The ref of the presence that this one has replaced. */
   readonly prevRef?: string | undefined;

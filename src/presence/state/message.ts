@@ -1,4 +1,4 @@
-import { isRecord } from "../../shared/json.js";
+import { isRecord, type JsonObject } from "../../shared/json.js";
 import type { Entry } from "./entry.js";
 import { isMeta } from "./meta.js";
 import { isReplicaId, type ReplicaId } from "./replica-id.js";
@@ -22,10 +22,22 @@ export interface Changes {
   readonly entries: readonly Entry[];
 }
 
+/** A newer ref and meta for the entry with this clock. */
+export type Move = readonly [clock: number, ref: string, meta: JsonObject];
+
 /** A message between trackers. Each one shows that `from` is up. */
 export type Message =
   /** To all: what has changed since the previous message. To one replica: the answer to a request. */
-  | (Changes & { readonly type: "changes"; readonly from: ReplicaId })
+  | (Changes & { readonly type: "changes"; readonly from: ReplicaId; readonly readsMoves?: true })
+  /** To the nodes that read a topic, or to one that has asked. The last message of an answer has the topic in `answers`. */
+  | {
+      readonly type: "moves";
+      readonly from: ReplicaId;
+      readonly moves: readonly Move[];
+      readonly answers?: string;
+    }
+  /** To one replica: requests its moves in a topic since the last checkpoint. */
+  | { readonly type: "moves_request"; readonly from: ReplicaId; readonly topic: string }
   /** To one replica: requests its changes after `known`. */
   | { readonly type: "request"; readonly from: ReplicaId; readonly known: Progress }
   /** To all: the sender stops, and its presences end. */
@@ -33,9 +45,15 @@ export type Message =
 
 export function parseMessage(message: unknown): Message | undefined {
   if (!isRecord(message)) return undefined;
-  const { type, from, known, after, removed, entries } = message;
+  const { type, from, known, after, removed, entries, readsMoves, moves, answers, topic } = message;
   if (!isReplicaId(from)) return undefined;
   if (type === "shutdown") return { type, from };
+  if (type === "moves_request") return typeof topic === "string" ? { type, from, topic } : undefined;
+
+  if (type === "moves") {
+    if (!Array.isArray(moves) || !moves.every(isMove)) return undefined;
+    return typeof answers === "string" ? { type, from, moves, answers } : { type, from, moves };
+  }
 
   if (!isProgress(known)) return undefined;
   if (type === "request") return { type, from, known };
@@ -44,7 +62,7 @@ export function parseMessage(message: unknown): Message | undefined {
   if (!Array.isArray(removed) || !removed.every(isClock)) return undefined;
   if (!Array.isArray(entries) || !entries.every(isEntry)) return undefined;
   return ascendWithin(entries, after.upTo, known.upTo)
-    ? { type, from, known, after, removed, entries }
+    ? { type, from, known, after, removed, entries, ...(readsMoves === true && { readsMoves }) }
     : undefined;
 }
 
@@ -64,6 +82,10 @@ function isClock(value: unknown): value is number {
 
 function isProgress(value: unknown): value is Progress {
   return isRecord(value) && isClock(value.clock) && isClock(value.upTo) && value.upTo <= value.clock;
+}
+
+function isMove(value: unknown): value is Move {
+  return Array.isArray(value) && isClock(value[0]) && typeof value[1] === "string" && isMeta(value[2]);
 }
 
 function isEntry(value: unknown): value is Entry {

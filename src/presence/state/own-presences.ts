@@ -2,6 +2,7 @@ import type { JsonObject } from "../../shared/json.js";
 import { between, type Entry } from "./entry.js";
 import { type Changes, noProgress, type Progress } from "./message.js";
 import { utf8Bytes } from "./meta.js";
+import { hasGrown } from "./text-entry.js";
 import type { TopicIndex } from "./topic-index.js";
 
 /** Estimated bytes of a clock in a message, and of changes without their lists. */
@@ -20,6 +21,7 @@ export class OwnPresences {
   #droppedClock = 0;
   /** Not 0, so that others can know that there are no presences yet. */
   #clock = 1;
+  #moves = 0;
 
   /**
    * `all`: the presences of all nodes. `refPrefix`: unique in the cluster. `removalsMax`: removals that are kept, and at most
@@ -38,15 +40,42 @@ export class OwnPresences {
   /** Adds a presence. `before`: the presence with the same topic and key that it replaces. */
   add(topic: string, key: string, meta: JsonObject, before?: Entry): Entry {
     this.#clock += 1;
-    const entry = this.#all.compacted({
-      topic,
-      key,
-      clock: this.#clock,
-      ref: this.#refPrefix + this.#clock.toString(36).padStart(8, "0"),
-      prevRef: before?.ref,
-      meta,
-    });
+    return this.#insert(
+      { topic, key, clock: this.#clock, ref: this.#ref, prevRef: before?.ref, meta },
+      before,
+    );
+  }
 
+  at(clock: number): Entry | undefined {
+    return this.#entries.get(clock);
+  }
+
+  /** Replaces a meta without a change for `changesSince`. Refuses one that has grown, because the memory limits of all nodes must count it. */
+  move(before: Entry, meta: JsonObject): Entry | undefined {
+    const { topic, key, clock } = before;
+    this.#moves += 1;
+    const entry = this.#all.compacted({ topic, key, clock, ref: this.#ref, prevRef: before.ref, meta });
+    if (hasGrown(before, entry)) return undefined;
+
+    this.#entries.set(clock, entry);
+    this.#all.replace(before, entry);
+    return entry;
+  }
+
+  /** Gives a moved entry a new clock. It keeps its ref, so a node that has the move sends its clients nothing. */
+  renew(before: Entry): Entry {
+    const { topic, key, ref, prevRef, meta } = before;
+    this.#clock += 1;
+    return this.#insert({ topic, key, clock: this.#clock, ref, prevRef, meta }, before);
+  }
+
+  /** The ref of the latest change. */
+  get #ref(): string {
+    return this.#refPrefix + (this.#clock + this.#moves).toString(36).padStart(8, "0");
+  }
+
+  #insert(fields: Entry, before: Entry | undefined): Entry {
+    const entry = this.#all.compacted(fields);
     this.#entries.set(entry.clock, entry);
     this.#all.add(entry);
     // Last, so that the key keeps its position in lists.

@@ -1,5 +1,5 @@
 import { between, type Entry } from "./entry.js";
-import { type Changes, noProgress, type Progress } from "./message.js";
+import { type Changes, type Move, noProgress, type Progress } from "./message.js";
 import type { ReplicaId } from "./replica-id.js";
 import type { TopicIndex } from "./topic-index.js";
 
@@ -19,6 +19,8 @@ export class PresenceReplica {
   isLost = false;
   /** It has sent a shutdown message. Later messages of it are ignored. */
   hasEnded = false;
+  /** Whether the node subscribes to moves. Nodes of 0.6 don't. */
+  readsMoves = false;
 
   /** `all`: the presences of all nodes. */
   constructor(id: ReplicaId, all: TopicIndex) {
@@ -61,6 +63,24 @@ export class PresenceReplica {
 
     this.#known = known;
     return true;
+  }
+
+  /** A move of an entry that hasn't arrived makes the replica `isBehind`. */
+  move([clock, ref, meta]: Move): void {
+    this.#latestClock = Math.max(this.#latestClock, clock);
+
+    // The answer to a request can overtake a move.
+    const before = this.#entries.get(clock);
+    if (before === undefined || ref <= before.ref) return;
+
+    const { topic, key } = before;
+    const entry = this.#all.compacted({ topic, key, clock, ref, prevRef: before.ref, meta });
+    this.#entries.set(clock, entry);
+    this.#all.replace(before, entry);
+  }
+
+  has(entry: Entry): boolean {
+    return this.#entries.get(entry.clock) === entry;
   }
 
   clear(): void {

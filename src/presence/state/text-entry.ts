@@ -67,3 +67,13 @@ export function heapBytesOf(entries: readonly Entry[]): number {
   for (const entry of entries) if (entry instanceof TextEntry) bytes += ENTRY_BYTES + 2 * entry.json.length;
   return bytes;
 }
+
+/** Whether `entry` is large, and takes more memory than `before`. */
+export function hasGrown(before: Entry | undefined, entry: Entry | undefined): boolean {
+  return isLarge(entry) && kilobytesOf(entry) > kilobytesOf(before);
+}
+
+/** Rounded, so that another digit in a position rarely counts as growth. */
+function kilobytesOf(entry: Entry | undefined): number {
+  return entry === undefined ? 0 : Math.ceil(heapBytesOf([entry]) / 1_000);
+}

@@ -100,6 +100,12 @@ export class TopicIndex {
     this.#recordJoin(topic, entry);
   }
 
+  /** Both entries have the same key, which keeps its position in lists. */
+  replace(before: Entry, after: Entry): void {
+    this.add(after);
+    this.remove(before);
+  }
+
   remove(entry: Entry): void {
     const isLastOfKey = this.#topics.get(entry.topic)?.keys.get(entry.key) === entry;
     if (isLastOfKey && this.#onLinger !== undefined) {

@@ -1,0 +1,109 @@
+import type { Cancel, Clock } from "../shared/clock.js";
+import type { JsonObject } from "../shared/json.js";
+import type { Entry } from "./state/entry.js";
+import type { Move } from "./state/message.js";
+import type { OwnPresences } from "./state/own-presences.js";
+import { heapBytesOf } from "./state/text-entry.js";
+
+/** Tells the holder of an entry that another one has taken its place. */
+export type OnReplaced = (before: Entry, after: Entry) => void;
+
+interface SenderContext {
+  readonly own: OwnPresences;
+  readonly clock: Clock;
+  readonly flushMs: number;
+  readonly messageBytesMax: number;
+  /** Sends to the nodes with readers in the topic. */
+  send(topic: string, moves: readonly Move[]): void;
+}
+
+/**
+ * Sends the changes of presences that keep changing, such as cursors, only to the nodes that read them. A move leaves the tracker's clock
+ * alone, so the other nodes miss nothing. They get the newest value at the next checkpoint, which also repairs a lost move.
+ */
+export class MoveSender {
+  readonly #context: SenderContext;
+  /** The entries that have moved since the last checkpoint, by topic and clock. They may have been removed since. */
+  readonly #moved = new Map<string, Map<number, OnReplaced>>();
+  /** The same since the last flush. */
+  readonly #unsent = new Map<string, Set<number>>();
+  /** The entries up to this clock were at rest at the last checkpoint. */
+  #restingClock = 0;
+  #cancelFlush: Cancel | undefined = undefined;
+
+  constructor(context: SenderContext) {
+    this.#context = context;
+  }
+
+  /** Returns the new entry, or undefined if all nodes must get this change. */
+  move(before: Entry, meta: JsonObject, onReplaced: OnReplaced): Entry | undefined {
+    // A single change would be sent twice: as a move, and at the checkpoint.
+    if (before.clock <= this.#restingClock) return undefined;
+
+    const { own, clock, flushMs } = this.#context;
+    const entry = own.move(before, meta);
+    if (entry === undefined) return undefined;
+
+    const moved = this.#moved.get(entry.topic) ?? new Map<number, OnReplaced>();
+    this.#moved.set(entry.topic, moved.set(entry.clock, onReplaced));
+
+    const unsent = this.#unsent.get(entry.topic) ?? new Set<number>();
+    this.#unsent.set(entry.topic, unsent.add(entry.clock));
+
+    this.#cancelFlush ??= clock.after(flushMs, () => this.#flush());
+    return entry;
+  }
+
+  /** Turns the moves into ordinary changes, which the caller MUST send. */
+  checkpoint(): void {
+    const { own } = this.#context;
+    this.#restingClock = own.clock;
+
+    for (const moved of this.#moved.values()) {
+      for (const [clock, onReplaced] of moved) {
+        const entry = own.at(clock);
+        if (entry !== undefined) onReplaced(entry, own.renew(entry));
+      }
+    }
+    this.#moved.clear();
+  }
+
+  /** What a node without readers has missed in a topic, as one list for each message. */
+  sinceCheckpoint(topic: string): Move[][] {
+    return this.#batchesOf(this.#moved.get(topic)?.keys() ?? []);
+  }
+
+  stop(): void {
+    this.#cancelFlush?.();
+  }
+
+  #flush(): void {
+    this.#cancelFlush = undefined;
+
+    for (const [topic, clocks] of this.#unsent) {
+      for (const moves of this.#batchesOf(clocks)) this.#context.send(topic, moves);
+    }
+    this.#unsent.clear();
+  }
+
+  #batchesOf(clocks: Iterable<number>): Move[][] {
+    const { own, messageBytesMax } = this.#context;
+    const batches: Move[][] = [];
+    let freeBytes = 0;
+
+    for (const clock of clocks) {
+      const entry = own.at(clock);
+      if (entry === undefined) continue;
+
+      // An upper bound: a character counts as two bytes of memory, and takes up to three in a message.
+      const bytes = 1.5 * heapBytesOf([entry]);
+      if (bytes > freeBytes) {
+        batches.push([]);
+        freeBytes = messageBytesMax;
+      }
+      batches.at(-1)?.push([clock, entry.ref, entry.meta]);
+      freeBytes -= bytes;
+    }
+    return batches;
+  }
+}
