@@ -19,6 +19,7 @@ import { benchPresence } from "./presence.js";
 import { benchProfile } from "./profile.js";
 import { benchRooms } from "./rooms.js";
 import { benchSaturation } from "./saturation.js";
+import { benchScaleOut } from "./scale-out.js";
 import { benchSize } from "./size.js";
 import { benchStart } from "./start.js";
 import { benchYjs } from "./yjs.js";
@@ -96,6 +97,10 @@ const benches: Readonly<
   saturation: {
     what: "how soon nodes with turns of 25 ms admit clients; arguments: none, haproxy, embedded, burst, flood, kill",
     run: benchSaturation,
+  },
+  "scale-out": {
+    what: "the cost of an operation on 1 to 16 nodes, and for a node without clients; arguments: engines, cursor, broadcast, history, join, join-presence, join-history, action, nodes=1,16, rounds=3, seconds=4, topics=2",
+    run: benchScaleOut,
   },
   size: {
     what: "the cost of many nodes, topics and clients; arguments: nodes, topics, clients, the largest number of nodes, a number of clients",
