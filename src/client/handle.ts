@@ -177,6 +177,9 @@ export class Handle implements Subscriber {
       );
     }
 
+    const awaitsRejoin = topic.status === "errored" || this.#socket.user.status !== "known";
+    if (awaitsRejoin && this.lease?.isCurrent) topic.params.refresh();
+
     this.#socket.start();
     const observer = optimistic && topic.room.observerFor(optimistic);
     const reply = this.#socket.pushes.add(topic, event, payload, options, observer);

@@ -4,7 +4,7 @@ import type { Params } from "./subscriber.js";
 export const noParams = "{}";
 
 /** The event of a channel whose earlier events may be another tenant's. Servers do not send it. */
-export const paramsChanged = "phx_params_changed";
+export const eventsOutdated = "phx_outdated";
 
 /** What all handles of a topic share, as JSON. Each has its own `since`. */
 export function keyOf(params: Params): string {
@@ -22,11 +22,12 @@ export interface ParamsSource {
 /** The params of a topic's joins. They can select a tenant, so pushes and lists that outlast something depend on whether they change. */
 export class JoinParams {
   source: ParamsSource = { make: () => ({}), key: noParams };
-  /** The key of the source's latest result. */
-  latestKey = noParams;
+  /** The key of the source's latest result. Undefined if it has thrown. */
+  latestKey: string | undefined = noParams;
   /** Whether a component has left for another topic, so that the source may return that topic's params. */
   hasMovedOn = false;
   readonly #user: { readonly discards: number };
+  #sentKey = noParams;
   /** The key of the latest accepted join, or else of the first source. */
   #acceptedKey: string | undefined;
   /** The user's `discards` when `latestKey` was last known to be theirs. */
@@ -44,25 +45,45 @@ export class JoinParams {
     this.#discards = this.#user.discards;
   }
 
-  next(): Params {
-    const params = this.source.make() ?? {};
+  get haveChanged(): boolean {
+    return this.#currentKey() !== this.latestKey;
+  }
+
+  /** Notes the params that a push is made with, because its component may move on before the next join. */
+  refresh(): void {
+    this.latestKey = this.#currentKey();
+  }
+
+  #currentKey(): string | undefined {
+    try {
+      return keyOf(this.source.make());
+    } catch {
+      // A join that needs these params reports the error.
+      return undefined;
+    }
+  }
+
+  /** The params for a join. */
+  next(make = this.source.make): Params {
+    const params = make() ?? {};
     this.latestKey = keyOf(params);
+    this.#sentKey = this.latestKey;
     return params;
   }
 
-  /** For the last pushes of components that are gone. Undefined if the params have changed, or may be a previous user's. */
+  /** The same for the last pushes of components that are gone. Undefined if the params have changed, or may be a previous user's. */
   unchanged(): Params | undefined {
     const key = this.latestKey;
-    if (this.hasMovedOn && this.#discards === this.#user.discards) return JSON.parse(key);
+    const isKept = key && this.hasMovedOn && this.#discards === this.#user.discards;
 
-    const params = this.next();
+    const params = isKept ? this.next(() => JSON.parse(key)) : this.next();
     return key === this.latestKey ? params : undefined;
   }
 
   /** The server has accepted the latest join. Returns whether the one before had the same params. */
   accept(): boolean {
-    const isSame = (this.#acceptedKey ?? noParams) === this.latestKey;
-    this.#acceptedKey = this.latestKey;
+    const isSame = (this.#acceptedKey ?? noParams) === this.#sentKey;
+    this.#acceptedKey = this.#sentKey;
     this.#discards = this.#user.discards;
     return isSame;
   }

@@ -4,6 +4,8 @@ export type Params = Readonly<Record<string, unknown>>;
 
 /** What keeps a binding's handle joined. */
 export interface Lease {
+  /** Whether its component still has this topic, or had it last. */
+  readonly isCurrent: boolean;
   /** Whether nothing holds it, and its component now has another topic. */
   readonly hasMovedOn: boolean;
   leave(): void;

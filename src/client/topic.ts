@@ -10,7 +10,7 @@ import {
 import { Backoff } from "./backoff.js";
 import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
-import { JoinParams, noParams, paramsChanged } from "./join-params.js";
+import { eventsOutdated, JoinParams } from "./join-params.js";
 import { Presences, presenceChanged } from "./presence.js";
 import { type Push, type PushTopic, whenSettled } from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
@@ -287,10 +287,11 @@ export class Topic implements PushTopic {
     this.#socket.send(frame);
   }
 
-  /** If all components have moved on, their params are those of other topics. Only their pushes are still worth a join. */
+  /** If all components have moved on, changed params are those of other topics. Only their pushes are still worth a join. */
   #endAbandonedLeases(): void {
     const leases = [...this.subscribers].map(({ lease }) => lease);
-    if (this.params.latestKey === noParams || !leases.every((lease) => lease?.hasMovedOn)) return;
+    const isAbandoned = leases.length > 0 && leases.every((lease) => lease?.hasMovedOn);
+    if (!isAbandoned || !this.params.haveChanged) return;
 
     for (const lease of leases) lease?.leave();
   }
@@ -437,6 +438,13 @@ export class Topic implements PushTopic {
       .filter((push) => pushes.includes(push) || this.#carriedPushes?.includes(push));
   }
 
+  #dropCarried(response: unknown): void {
+    if (this.#carriedPushes === undefined) return;
+
+    this.#socket.pushes.reject(this.#carriedPushes, response);
+    for (const subscriber of this.subscribers) subscriber.deliver(eventsOutdated, undefined);
+  }
+
   announceClear(): void {
     for (const subscriber of [...this.subscribers]) {
       subscriber.changed();
@@ -455,6 +463,7 @@ export class Topic implements PushTopic {
     this.status = "closed";
     this.error = isRefusal ? error : undefined;
     this.hasEnded = code === roomEnded.code || (!isRefusal && isRoomEnd(response));
+    if (isRefusal && !this.hasEnded) this.#dropCarried(response);
     this.subscribers.clear();
     for (const subscriber of subscribers) this.#history.remove(subscriber);
 
@@ -478,10 +487,7 @@ export class Topic implements PushTopic {
     this.#acceptedJoinRef = this.joinRef;
 
     const hasSameParams = this.params.accept();
-    if (this.#carriedPushes && !hasSameParams) {
-      this.#socket.pushes.reject(this.#carriedPushes, { reason: "claims changed" });
-      for (const subscriber of this.subscribers) subscriber.deliver(paramsChanged, undefined);
-    }
+    if (!hasSameParams) this.#dropCarried({ reason: "claims changed" });
     this.#carriedPushes = undefined;
 
     // A channel that this join has replaced sends no more replies. Its pushes are retried now, so that no later one overtakes them.

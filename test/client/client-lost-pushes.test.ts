@@ -240,6 +240,32 @@ describe("a component that opens another chat", () => {
     expect([said, pushWarnings()]).toEqual([[], [expect.stringContaining("push say")]]);
   });
 
+  it("delivers its push although a child with the same params unmounts", async () => {
+    const { client, network, said, sendAndMoveOn } = await openWindow();
+    const unmountChild = bindChannel(client, "chat:1", { key: "ada1" }).subscribe(() => {});
+
+    network.drop(0);
+    sendAndMoveOn();
+    unmountChild();
+    await pass(10_000);
+    expect(said).toEqual(["chat:1 ada1 hi"]);
+  });
+
+  it("delivers its push with the params that it was made with", async () => {
+    const { client, session, said } = await open();
+    const topic = ref("chat:1");
+    const params = () => ({ key: `${session.claims?.org ?? "a"} of ${topic.value}` });
+    const chat = effectScope().run(() => useChannel(client, topic, params));
+    await pass(500);
+
+    session.claims = { org: "b" };
+    void client.renewToken();
+    void chat?.push("say", { text: "hi" });
+    topic.value = "chat:2";
+    await pass(10_000);
+    expect(said).toEqual(["chat:1 b of chat:1 hi"]);
+  });
+
   it("leaves the topic to the params of a component that stays", async () => {
     const { client, network, said, sendAndMoveOn } = await openWindow();
     bindChannel(client, "chat:1", { key: "ada1" }).subscribe(() => {});

@@ -143,6 +143,16 @@ it.each<[string, (opened: Opened) => unknown]>([
   expect([server.orders, lengths]).toEqual([1, [1, 0, 1]]);
 });
 
+it("a list is gone if the join is refused after a changed claim", async () => {
+  const { network, session, server, lengths } = await open();
+  session.claims = { shelf: 2 };
+  server.isLocked = true;
+  network.drop(0);
+
+  await pass(2_000);
+  expect(lengths).toEqual([1, 0]);
+});
+
 describe("an automatic renewal", () => {
   it("goes unnoticed although it reconnects, and the node says so once", async () => {
     const { node, network, session, page, lengths } = await open({ lifetimeS: 10 });

@@ -99,24 +99,30 @@ export class ChannelLease implements Lease {
     return this.channel.socket?.().user;
   }
 
-  get hasMovedOn(): boolean {
-    return this.#holders === 0 && this.#getTopic() !== this.channel.topic;
+  get isCurrent(): boolean {
+    return this.#getTopic() === this.channel.topic;
   }
 
-  /** The params of a component that still uses the topic after this one has moved on. */
+  get hasMovedOn(): boolean {
+    return this.#holders === 0 && !this.isCurrent;
+  }
+
+  /** The params of a component that still has the topic after this one has moved on. Mounted ones come first. */
   successorParams(): Params | undefined {
-    const isSuccessor = (lease: ChannelLease) => lease.#getTopic() === this.channel.topic && lease.#hasParams;
-    const successor = this.#heldLeases.find(isSuccessor);
+    const leases = [...this.#heldLeases, ...this.#leasesOfTopic];
+    const successor = leases.find((lease) => lease.isCurrent && lease.#hasParams);
     if (successor === undefined) return undefined;
 
     const { since: _since, ...shared } = successor.#getParams();
     return shared;
   }
 
-  /** The leases of this topic that something holds. */
+  get #leasesOfTopic(): ChannelLease[] {
+    return [...this.#active].filter((other) => other.channel.topic === this.channel.topic);
+  }
+
   get #heldLeases(): ChannelLease[] {
-    const { topic } = this.channel;
-    return [...this.#active].filter((other) => other.channel.topic === topic && other.#holders > 0);
+    return this.#leasesOfTopic.filter((other) => other.#holders > 0);
   }
 
   /** Calls `listener` when the user's data is hidden or discarded, even if the topic has ended, until the returned function is called. */
@@ -191,10 +197,7 @@ export class ChannelLease implements Lease {
   }
 
   #othersInEndedRoom(): ChannelLease[] {
-    const { topic } = this.channel;
-    return [...this.#active].filter(
-      (other) => other !== this && other.channel.topic === topic && other.shown.hasEnded,
-    );
+    return this.#leasesOfTopic.filter((other) => other !== this && other.shown.hasEnded);
   }
 
   #join(): void {

@@ -1,5 +1,5 @@
 import { caughtUp } from "../history.js";
-import { paramsChanged } from "../join-params.js";
+import { eventsOutdated } from "../join-params.js";
 import { Listeners } from "../listeners.js";
 import { type Binding, createBinding, emptyList, stopAll } from "./binding.js";
 import { ChannelLease, type LeaseOptions, type Params } from "./channel-lease.js";
@@ -88,7 +88,7 @@ export function createEventList(options: EventListOptions): Binding<EventList<un
 
   channel.onStatus(followUser);
 
-  channel.on(paramsChanged, () => {
+  channel.on(eventsOutdated, () => {
     visibility = "discarded";
     followUser();
   });
