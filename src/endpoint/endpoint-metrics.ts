@@ -5,7 +5,8 @@ import type { EndpointCore } from "./endpoint.js";
 
 /** The metrics of a node, and the totals of its fleet. docs/metrics.md lists them; a test compares the two. */
 export function listMetrics(core: EndpointCore): readonly Metric[] {
-  const { statuses, sizing, metrics } = core;
+  const { statuses, sizing, sustainedLoad, metrics } = core;
+  const nodes = statuses?.all().map((node) => sustainedLoad.of(node)) ?? [];
   return [
     ...connectionMetrics(core),
     ...routeMetrics(core),
@@ -14,7 +15,7 @@ export function listMetrics(core: EndpointCore): readonly Metric[] {
     ...outboxMetrics(core),
     ...presenceMetrics(core),
     ...roomMetrics(core),
-    ...fleetMetrics(statuses?.all() ?? [], sizing, metrics.clock.monotonic()),
+    ...fleetMetrics(nodes, sizing, metrics.clock.monotonic()),
   ];
 }
 

@@ -9,6 +9,7 @@ import { PubSub } from "../channels/delivery/pubsub.js";
 import { startLivenessChecks } from "../channels/liveness.js";
 import { closeCodes } from "../channels/protocol/close-codes.js";
 import type { AutoscalePolicy } from "../cluster/autoscale/policy.js";
+import { SustainedLoad } from "../cluster/autoscale/sustained-load.js";
 import { ClusterClock } from "../cluster/cluster-clock.js";
 import { Drain } from "../cluster/drain.js";
 import { sizingPolicy } from "../cluster/fleet-metrics.js";
@@ -161,6 +162,7 @@ export class EndpointCore {
   readonly #rebalancer: Rebalancer;
   /** The policy behind `simurgh_fleet_nodes_wanted`. */
   readonly sizing: AutoscalePolicy;
+  readonly sustainedLoad = new SustainedLoad();
   readonly #readyNeedsEngine: boolean;
   readonly #outboxHost: OutboxHost;
   readonly #cancels: Cancel[] = [];
@@ -285,7 +287,11 @@ export class EndpointCore {
         ...context,
         clusterClock,
         periodMs: readOptions(optionTables.fleet, { statusPeriodMs: fleet.statusPeriodMs }).statusPeriodMs,
-        measure: () => ({ ...this.#measure(fleet.processLoad), ...madeUpKey() }),
+        measure: () => {
+          // Here, because another timer would wake an idle node.
+          this.sustainedLoad.record(this.statuses?.all() ?? []);
+          return { ...this.#measure(fleet.processLoad), ...madeUpKey() };
+        },
         storesHistory: () => pubsub.history?.isInStore === true,
       });
     this.#rebalancer = new Rebalancer({

@@ -85,7 +85,7 @@ describe("the nodes of a fleet", () => {
   it("export metrics of the whole fleet on each node", async () => {
     const { clock, busy, nodes } = await startFleet(3);
     for (const name of ["n1@test", "n2@test", "n3@test"]) busy.set(name, 0.9);
-    await clock.advance(1_000, turn);
+    await clock.advance(25_000, turn);
     for (const node of nodes) {
       expect(metricsText(listMetrics(node))).toContain("\nsimurgh_fleet_nodes 3\n");
       expect(metricsText(listMetrics(node))).toContain("\nsimurgh_fleet_nodes_wanted 5\n");

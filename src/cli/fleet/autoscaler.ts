@@ -1,5 +1,6 @@
 import { type AutoscaleHistory, decide } from "../../cluster/autoscale/decide.js";
 import type { AutoscalePolicy } from "../../cluster/autoscale/policy.js";
+import { SustainedLoad } from "../../cluster/autoscale/sustained-load.js";
 import type { Cancel } from "../../shared/clock.js";
 import { systemClock } from "../../system/clock.js";
 import type { NodeOutput } from "./node-process.js";
@@ -20,14 +21,17 @@ const periodMs = 1_000;
 /** Adds and drains nodes once a second, according to the policy. Returns a function that ends this. */
 export function startAutoscaler(options: AutoscalerOptions): Cancel {
   const { fleet, policy, drainMsMax: limitMs, isPaused, out, err } = options;
+  const load = new SustainedLoad();
   let history: AutoscaleHistory | undefined;
   /** The last error, which is logged once. */
   let failure = "";
 
   return systemClock.every(periodMs, () => {
+    const reports = fleet.nodes.map((node) => node.report());
+    load.record(reports);
     if (isPaused()) return;
 
-    const nodes = fleet.nodes.map((node) => node.report());
+    const nodes = reports.map((report) => load.of(report));
     // The newest node has the options of the latest deploy.
     const signals = fleet.nodes.findLast((node) => node.signals !== undefined)?.signals ?? policy.signals;
     const decided = decide({ ...policy, signals }, { nowMs: systemClock.monotonic(), nodes }, history);
