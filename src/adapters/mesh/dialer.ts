@@ -80,12 +80,11 @@ export class Dialer {
     return this.#dialling.has(target) ? "dialling" : "waiting";
   }
 
-  /** Adds a peer from the options or `connect`, and dials it now. Resolves when it was tried. */
-  add(peer: PeerAddress): Promise<void> {
+  /** Adds a peer from the options or `connect`, and dials it now. */
+  add(peer: PeerAddress): void {
     const target = this.#targetOf(peer);
     target.isListed = true;
     this.#schedule(target, 0);
-    return target.tried;
   }
 
   /** Replaces the peers that discovery has found. Links stay open. */

@@ -110,14 +110,24 @@ class Mesh implements MeshAdapter {
 
       const { nodeName, clock, random, logger } = host;
       const { secrets, timing } = this.#settings;
-      const tried = [...this.#peers.values()].map((peer) => run.manager.dialer.add(peer));
+      for (const peer of this.#peers.values()) manager.dialer.add(peer);
       const { address } = run.listener;
       await this.#discovery.start({ nodeName, address, secrets, clock, random, logger });
+      if (this.#hasDiscovery) await this.#waitForDiscovery(host);
+
+      const tried = [...manager.dialer.targets].map((target) => target.tried);
       await settlesWithin(clock, timing.startTimeoutMs, Promise.all(tried));
     } catch (error) {
       await this.stop();
       throw error;
     }
+  }
+
+  /** Until discovery answers, this node cannot tell whether it is the first one. Its clients would miss the broadcasts of the others. */
+  async #waitForDiscovery({ clock, logger }: PubSubHost): Promise<void> {
+    const { aloneAfterMs } = this.#settings.timing;
+    const hasAnswered = await settlesWithin(clock, aloneAfterMs, this.#discovery.answered);
+    if (!hasAnswered) logger.warn("starting before discovery has answered", { aloneAfterMs });
   }
 
   stop(): Promise<void> {
@@ -165,7 +175,7 @@ class Mesh implements MeshAdapter {
   connect(peer: string): void {
     const parsed = parsePeer(peer);
     this.#peers.set(parsed.key, parsed);
-    void this.#run?.manager.dialer.add(parsed);
+    this.#run?.manager.dialer.add(parsed);
   }
 
   disconnect(nodeName: string): void {

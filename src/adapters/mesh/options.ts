@@ -79,7 +79,7 @@ export const defaultTiming = {
   backoffMaxMs: 2_000,
   /** The longest that `subscribe` waits for the other nodes. Default: 3,000. */
   interestTimeoutMs: 3_000,
-  /** The longest that `start` waits for the listed peers. Default: 2,000. */
+  /** The longest that `start` waits for links to the listed and discovered peers. Default: 2,000. */
   startTimeoutMs: 2_000,
   /** The longest that `stop` waits for queued data to be sent. Default: 1,000. */
   stopTimeoutMs: 1_000,
@@ -89,7 +89,7 @@ export const defaultTiming = {
   unreachableGraceMs: 5_000,
   /**
    * How long a node that may be cut off waits for an answer from the others. Then it is ready again, because it may be
-   * the last one. Default: 10,000.
+   * the last one. Also the longest that `start` waits for the first answer of discovery. Default: 10,000.
    */
   aloneAfterMs: 10_000,
 };

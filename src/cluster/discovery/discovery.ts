@@ -9,6 +9,8 @@ export class Discovery {
   readonly #found = new Map<DiscoveryStrategy, readonly DiscoveredNode[]>();
   readonly #failing = new Set<DiscoveryStrategy>();
   readonly #counts = { discovery_updates: 0, discovery_failures: 0 };
+  #answered = Promise.resolve();
+  #onAnswered = (): void => {};
 
   /** `changed` receives all nodes after each lookup. */
   constructor(strategies: readonly DiscoveryStrategy[], changed: (nodes: readonly DiscoveredNode[]) => void) {
@@ -21,8 +23,17 @@ export class Discovery {
     return this.#found.size === 0 && this.#failing.size > 0;
   }
 
+  /** Resolves when each strategy has reported a result or a failure since `start`, or at `stop`. */
+  get answered(): Promise<void> {
+    return this.#answered;
+  }
+
   /** Rejects if one of the strategies cannot start. Call `stop` also then. */
   async start(environment: Omit<DiscoveryHost, "update" | "failed">): Promise<void> {
+    this.#answered = new Promise((resolve) => {
+      this.#onAnswered = resolve;
+    });
+
     const { logger } = environment;
     const starts = [...this.#strategies].map((strategy) =>
       strategy.start({
@@ -42,6 +53,7 @@ export class Discovery {
 
     this.#found.set(strategy, nodes);
     this.#changed([...this.#found.values()].flat());
+    this.#noteAnswer();
   }
 
   #onFailure(strategy: DiscoveryStrategy, reason: string, logger: Logger): void {
@@ -51,9 +63,17 @@ export class Discovery {
     if (this.#failing.has(strategy)) return;
     this.#failing.add(strategy);
     logger.warn("discovery fails, known nodes are kept", { strategy: strategy.kind, reason });
+    this.#noteAnswer();
+  }
+
+  #noteAnswer(): void {
+    const hasAnswered = (strategy: DiscoveryStrategy) =>
+      this.#found.has(strategy) || this.#failing.has(strategy);
+    if ([...this.#strategies].every(hasAnswered)) this.#onAnswered();
   }
 
   async stop(): Promise<void> {
+    this.#onAnswered();
     await Promise.all([...this.#strategies].map((strategy) => strategy.stop()));
     this.#found.clear();
     this.#failing.clear();

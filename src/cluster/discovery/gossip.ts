@@ -42,6 +42,11 @@ export interface GossipMessage {
   readonly leaving: boolean;
 }
 
+/** A node greets a new one after this delay, with one packet for all nodes that appear meanwhile. */
+const greetingDelayMs = 20;
+/** How long a new node collects greetings. Its start waits for the first report, which should have all nodes. */
+const firstReportMs = 250;
+
 /** After this number of periods, a warning is logged if there was no packet from another node. */
 const periodsAlone = 30;
 
@@ -143,6 +148,11 @@ export function gossip({ port = 45_893, timing: given }: GossipOptions = {}): Di
   };
 }
 
+interface Member extends DiscoveredNode {
+  readonly incarnation: string;
+  readonly lastPacketMs: number;
+}
+
 async function run(
   { clock, random, secrets, ...host }: DiscoveryHost,
   udpPort: number,
@@ -155,14 +165,19 @@ async function run(
   const self = { incarnation, name: host.nodeName, host: listensAt, port: host.address.port };
   const log = new ThrottledLogger(host.logger, clock, machineRate);
 
-  const members = new Map<string, DiscoveredNode & { readonly lastPacketMs: number }>();
-  const report = () => host.update([...members.values()]);
+  const members = new Map<string, Member>();
+  let isCollecting = true;
+  const report = () => {
+    if (!isCollecting) host.update([...members.values()]);
+  };
 
   const networkInterface = isIPv4(listensAt) ? listensAt : undefined;
   const socket = await openSocket(udpPort, networkInterface);
   let periods = 0;
   let hasPackets = false;
   let cancel: Cancel = () => {};
+  let cancelGreeting: Cancel | undefined;
+  let hasSendFailed = false;
   let isStopped = false;
 
   const send = async (leaving: boolean): Promise<Error | null> => {
@@ -171,7 +186,15 @@ async function run(
       socket.send(packet, udpPort, multicastGroup, resolve);
     });
     counters[fault === null ? "packets_out" : "send_errors"] += 1;
+    hasSendFailed = fault !== null;
     return fault;
+  };
+
+  const greet = () => {
+    cancelGreeting ??= clock.after(greetingDelayMs, () => {
+      cancelGreeting = undefined;
+      void send(false);
+    });
   };
 
   const onPeriod = async () => {
@@ -214,15 +237,24 @@ async function run(
       return;
     }
 
-    const isNew = !members.has(key);
-    members.set(key, { address, name, lastPacketMs: clock.monotonic() });
-    if (isNew) report();
+    const known = members.get(key);
+    members.set(key, { address, name, incarnation: message.incarnation, lastPacketMs: clock.monotonic() });
+    if (known?.incarnation !== message.incarnation) greet();
+    if (known === undefined) report();
+  });
+
+  const cancelFirstReport = clock.after(firstReportMs, () => {
+    isCollecting = false;
+    // Without a network, silence does not mean that there are no other nodes.
+    if (!hasSendFailed || members.size > 0) report();
   });
 
   void onPeriod();
   return async () => {
     isStopped = true;
     cancel();
+    cancelGreeting?.();
+    cancelFirstReport();
     await send(true);
     await new Promise<void>((resolve) => socket.close(() => resolve()));
   };

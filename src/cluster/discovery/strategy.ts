@@ -20,7 +20,7 @@ export interface DiscoveryHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Reports all nodes that were found, not only the changes. */
+  /** Reports all nodes that were found, not only the changes. A starting node waits for the first report, even an empty one. */
   update(nodes: readonly DiscoveredNode[]): void;
   /** Reports a failed lookup. The nodes found before are kept. `reason` is logged. */
   failed(reason: string): void;
