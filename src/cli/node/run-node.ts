@@ -68,7 +68,8 @@ export async function runNode(app: string, options: NodeOptions): Promise<number
       onEnd: () => end(0),
     });
     lifecycle.report();
-    setInterval(() => lifecycle?.report(), statusPeriodMs).unref();
+    // After all due timers: otherwise a node that was blocked could report the load from before the block.
+    setInterval(() => setImmediate(() => lifecycle?.report()), statusPeriodMs).unref();
 
     await started;
     return ended;
