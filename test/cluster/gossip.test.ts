@@ -10,6 +10,7 @@ import type { DiscoveredNode, DiscoveryHost } from "../../src/cluster/discovery/
 import { freeUdpPort, gossipTap } from "../support/discovery/udp.js";
 import { keepingLogger, type LogLine } from "../support/engines/mesh-node.js";
 import { systemParts, testSecret } from "../support/engines/pubsub-engines.js";
+import { FakeClock } from "../support/fake-clock.js";
 import { until } from "../support/wait.js";
 
 const timing = { periodMs: 40, expiryMs: 60_000 };
@@ -66,6 +67,23 @@ describe("gossip", () => {
     const sixth = await startGossip("n6", { port });
     await Promise.all([sixth.untilFinds(...names), nodes[0]?.untilFinds("n2", "n3", "n4", "n5", "n6")]);
     expect(nodes.flatMap(({ lines }) => refusals(lines))).toEqual([]);
+  });
+
+  test.each([0, 1])("reports %i other nodes after 250 ms, long before their next period", async (others) => {
+    const options = { port: await freeUdpPort(), timing: { periodMs: 600_000 } };
+    if (others > 0) {
+      const running = await startGossip("n1", options);
+      await until(() => running.stat("packets_out") > 0, "the first packet is sent");
+    }
+
+    const clock = new FakeClock();
+    const counts: number[] = [];
+    const node = await startGossip("n2", options, { clock, update: (nodes) => counts.push(nodes.length) });
+    await until(() => node.stat("packets_in") >= others, "the running node has greeted");
+    expect(counts).toEqual([]);
+
+    clock.pass(250);
+    expect(counts).toEqual([others]);
   });
 
   test("logs once that it finds no other node, with the likely reason", async () => {
