@@ -6,6 +6,12 @@ import type { Address } from "./network.js";
  */
 export const SERVING_HEADER = "x-simurgh-serving";
 
+/**
+ * The answer to `GET /ready` has this header while the node is at `socketsPerNodeMax`. The status does not change, because a platform
+ * may restart a node that is not ready, and stops sending it polls.
+ */
+export const FULL_HEADER = "x-simurgh-full";
+
 /** The header in which a health port reports how many milliseconds the event loop has been blocked. */
 export const LOOP_SILENT_HEADER = "x-simurgh-loop-silent-ms";
 

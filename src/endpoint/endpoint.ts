@@ -8,7 +8,7 @@ import { Flusher } from "../channels/delivery/flusher.js";
 import { PubSub } from "../channels/delivery/pubsub.js";
 import { startLivenessChecks } from "../channels/liveness.js";
 import { closeCodes } from "../channels/protocol/close-codes.js";
-import type { AutoscalePolicy } from "../cluster/autoscale/policy.js";
+import { type AutoscalePolicy, defaultSignals } from "../cluster/autoscale/policy.js";
 import { SustainedLoad } from "../cluster/autoscale/sustained-load.js";
 import { ClusterClock } from "../cluster/cluster-clock.js";
 import { Drain } from "../cluster/drain.js";
@@ -301,7 +301,7 @@ export class EndpointCore {
       isReady: () => this.readyLocally,
       connections: () => this.clients(),
     });
-    this.sizing = sizingPolicy(fleet?.signals);
+    this.sizing = sizingPolicy(fleet?.signals ?? defaultSignals(guards.limits.socketsPerNodeMax));
 
     this.longPolls = this.mounts.flatMap((mount) => this.#longPollOf(mount, options) ?? []);
   }

@@ -4,6 +4,7 @@ import { ApiFailure } from "../http-api/failure.js";
 import { httpApi } from "../http-api/http-api.js";
 import type { ApiKey } from "../http-api/keys.js";
 import { pathOf } from "../shared/request-path.js";
+import { isFull } from "../sockets/connect.js";
 import { type HealthServer, startHealthServer } from "../system/health-server.js";
 import { probe } from "../system/probe.js";
 import { metricsAnswer, processMetrics } from "../system/process-metrics.js";
@@ -33,6 +34,7 @@ export async function openHealthPort(
     address,
     isReady: () => isListening() && core.ready,
     isServing: () => isListening() && core.readyLocally,
+    isFull: () => isFull(core),
     answer: (request) => {
       if (pathOf(request.target).startsWith("/metrics"))
         return metricsAnswer([...listMetrics(core), ...processMetrics(longestTurnMs())]);

@@ -14,6 +14,8 @@ export const nodeLimitDefaults = {
    * with the most bytes for the longest time are closed with 1013. Default: 256 MiB, or 1/16 of the memory if that is less.
    */
   bufferedBytesMax: 268_435_456,
+  /** WebSockets and long-poll sessions of this node. New ones above it are refused with 503. Default: no limit. */
+  socketsPerNodeMax: Number.POSITIVE_INFINITY,
   /** Connections of one user. Further handshakes are refused with 429. Default: 1,000. */
   socketsPerUserMax: 1_000,
   /**
@@ -33,5 +35,10 @@ export const nodeLimitDefaults = {
   headerBytesMax: 16_384,
 };
 
+type AllLimits = Readonly<typeof nodeLimitDefaults>;
+
+/** Optional, because programs may list all limits of an earlier release. */
+type LaterLimit = "socketsPerNodeMax";
+
 /** Limits of a node. A reached limit is counted in `endpoint.stats()`. */
-export type NodeLimits = { readonly [Limit in keyof typeof nodeLimitDefaults]: number };
+export type NodeLimits = Omit<AllLimits, LaterLimit> & Partial<Pick<AllLimits, LaterLimit>>;

@@ -22,11 +22,37 @@ const OVERLOADED: RefusedConnect = {
   answer: { status: 503, headers: { "retry-after": "5" } },
 };
 
+/** The connection is closed, so that a load balancer can send the next attempt to another node. */
+const FULL: RefusedConnect = {
+  kind: "refused",
+  answer: { status: 503, headers: { "retry-after": "1", connection: "close" } },
+};
+
+/** The dashboard has its own counters, so operators can still open it on a full node. */
+export function isFull({ counters, guards }: Pick<Mount, "counters" | "guards">): boolean {
+  return counters.connections >= guards.limits.socketsPerNodeMax;
+}
+
+/**
+ * Counts and returns the refusal if the node is full. Other sessions can open while a handshake is decided, so a transport MUST call it
+ * again before `openSession`, with no `await` in between.
+ */
+export function refuseIfFull(mount: Mount, transport: Handshake["transport"]): RefusedConnect | undefined {
+  if (!isFull(mount)) return undefined;
+
+  mount.guards.reports.exceeded("socketsPerNodeMax");
+  countRefusal(mount, transport, "overloaded");
+  return FULL;
+}
+
 /**
  * Decides about a handshake when the node has capacity for it. Counts refusals. Never rejects and never throws: when a
  * callback of the application crashes, the handshake is refused with 500. It creates a promise only if it has to wait.
  */
 export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise<ConnectDecision> {
+  const full = refuseIfFull(mount, handshake.transport);
+  if (full !== undefined) return full;
+
   const { handshakes, connections } = mount.guards;
   const crowded = connections.refuseAddress(handshake);
   if (crowded !== undefined) return counted(mount, handshake, { kind: "refused", answer: crowded });

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import { LOOP_SILENT_HEADER, type RelayedRequest, SERVING_HEADER } from "../cluster/health.js";
+import { FULL_HEADER, LOOP_SILENT_HEADER, type RelayedRequest, SERVING_HEADER } from "../cluster/health.js";
 import type { Address } from "../cluster/network.js";
 import { bindFailed, stackOf } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
@@ -18,6 +18,8 @@ export interface HealthServerOptions {
   readonly isReady: () => boolean;
   /** Whether the node accepts clients even if it cannot reach other nodes. */
   readonly isServing: () => boolean;
+  /** Whether the node is at its limit of connections. Default: never. */
+  readonly isFull?: () => boolean;
   /** Answers `/metrics`, and the paths below `/api`. */
   readonly answer: (request: RelayedRequest) => HttpAnswer | Promise<HttpAnswer>;
   readonly logger: Logger;
@@ -45,14 +47,15 @@ const restartMs = 250;
 
 /** Starts the thread. It does not keep the process alive. Rejects with `endpoint_bind_failed`. */
 export async function startHealthServer(options: HealthServerOptions): Promise<HealthServer> {
-  const { address, isReady, isServing, logger } = options;
+  const { address, isReady, isServing, isFull = () => false, logger } = options;
 
-  /** The time of the last report, and whether the node was ready and serving. */
-  const report = new BigInt64Array(new SharedArrayBuffer(24));
+  /** The time of the last report, and whether the node was ready, serving and full. */
+  const report = new BigInt64Array(new SharedArrayBuffer(32));
   const beat = (): void => {
     Atomics.store(report, 0, process.hrtime.bigint());
     Atomics.store(report, 1, BigInt(isReady()));
     Atomics.store(report, 2, BigInt(isServing()));
+    Atomics.store(report, 3, BigInt(isFull()));
   };
 
   let worker: Worker | undefined;
@@ -71,6 +74,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
         bodyBytesMax,
         report,
         servingHeader: SERVING_HEADER,
+        fullHeader: FULL_HEADER,
         silentHeader: LOOP_SILENT_HEADER,
       },
       resourceLimits: { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 4 },

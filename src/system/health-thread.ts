@@ -7,7 +7,7 @@
 export const healthThread = `
 const { createServer } = require("node:http");
 const { parentPort, workerData } = require("node:worker_threads");
-const { host, port, hungMsMax, report, servingHeader, silentHeader, bodyBytesMax } = workerData;
+const { host, port, hungMsMax, report, servingHeader, fullHeader, silentHeader, bodyBytesMax } = workerData;
 
 const waiting = new Map();
 let lastId = 0;
@@ -58,6 +58,7 @@ const server = createServer({ requireHostHeader: false }, (request, response) =>
   const isReady = Atomics.load(report, 1) === 1n;
   const isServing = Atomics.load(report, 2) === 1n ? "yes" : "no";
   const headers = { "content-type": "text/plain", [silentHeader]: silentMs, [servingHeader]: isServing };
+  if (Atomics.load(report, 3) === 1n) headers[fullHeader] = "yes";
   answer(response, first === "ready" && !isReady ? 503 : 200, headers, isReady ? "ready\\n" : "not ready\\n");
 });
 

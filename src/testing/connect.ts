@@ -1,4 +1,5 @@
 import type { PushTypes } from "../channels/channel-definition.js";
+import { refuseIfFull } from "../sockets/connect.js";
 import { TOKEN_PREFIX } from "../sockets/connect-token.js";
 import { createClient, RefusedError, type TestClient } from "./client.js";
 import { Connection } from "./connection.js";
@@ -53,7 +54,14 @@ export async function connect<Channels = AnyChannels>(
 
   const query = new URLSearchParams({ ...params, vsn: "2.0.0" });
   const protocols = token === undefined ? [] : ["phoenix", TOKEN_PREFIX + btoa(token)];
-  const { mount, decision } = await shakeHands(tested, { path, query: String(query), protocols, headers });
+  const { mount, decision: admitted } = await shakeHands(tested, {
+    path,
+    query: String(query),
+    protocols,
+    headers,
+  });
+  const full = admitted.kind === "accepted" ? refuseIfFull(mount, "websocket") : undefined;
+  const decision = full ?? admitted;
 
   if (decision.kind === "refused") {
     if (decision.cause !== undefined) throw decision.cause;

@@ -2,7 +2,7 @@ import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
 import type { Session } from "../channels/session.js";
 import type { SocketLike } from "../client/transport.js";
 import { plainMessageOf } from "../shared/errors.js";
-import { openSession } from "../sockets/connect.js";
+import { openSession, refuseIfFull } from "../sockets/connect.js";
 import { toldReason } from "../sockets/connect-decision.js";
 import { turn } from "./connection.js";
 import { shakeHands } from "./handshake.js";
@@ -98,6 +98,9 @@ class LocalWebSocket implements SocketLike {
       this.onclose?.({ code: REFUSED_CODE, reason });
       return undefined;
     }
+
+    const full = refuseIfFull(mount, "websocket");
+    if (full !== undefined) throw new Error(`status ${full.answer.status}`);
 
     const sink = new LocalSink(mount, {
       received: (data) => void turn().then(() => this.onmessage?.({ data })),

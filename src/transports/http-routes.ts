@@ -1,10 +1,10 @@
-import { SERVING_HEADER } from "../cluster/health.js";
+import { FULL_HEADER, SERVING_HEADER } from "../cluster/health.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { stackOf } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { pathOf } from "../shared/request-path.js";
 import { andThen, type MaybePromise } from "../shared/result.js";
-import { admitHandshake, countRefusal } from "../sockets/connect.js";
+import { admitHandshake, countRefusal, isFull } from "../sockets/connect.js";
 import { type AcceptedConnect, type RefusedConnect, toldReason } from "../sockets/connect-decision.js";
 import type { Handshake, PublicRequest } from "../sockets/connect-request.js";
 import { offeredToken } from "../sockets/connect-token.js";
@@ -192,7 +192,11 @@ export class HttpRoutes {
   #ready(): HttpAnswer {
     const { ready, readyLocally } = this.#core;
     const answer = ready ? plain(200, "ok") : plain(503, "not ready");
-    return { ...answer, headers: { ...answer.headers, [SERVING_HEADER]: readyLocally ? "yes" : "no" } };
+    const full = isFull(this.#core) && { [FULL_HEADER]: "yes" };
+    return {
+      ...answer,
+      headers: { ...answer.headers, ...full, [SERVING_HEADER]: readyLocally ? "yes" : "no" },
+    };
   }
 }
 

@@ -43,6 +43,7 @@ export type ServerState = "up" | "draining" | "down";
  * Health checks: it MUST send `GET /ready` to each server at least once a second.
  * - Status 200: the server gets new connections.
  * - Another status: it MUST get no new connections, and MUST keep the ones it has.
+ * - The header `FULL_HEADER`: new sessions go to other servers. If all are full, they MUST still get polls and other requests.
  * - Several checks without an answer: it MUST get no new connections. The fleet kills it, so that its clients reconnect.
  * - If no server answers with 200, those with the header `SERVING_HEADER: yes` MUST get new connections. They have lost
  *   the connection to the other nodes, for example because their broker is down.

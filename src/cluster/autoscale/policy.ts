@@ -35,3 +35,9 @@ export const policyDefaults: AutoscalePolicy = {
   },
   scaleInDelayMs: 300_000,
 };
+
+/** A node's limit of connections is its capacity. With a higher capacity, a fleet could be full and never grow. */
+export function defaultSignals(socketsPerNodeMax: number): AutoscalePolicyInput["signals"] {
+  if (socketsPerNodeMax > Number.MAX_SAFE_INTEGER) return policyDefaults.signals;
+  return { ...policyDefaults.signals, connections: { capacity: socketsPerNodeMax } };
+}

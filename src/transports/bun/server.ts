@@ -5,7 +5,7 @@ import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { bindFailed } from "../../shared/errors.js";
 import type { HttpAnswer } from "../../shared/http-answer.js";
 import { andThen, type MaybePromise } from "../../shared/result.js";
-import { openSession } from "../../sockets/connect.js";
+import { openSession, refuseIfFull } from "../../sockets/connect.js";
 import type { Mount } from "../../sockets/mount.js";
 import { forward } from "../forward.js";
 import { guardListener } from "../http-responses.js";
@@ -150,6 +150,9 @@ export class BunServer implements HttpServer {
 
     const decision = await decide(this.#core, mount, call);
     if ("status" in decision) return this.#refuse(decision);
+
+    const full = decision.kind === "accepted" ? refuseIfFull(mount, "websocket") : undefined;
+    if (full !== undefined) return this.#refuse(full.answer);
 
     const data = new BunSink(mount, (sink) => {
       if (decision.kind === "accepted") return openSession(mount, decision, sink);

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { webSocketDefaults } from "../../options/option-groups.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
-import { admitHandshake, countRefusal } from "../../sockets/connect.js";
+import { admitHandshake, countRefusal, refuseIfFull } from "../../sockets/connect.js";
 import { type AcceptedConnect, type RefusedConnect, toldReason } from "../../sockets/connect-decision.js";
 import { type Handshake, header } from "../../sockets/connect-request.js";
 import type { Mount } from "../../sockets/mount.js";
@@ -99,6 +99,9 @@ export class LongPoll {
 
     const decision = await admitHandshake(this.mount, request);
     if (decision.kind === "refused") return refusalOf(decision, toldReason(decision, request));
+
+    const full = refuseIfFull(this.mount, "longpoll");
+    if (full !== undefined) return refusalOf(full);
 
     const session = this.#openSession(decision, request.gone);
     if (session === undefined) {

@@ -6,7 +6,8 @@ import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { stackOf } from "../../shared/errors.js";
 import type { HttpAnswer } from "../../shared/http-answer.js";
 import { andThen, isPromise } from "../../shared/result.js";
-import { countRefusal } from "../../sockets/connect.js";
+import { countRefusal, refuseIfFull } from "../../sockets/connect.js";
+import type { AcceptedConnect } from "../../sockets/connect-decision.js";
 import { header } from "../../sockets/connect-request.js";
 import type { Mount } from "../../sockets/mount.js";
 import { answerAndClose, answerClientError, fail, guardListener, send } from "../http-responses.js";
@@ -172,12 +173,18 @@ export class NodeHttp {
   }
 
   #connect(mount: Mount, handshake: UpgradeRequest, socket: Socket, head: Buffer): void {
+    const upgrade = (accepted: AcceptedConnect): void => {
+      const full = refuseIfFull(mount, "websocket");
+      if (full !== undefined) this.#refuse(socket, full.answer);
+      else this.#transports.get(mount)?.upgrade(handshake, socket, head, accepted);
+    };
+
     const open = (decision: UpgradeDecision): void => {
       try {
         // The application may have refused it with a response that cannot be written.
         if ("status" in decision) this.#refuse(socket, decision);
         else if (decision.kind === "told") this.#tellRefusal(socket, handshake, head, decision);
-        else this.#transports.get(mount)?.upgrade(handshake, socket, head, decision);
+        else upgrade(decision);
       } catch (cause) {
         mount.logger.error("connection could not be opened", { path: mount.path, error: stackOf(cause) });
         socket.destroy();

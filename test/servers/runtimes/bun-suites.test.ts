@@ -13,6 +13,7 @@ const suites = [
   ["transports/handshake", 25],
   ["transports/told-refusals", 10],
   ["transports/refusal-wait", 4],
+  ["transports/full-node", 5],
   ["endpoint/listen", 5],
   ["transports/unusual-requests", 5],
   ["channels/channel-end", 20],

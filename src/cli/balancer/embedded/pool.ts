@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { SERVING_HEADER } from "../../../cluster/health.js";
+import { FULL_HEADER, SERVING_HEADER } from "../../../cluster/health.js";
 import { type ProbeAnswer, type ProbeFailure, probe } from "../../../system/probe.js";
 import { type BalancerServer, failedChecksMax, type ServerState } from "../balancer.js";
 
@@ -8,6 +8,8 @@ export interface Member {
   health: ServerState;
   /** It accepts clients, but has no connection to the other servers. */
   isUnlinked: boolean;
+  /** It refuses new sessions, but answers other requests. */
+  isFull: boolean;
   /** When it began to accept connections, by `performance.now()`. Undefined while it is down. */
   sinceMs: number | undefined;
   failures: number;
@@ -36,7 +38,7 @@ export class Pool {
   /** Adds a server, which is up until a check fails. */
   add(server: BalancerServer): Member {
     const sinceMs = performance.now();
-    const member: Member = { server, health: "up", isUnlinked: false, sinceMs, failures: 0 };
+    const member: Member = { server, health: "up", isUnlinked: false, isFull: false, sinceMs, failures: 0 };
     this.members.push(member);
     return member;
   }
@@ -50,16 +52,17 @@ export class Pool {
     return this.members.reduce((sum, { server }) => sum + server.process.connections, 0);
   }
 
-  /** Returns the least loaded available member that was not tried yet. */
+  /** Returns the least loaded available member that was not tried yet. A full one is the last resort: the connection may be for a poll. */
   pick(tried: ReadonlySet<Member>): Member | undefined {
     const nowMs = performance.now();
     // The order differs each time, for members with the same load.
     this.#firstIndex = (this.#firstIndex + 1) % Math.max(1, this.members.length);
 
-    const [best] = [...this.members.slice(this.#firstIndex), ...this.members.slice(0, this.#firstIndex)]
+    const byLoad = [...this.members.slice(this.#firstIndex), ...this.members.slice(0, this.#firstIndex)]
       .filter((member) => !tried.has(member) && member.server.weight > 0 && this.#isAvailable(member))
       .map((member) => ({ member, load: this.#loadOf(member, nowMs) }))
       .sort((one, other) => one.load - other.load);
+    const best = byLoad.find(({ member }) => !member.isFull) ?? byLoad[0];
     return best?.member;
   }
 
@@ -84,6 +87,7 @@ export class Pool {
 
     const { status = 0, headers = {} } = typeof answer === "string" ? {} : answer;
     member.isUnlinked = status !== 200 && headers[SERVING_HEADER] === "yes";
+    member.isFull = headers[FULL_HEADER] === "yes";
     if (status > 0) this.#setHealth(member, status === 200 ? "up" : "draining");
     else if (answer === "refused" || isFrozen) this.#setHealth(member, "down");
   }

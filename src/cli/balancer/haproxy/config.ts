@@ -1,4 +1,4 @@
-import { SERVING_HEADER } from "../../../cluster/health.js";
+import { FULL_HEADER, SERVING_HEADER } from "../../../cluster/health.js";
 import type { Address } from "../../../cluster/network.js";
 import { formatHostPort } from "../../../cluster/node-address.js";
 import { nodesMax } from "../../control/messages.js";
@@ -86,8 +86,18 @@ frontend clients
 ${listen.map((address) => `    bind ${formatHostPort(address)}${address.host === "::" ? " v4v6" : ""}`).join("\n")}
     # Retry only GET requests, because they are safe to repeat.
     http-request disable-l7-retry unless METH_GET
+    # The number of ready nodes, including full ones.
+    http-request set-var(txn.ready) nbsrv(longpoll)
     use_backend unlinked if { req.hdr(Upgrade) -i websocket } { nbsrv(websocket) eq 0 }
     use_backend websocket if { req.hdr(Upgrade) -i websocket }
+    # While some nodes are full, new long-poll sessions go to the nodes that accept WebSockets.
+    acl has_session url_param(token) -m found
+    # Newer clients send the token of their session in a header.
+    acl has_session req.hdr(x-phoenix-longpoll-token) -m found
+    # Full nodes are missing in the backend websocket, but not in longpoll.
+    acl some_full nbsrv(websocket),sub(txn.ready) lt 0
+    # The request that opens a long-poll session.
+    use_backend websocket if { url_param(vsn) -m found } !has_session some_full { nbsrv(websocket) gt 0 }
     # Phoenix clients send the version of their protocol with each poll.
     use_backend longpoll if { url_param(vsn) -m found } { nbsrv(longpoll) gt 0 }
     use_backend unlinked if { nbsrv(web) eq 0 }
@@ -105,6 +115,12 @@ backend longpoll
     ${servers}
 
 backend websocket
+    # Replaces the health check of the defaults.
+    option httpchk GET /ready
+    # The node must be ready.
+    http-check expect error-status L7OKC status 200
+    # A full node keeps its connections and gets no new ones.
+    http-check expect error-status L7OKC ! hdr name ${FULL_HEADER}
     default-server on-marked-down shutdown-sessions
     ${servers}
 
