@@ -25,7 +25,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     channel: "cursor",
     step: "move",
     topicsPerNode: 1,
-    stepsPerS: 20 * SEATS,
+    stepsPerS: 20,
     leadS: 3,
     measureS: 4,
   },
