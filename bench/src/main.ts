@@ -20,6 +20,7 @@ import { benchProfile } from "./profile.js";
 import { benchRooms } from "./rooms.js";
 import { benchSaturation } from "./saturation.js";
 import { benchScaleOut } from "./scale-out.js";
+import { benchSignOuts } from "./sign-outs.js";
 import { benchSize } from "./size.js";
 import { benchStart } from "./start.js";
 import { benchYjs } from "./yjs.js";
@@ -101,6 +102,10 @@ const benches: Readonly<
   "scale-out": {
     what: "the cost of an operation on 1 to 16 nodes, and for a node without clients; arguments: engines, cursor, broadcast, history, join, join-presence, join-history, action, nodes=1,16, rounds=3, seconds=4, topics=2",
     run: benchScaleOut,
+  },
+  "sign-outs": {
+    what: "the traffic and WAL of a revocation, and the traffic of a starting node; needs DATABASE_URL; arguments: numbers of stored revocations",
+    run: benchSignOuts,
   },
   size: {
     what: "the cost of many nodes, topics and clients; arguments: nodes, topics, clients, the largest number of nodes, a number of clients",

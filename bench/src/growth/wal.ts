@@ -68,7 +68,7 @@ async function measure(side: Side, topic: string, admin: pg.Client): Promise<num
   return [bytes / ACTIONS, (tookMs * 1_000) / ACTIONS];
 }
 
-async function walBytes(admin: pg.Client): Promise<number> {
+export async function walBytes(admin: pg.Client): Promise<number> {
   const { rows } = await admin.query<{ bytes: string }>(
     "select pg_current_wal_insert_lsn() - '0/0' as bytes",
   );
