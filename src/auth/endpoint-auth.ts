@@ -9,6 +9,7 @@ import type { Cancel, Clock } from "../shared/clock.js";
 import { readId } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
+import { settlesWithin } from "../shared/settles-within.js";
 import type { AssignsHasher } from "./assigns-hash.js";
 import { cannotRevoke, type Revocation } from "./auth-options.js";
 import { decodeRevocations, REVOCATION_TOPIC, type RevocationMessage } from "./revocation-codec.js";
@@ -56,6 +57,8 @@ const DIGEST_PERIOD_MS = 5_000;
 const SWEEP_GAP_MS = 100;
 /** Maximum random delay in milliseconds before a node that has found a difference sends its digest. */
 const DIGEST_JITTER_MS = 200;
+/** How long a starting node waits for its store before it asks other nodes. They must have time to answer before the start ends. */
+const STORE_FIRST_MS = 2_000;
 /** Minimum milliseconds between two requests for the entries of other nodes. */
 const PULL_GAP_MS = 500;
 /** The same for nodes with different clocks, whose hashes are never equal. */
@@ -81,6 +84,8 @@ export class EndpointAuth implements Subscriber {
   /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
   #lastPullMs = Number.NEGATIVE_INFINITY;
+  /** Set while a starting node reads its store. An exchange of digests would then send the whole table to every node. */
+  #loading: Promise<unknown> | undefined = undefined;
 
   constructor(options: EndpointAuthOptions, context: EndpointAuthContext) {
     const { logger } = context;
@@ -115,10 +120,18 @@ export class EndpointAuth implements Subscriber {
     );
 
     await pubsub.subscribe(REVOCATION_TOPIC, this);
+
+    // After the subscription, so that each revocation is either in the store by now, or still to arrive.
+    const loaded = this.#storage?.start();
+    if (loaded !== undefined) {
+      this.#loading = settlesWithin(clock, STORE_FIRST_MS, loaded);
+      await this.#loading;
+      this.#loading = undefined;
+    }
+
     // The others answer with their digests, so that a new node finds the differences.
     this.#sendDigest();
-    // After the subscription, so that each revocation is either in the store by now, or still to arrive.
-    await this.#storage?.start();
+    await loaded;
   }
 
   /** Never rejects. */
@@ -198,7 +211,10 @@ export class EndpointAuth implements Subscriber {
 
     if (isSkewed) this.#addSkewed(message, aheadS);
     else this.add(message);
-    if (message.kind === "digest") this.#compare(message, isSkewed);
+    if (message.kind !== "digest") return;
+
+    if (this.#loading === undefined) this.#compare(message, isSkewed);
+    else void this.#loading.then(() => this.#compare(message, isSkewed));
   }
 
   /** Adds the revocations of a node whose clock is `aheadS` ahead of this one. */
@@ -263,7 +279,9 @@ export class EndpointAuth implements Subscriber {
     this.#schedule(this.#context.random.fraction() * DIGEST_JITTER_MS, this.#sendDigest);
   }
 
-  readonly #sendDigest = (): void => this.#publish("digest", this.revocations.digest);
+  readonly #sendDigest = (): void => {
+    if (this.#loading === undefined) this.#publish("digest", this.revocations.digest);
+  };
 
   #compare({ hashes, everyoneBeforeS, from }: RevocationMessage, isSkewed: boolean): void {
     const buckets = this.revocations.differingBuckets(hashes);

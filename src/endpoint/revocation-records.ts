@@ -9,6 +9,7 @@ import type { Clock } from "../shared/clock.js";
 import { readRecord } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
+import { textHash } from "../shared/text-hash.js";
 
 type RevocationRecord = SystemRecord<Revocations>;
 
@@ -41,8 +42,8 @@ export class RevocationRecords {
   readonly #auth: EndpointAuth;
   readonly #context: RecordsContext;
   #ids: Ids | undefined = undefined;
-  /** For each bucket, the tag of the record that the table includes. */
-  readonly #loadedTags: (string | undefined)[] = [];
+  /** For each bucket, the record that the table includes. */
+  readonly #loaded: (RevocationRecord | undefined)[] = [];
   /** For each bucket, the table's hash when the record had all its entries. Undefined: the record may lack some. */
   readonly #savedHashes: (number | undefined)[];
   #savedCutoffS = 0;
@@ -65,22 +66,23 @@ export class RevocationRecords {
   /** The buckets whose records have changed since they were loaded. */
   async changedBuckets(store: RoomStore): Promise<number[]> {
     const tags = await store.tags(ALL_BUCKETS.map(revocationsKey));
-    return ALL_BUCKETS.filter((bucket) => tags[bucket] !== this.#loadedTags[bucket]);
+    return ALL_BUCKETS.filter((bucket) => tags[bucket] !== this.#loaded[bucket]?.tag);
   }
 
   /** Adds the record of a bucket to the table. If the record lacks something, or has expired entries, the bucket becomes unsaved. */
   async load(store: RoomStore, bucket: number): Promise<Comparison> {
-    const record = await this.#read(store, revocationsKey(bucket));
+    const record =
+      (await this.#recognize(store, bucket)) ?? (await this.#read(store, revocationsKey(bucket)));
     const stored = record?.value ?? NONE;
     const now = await this.#now(store, stored);
 
     const table = this.#auth.revocations;
-    const known = { everyoneBeforeS: table.everyoneBeforeS, entries: table.entriesOf([bucket]) };
+    const known = this.#known(bucket);
     const merged = merge(withoutFuture(stored, now.latestS), known, now.earliestS - this.#auth.lifetimeMaxS);
 
     // Only once for each record: the table moves a time in the future to the present, which would revoke newer tokens each time.
-    if (record?.tag !== this.#loadedTags[bucket]) this.#auth.add(merged);
-    this.#loadedTags[bucket] = record?.tag;
+    if (record?.tag !== this.#loaded[bucket]?.tag) this.#auth.add(merged);
+    this.#loaded[bucket] = record;
 
     const isComplete = JSON.stringify(merged) === JSON.stringify(stored);
     const hash = table.digest.hashes[bucket];
@@ -101,10 +103,11 @@ export class RevocationRecords {
       const { record, merged, isComplete } = comparison;
       if (isComplete) return;
 
-      const written = await writeSystemRecord(store, key, record, { value: merged }, this.#ids);
+      const tag = `${this.#ids.next()}-${checksumOf(record, merged)}`;
+      const written = await writeSystemRecord(store, key, record, { value: merged }, { next: () => tag });
       if (written === undefined) continue;
 
-      this.#loadedTags[bucket] = written.tag;
+      this.#loaded[bucket] = written;
       this.#markSaved(bucket, comparison);
       return;
     }
@@ -114,6 +117,29 @@ export class RevocationRecords {
   #markSaved(bucket: number, { hash, cutoffS }: Comparison): void {
     this.#savedHashes[bucket] = hash;
     this.#savedCutoffS = Math.max(this.#savedCutoffS, cutoffS);
+  }
+
+  #known(bucket: number): Revocations {
+    const table = this.#auth.revocations;
+    return { everyoneBeforeS: table.everyoneBeforeS, entries: table.entriesOf([bucket]) };
+  }
+
+  /**
+   * The stored record, if its tag alone shows what it holds: it is the loaded one, or another node has written exactly what this node
+   * would write. Undefined: the record must be read.
+   */
+  async #recognize(store: RoomStore, bucket: number): Promise<RevocationRecord | undefined> {
+    const loaded = this.#loaded[bucket];
+    if (loaded === undefined) return undefined;
+
+    const [tag] = await store.tags([revocationsKey(bucket)]);
+    if (tag === loaded.tag) return loaded;
+
+    const expiredS = Math.floor(this.#context.clock.now() / 1_000) - this.#auth.lifetimeMaxS;
+    const value = merge(loaded.value, this.#known(bucket), expiredS);
+    return tag?.endsWith(`-${checksumOf(loaded, value)}`)
+      ? { value, tag, version: loaded.version + 1 }
+      : undefined;
   }
 
   /** Removes a damaged record, which would keep every new node from admitting tokens. Running nodes then store their entries again. */
@@ -149,6 +175,13 @@ export class RevocationRecords {
     const storeS = needsStoreTime && store.now ? Math.floor((await store.now()) / 1_000) : ownS;
     return { earliestS: Math.min(ownS, storeS), latestS: Math.max(ownS, storeS) };
   }
+}
+
+/** The end of a record's tag: 64 bits for its value and the record that it replaces. The tags of release 0.6 have none. */
+function checksumOf(base: RevocationRecord | undefined, value: Revocations): string {
+  const text = JSON.stringify([base?.tag, value]);
+  const first = textHash(text).toString(36);
+  return `${first}-${textHash(first + text).toString(36)}`;
 }
 
 /** The latest time of each key, without what has expired or is covered by the cutoff. The stored entries keep their order. */

@@ -27,7 +27,7 @@ type Fault = "none" | "unreachable" | "silent" | "unusable" | "reads fail" | "wr
 async function setUp() {
   const clock = new FakeClock();
   const records = await memoryStore().rooms({ clock, logger: silentLogger, logMs: 1_000 });
-  const control = { fault: "none" as Fault, requests: 0, open: 0 };
+  const control = { fault: "none" as Fault, requests: 0, open: 0, reads: 0, readMs: 0 };
 
   function request<Result>(kind: "reads" | "writes", send: () => Promise<Result>): Promise<Result> {
     control.requests++;
@@ -40,7 +40,11 @@ async function setUp() {
   const connection: RoomStore = {
     identity: "own",
     now: () => request("reads", async () => clock.now()),
-    read: (key) => request("reads", () => records.read(key)),
+    async read(key) {
+      control.reads++;
+      if (control.readMs > 0) await new Promise<void>((resolve) => clock.after(control.readMs, resolve));
+      return request("reads", () => records.read(key));
+    },
     tags: (keys) => request("reads", () => records.tags(keys)),
     log: (key, after) => request("reads", () => records.log(key, after)),
     due: (from, until, limit) => request("reads", () => records.due(from, until, limit)),
@@ -211,6 +215,101 @@ describe("a stored revocation", () => {
 
     await node.core.revokeAndWait({ user: "ada" });
     expect((await stored()).value.entries).toHaveLength(1);
+  });
+});
+
+describe("in a cluster with stored revocations", () => {
+  async function setUpCluster() {
+    const setup = await setUp();
+    const cluster = new FakeCluster(setup.clock);
+    const join = () => setup.start(withoutRooms, { cluster });
+    const [first, second] = [await join(), await join(), await join()];
+
+    await Promise.all(
+      Array.from({ length: 1_000 }, (_, n) => first.core.revokeAndWait({ user: `user ${n}` })),
+    );
+    await setup.pass(2_000);
+    setup.control.reads = 0;
+    return { ...setup, cluster, join, first, second };
+  }
+
+  it("no node reads a record for another revocation, or when revocations expire", async () => {
+    const { pass, control, stored, first, second } = await setUpCluster();
+    const { version } = await stored();
+
+    for (const { core } of [first, second, first]) {
+      await core.revokeAndWait({ user: "ada" });
+      await pass(2_000);
+    }
+    expect(await stored()).toMatchObject({
+      version: version + 3,
+      tag: expect.stringMatching(/^[a-z0-9-]{1,64}$/),
+    });
+    expect(control.reads).toBe(0);
+
+    await pass((LIFETIME_S + 5) * 1_000);
+    expect((await stored()).value.entries).toEqual([]);
+    expect(control.reads).toBe(0);
+  });
+
+  it.each(["this release", "0.6"])(
+    "a write keeps what a node of %s has stored unnoticed",
+    async (release) => {
+      const { clock, records, start, stored, first } = await setUpCluster();
+
+      if (release === "0.6") {
+        const { value, tag: expectedTag, version } = await stored();
+        value.entries.push({ key: "user:ada", issuedBeforeS: Math.floor(clock.now() / 1_000) });
+        const head = { tag: "0123456789abcdef-1", version: version + 1 };
+        const record = JSON.stringify({ value, ...head });
+        await records.write({
+          ...head,
+          room: KEY_OF_ADA,
+          expectedTag,
+          record,
+          entry: "{}",
+          dueAtMs: undefined,
+        });
+      } else {
+        await (await start()).core.revokeAndWait({ user: "ada" });
+      }
+
+      await first.core.revokeAndWait({ user: "ada", issuedBefore: new Date(clock.now() - 25_000) });
+      expect([await first.statusOf(), await (await start()).statusOf()]).toEqual([401, 401]);
+    },
+  );
+
+  it("a write restores a record that the store has lost", async () => {
+    const { records, stored, first } = await setUpCluster();
+    const { tag, value } = await stored();
+    await records.remove(KEY_OF_ADA, tag);
+
+    await first.core.revokeAndWait({ user: "ada" });
+    expect((await stored()).value.entries).toHaveLength(value.entries.length + 1);
+  });
+
+  it("a starting node gets only the unstored buckets from other nodes", async () => {
+    const { pass, control, cluster, join, first } = await setUpCluster();
+    control.fault = "writes fail";
+    first.core.revoke({ user: "ada" });
+    await pass(100);
+
+    control.readMs = 1_000;
+    cluster.publishedBytes = 0;
+    const starting = join();
+    await pass(1_100);
+    // The whole table is 50 KB.
+    expect(cluster.publishedBytes).toBeLessThan(15_000);
+    expect(await (await starting).statusOf()).toBe(401);
+  });
+
+  it("a starting node whose store is silent gets them from other nodes before its start ends", async () => {
+    const { pass, control, join } = await setUpCluster();
+    control.fault = "silent";
+
+    const status = join().then((node) => node.statusOf({ sub: "user 1" }));
+    await pass(3_000);
+    expect(await status).toBe(401);
   });
 });
 

@@ -24,7 +24,7 @@ export async function writeSystemRecord<Value>(
   key: string,
   base: SystemRecord<Value> | undefined,
   { value, dueAtMs }: { readonly value: Value; readonly dueAtMs?: number },
-  ids: Ids,
+  ids: Pick<Ids, "next">,
 ): Promise<SystemRecord<Value> | undefined> {
   const written = { value, tag: ids.next(), version: (base?.version ?? 0) + 1 };
   const { tag, version } = written;
