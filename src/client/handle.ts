@@ -177,8 +177,7 @@ export class Handle implements Subscriber {
       );
     }
 
-    const awaitsRejoin = topic.status === "errored" || this.#socket.user.status !== "known";
-    if (awaitsRejoin && this.lease?.isCurrent) topic.params.refresh();
+    if (this.#socket.user.hasUnconfirmedSignIn && this.lease?.isCurrent) topic.params.refresh();
 
     this.#socket.start();
     const observer = optimistic && topic.room.observerFor(optimistic);

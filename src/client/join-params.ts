@@ -49,7 +49,7 @@ export class JoinParams {
     return this.#currentKey() !== this.latestKey;
   }
 
-  /** Notes the params that a push is made with, because its component may move on before the next join. */
+  /** A push after a sign-in is meant for the current params, and its component may move on before the next join reads them. */
   refresh(): void {
     this.latestKey = this.#currentKey();
   }

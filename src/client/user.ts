@@ -71,6 +71,11 @@ export class User {
     return this.#state.kind;
   }
 
+  /** From `renewToken()` until the server has identified the user. */
+  get hasUnconfirmedSignIn(): boolean {
+    return this.#state.earlierPushes !== undefined;
+  }
+
   get canCompareAssigns(): boolean {
     return this.#confirmed?.assigns_hash !== undefined;
   }

@@ -266,6 +266,27 @@ describe("a component that opens another chat", () => {
     expect(said).toEqual(["chat:1 b of chat:1 hi"]);
   });
 
+  it.each([
+    [false, ["chat:1 a one", "chat:1 a two"]],
+    [true, ["chat:1 b two"]],
+  ])("never runs a push with the params of a later one, with renewToken(): %s", async (renews, expected) => {
+    const { client, network, said } = await open();
+    const [topic, key] = [ref("chat:1"), ref("a")];
+    const chat = effectScope().run(() => useChannel(client, topic, () => ({ key: key.value })));
+    await pass(500);
+
+    network.drop(2_000);
+    await pass(100);
+    void chat?.push("say", { text: "one" });
+    key.value = "b";
+    if (renews) await client.renewToken();
+    void chat?.push("say", { text: "two" });
+
+    topic.value = "chat:2";
+    await pass(10_000);
+    expect(said).toEqual(expected);
+  });
+
   it("leaves the topic to the params of a component that stays", async () => {
     const { client, network, said, sendAndMoveOn } = await openWindow();
     bindChannel(client, "chat:1", { key: "ada1" }).subscribe(() => {});
