@@ -76,6 +76,15 @@ export class Delivery {
     return this.#large.get(topic) ?? { entries: this.#index.list(topic), count: undefined };
   }
 
+  /** Ends a large topic's window now. */
+  flush(topic: string): void {
+    const large = this.#large.get(topic);
+    if (large?.cancelWindow === undefined) return;
+
+    large.cancelWindow();
+    this.#closeWindow(topic, large);
+  }
+
   /** Makes a topic large if it has too many metas after `diff`. Its clients keep all entries from before. */
   #grow(topic: string, { joins, leaves }: TopicDiff): LargeTopic | undefined {
     const policy = this.#policyOf(topic);

@@ -1,6 +1,5 @@
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { ListSnapshot } from "./list-snapshot.js";
-import type { MoveSubscriptions } from "./move-subscriptions.js";
 
 /** The least time between two messages to a reader. */
 const INTERVAL_MS = 50;
@@ -23,6 +22,13 @@ export interface ListReader {
   send(list: ListSnapshot, share: Share): void;
 }
 
+/** Keeps a topic's values current on this node between `open` and `close`. */
+export interface TopicSource {
+  /** Calls `onCurrent` once, which may be at once. */
+  open(topic: string, onCurrent: () => void): void;
+  close(topic: string): void;
+}
+
 interface Feed {
   readonly readers: Set<ListReader>;
   /** False while the node fetches the moves that it has missed. */
@@ -41,15 +47,15 @@ interface Feed {
 export class ListFeeds {
   readonly #clock: Clock;
   readonly #takeSnapshot: (topic: string) => ListSnapshot;
-  readonly #moves: MoveSubscriptions | undefined;
+  readonly #source: TopicSource | undefined;
   readonly #feeds = new Map<string, Feed>();
   /** Since when each reader has skipped rounds. Monotonic. */
   readonly #skippingSinceMs = new WeakMap<ListReader, number>();
 
-  constructor(clock: Clock, takeSnapshot: (topic: string) => ListSnapshot, moves?: MoveSubscriptions) {
+  constructor(clock: Clock, takeSnapshot: (topic: string) => ListSnapshot, source?: TopicSource) {
     this.#clock = clock;
     this.#takeSnapshot = takeSnapshot;
-    this.#moves = moves;
+    this.#source = source;
   }
 
   /** Number of topics with a round to come. */
@@ -70,14 +76,14 @@ export class ListFeeds {
   #open(topic: string): Feed {
     const feed: Feed = {
       readers: new Set(),
-      isCurrent: this.#moves === undefined,
+      isCurrent: this.#source === undefined,
       list: undefined,
       sentAtMs: Number.NEGATIVE_INFINITY,
       cancelRound: undefined,
     };
     this.#feeds.set(topic, feed);
 
-    this.#moves?.open(topic, () => {
+    this.#source?.open(topic, () => {
       feed.isCurrent = true;
       if (feed.readers.size > 0) this.#scheduleRound(topic, feed);
     });
@@ -90,7 +96,7 @@ export class ListFeeds {
 
     feed.cancelRound?.();
     this.#feeds.delete(topic);
-    this.#moves?.close(topic);
+    this.#source?.close(topic);
   }
 
   changed(topic: string): void {

@@ -54,23 +54,30 @@ export class MoveSender {
     return entry;
   }
 
-  /** Turns the moves into ordinary changes, which the caller MUST send. */
-  checkpoint(): void {
+  /**
+   * Turns the moves into ordinary changes. `flushChanges` gets one message's worth at a time. Otherwise the first message would have all
+   * removals, and cursors would vanish until their own message arrives.
+   */
+  checkpoint(flushChanges: () => void): void {
     const { own } = this.#context;
-    this.#restingClock = own.clock;
-
-    for (const moved of this.#moved.values()) {
-      for (const [clock, onReplaced] of moved) {
-        const entry = own.at(clock);
-        if (entry !== undefined) onReplaced(entry, own.renew(entry));
-      }
-    }
+    const moved = new Map([...this.#moved.values()].flatMap((ofTopic) => [...ofTopic]));
     this.#moved.clear();
+    this.#restingClock = own.clock;
+    if (moved.size > 0) flushChanges();
+
+    for (const batch of this.#batchesOf(moved.keys())) {
+      for (const { clock } of batch) {
+        // A flush can run callbacks that end a channel.
+        const entry = own.at(clock);
+        if (entry !== undefined) moved.get(clock)?.(entry, own.renew(entry));
+      }
+      flushChanges();
+    }
   }
 
   /** What a node without readers has missed in a topic, as one list for each message. */
   sinceCheckpoint(topic: string): Move[][] {
-    return this.#batchesOf(this.#moved.get(topic)?.keys() ?? []);
+    return this.#batchesOf(this.#moved.get(topic)?.keys() ?? []).map(asMoves);
   }
 
   stop(): void {
@@ -81,14 +88,15 @@ export class MoveSender {
     this.#cancelFlush = undefined;
 
     for (const [topic, clocks] of this.#unsent) {
-      for (const moves of this.#batchesOf(clocks)) this.#context.send(topic, moves);
+      for (const batch of this.#batchesOf(clocks)) this.#context.send(topic, asMoves(batch));
     }
     this.#unsent.clear();
   }
 
-  #batchesOf(clocks: Iterable<number>): Move[][] {
+  /** The entries that still exist, in lists that fit into a message. */
+  #batchesOf(clocks: Iterable<number>): Entry[][] {
     const { own, messageBytesMax } = this.#context;
-    const batches: Move[][] = [];
+    const batches: Entry[][] = [];
     let freeBytes = 0;
 
     for (const clock of clocks) {
@@ -96,14 +104,18 @@ export class MoveSender {
       if (entry === undefined) continue;
 
       // An upper bound: a character counts as two bytes of memory, and takes up to three in a message.
-      const bytes = 1.5 * heapBytesOf([entry]);
+      const bytes = 1.5 * heapBytesOf([entry]) + 3 * entry.topic.length;
       if (bytes > freeBytes) {
         batches.push([]);
         freeBytes = messageBytesMax;
       }
-      batches.at(-1)?.push([clock, entry.ref, entry.meta]);
+      batches.at(-1)?.push(entry);
       freeBytes -= bytes;
     }
     return batches;
   }
+}
+
+function asMoves(entries: readonly Entry[]): Move[] {
+  return entries.map(({ clock, ref, meta }) => [clock, ref, meta]);
 }

@@ -6,7 +6,7 @@ import { andThen, isPromise, type MaybePromise, onRejection, requireSync } from 
 import { ChangeThrottle, type ThrottledSession } from "./change-throttle.js";
 import { type ClientUpdate, Delivery } from "./delivery.js";
 import { type Fetched, type FetchedDiff, Fetcher } from "./fetcher.js";
-import { ListFeeds } from "./list-feeds.js";
+import { ListFeeds, type TopicSource } from "./list-feeds.js";
 import { ListSnapshot } from "./list-snapshot.js";
 import type {
   PresenceFault,
@@ -98,10 +98,24 @@ export class NodePresence {
       const { entries, count } = this.#delivery.stateFor(topic);
       return new ListSnapshot(entries, count ?? this.count(topic), count !== undefined);
     };
-    this.feeds = new ListFeeds(context.clock, takeSnapshot, this.#tracker.moveSubscriptions);
+    this.feeds = new ListFeeds(context.clock, takeSnapshot, this.#sourceOfMoves());
     this.replacements = settings.isSetByClients
       ? new Replacements(context.pubsub, `${PRESENCE_PREFIX}${settings.name}:replaced`)
       : undefined;
+  }
+
+  #sourceOfMoves(): TopicSource | undefined {
+    const subscriptions = this.#tracker.moveSubscriptions;
+    if (subscriptions === undefined) return undefined;
+
+    return {
+      open: (topic, onCurrent) =>
+        subscriptions.open(topic, () => {
+          this.#delivery.flush(topic);
+          onCurrent();
+        }),
+      close: (topic) => subscriptions.close(topic),
+    };
   }
 
   get topics(): TopicIndex {

@@ -313,13 +313,16 @@ export class Tracker implements Subscriber {
     const downTicks = this.#downTicks;
     this.#ticks += 1;
 
-    const clockBefore = this.own.clock;
-    this.#moveSender.checkpoint();
-    if (this.own.clock > clockBefore) this.#changedAt = this.#ticks;
+    const sentBefore = this.#sent;
+    this.#moveSender.checkpoint(() => {
+      this.#changedAt = this.#ticks;
+      if (this.own.clock > this.#sent.upTo) this.#flush();
+    });
 
     const isHeartbeatDue = this.#ticks % Math.floor(downTicks / 2) === 0;
     const hasJustChanged = this.#ticks - this.#changedAt <= HEARTBEATS_AFTER_CHANGE;
-    if (isHeartbeatDue || hasJustChanged) this.#flush();
+    const hasJustSent = this.#sent !== sentBefore;
+    if ((isHeartbeatDue || hasJustChanged) && !hasJustSent) this.#flush();
 
     for (const [name, replica] of this.#replicas) {
       if (this.#ticks - replica.receivedAt > downTicks) {

@@ -91,7 +91,28 @@ describe("a cursor that keeps moving", () => {
     expect(newcomer.lists.at(-1)).toEqual({ ada: 5 });
   });
 
-  it("is sent in messages of limited size", async () => {
+  it("is current in the first list although the subscription is slow", async () => {
+    const { writer, idle } = await start();
+    idle.subscribeMs = 100;
+    const newcomer = await Tab.open(idle, "room:1", "lin");
+    await pass(20);
+    writer.move();
+
+    await pass(150);
+    expect(newcomer.lists).toEqual([{ ada: 6 }]);
+  });
+
+  it("is current in the first list of a large topic", async () => {
+    const { writer, idle, move } = await start();
+    for (let tabs = 0; tabs < 101; tabs++) (await Tab.open(writer.node, "room:1", `tab${tabs}`)).move();
+    await move(30);
+
+    const newcomer = await Tab.open(idle, "room:1", "lin");
+    await pass(20);
+    expect(newcomer.lists[0]?.ada).toBe(35);
+  });
+
+  it("is sent in messages of limited size, and never vanishes between them", async () => {
     const { writer, reader } = await start();
     const tabs = [writer];
     while (tabs.length < 40) tabs.push(await Tab.open(writer.node, "room:1", `tab${tabs.length}`));
@@ -103,6 +124,19 @@ describe("a cursor that keeps moving", () => {
     }
     expect(Math.max(...messages())).toBeLessThan(65_536);
     expect(reader.lists.at(-1)).toEqual(Object.fromEntries(tabs.map(({ name, x }) => [name, x])));
+
+    const { host } = reader.node;
+    if (host === undefined) throw new Error("the engine has not started");
+    const counts = new Set<number>();
+    reader.node.host = {
+      ...host,
+      deliver(topic, data) {
+        host.deliver(topic, data);
+        counts.add(listed(reader.node).length);
+      },
+    };
+    await pass(1_500);
+    expect([...counts]).toEqual([40]);
   });
 });
 
