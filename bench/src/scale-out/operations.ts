@@ -27,7 +27,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     topicsPerNode: 1,
     stepsPerS: 20,
     leadS: 3,
-    measureS: 4,
+    // Three checkpoints of the presence.
+    measureS: 4.5,
   },
   broadcast: { ...MESSAGES, title: "broadcast", channel: "plain" },
   history: { ...MESSAGES, title: "message with history", channel: "history" },
