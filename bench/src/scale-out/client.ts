@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { WebSocket } from "ws";
+import { SEATS } from "./operations.js";
 
 let refs = 0;
 
@@ -7,8 +8,8 @@ let refs = 0;
 export class Client {
   /** The messages and the others' cursor positions that have arrived. */
   deliveries = 0;
-  /** Of the topic's cursor. It grows with each move. */
-  cursorX = -1;
+  /** The latest `x` of each other seat. A cursor's `x`, modulo the number of seats, is its seat. */
+  readonly cursors = new Map<number, number>();
   readonly #socket: WebSocket;
   readonly #waiting = new Map<string, (reply: { readonly status: string }) => void>();
   #topic: string | undefined = undefined;
@@ -67,7 +68,8 @@ export class Client {
   }
 
   #see(x: number): void {
-    if (x > this.cursorX) this.deliveries += 1;
-    this.cursorX = x;
+    const seat = x % SEATS;
+    if (x > (this.cursors.get(seat) ?? -1)) this.deliveries += 1;
+    this.cursors.set(seat, x);
   }
 }

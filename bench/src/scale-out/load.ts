@@ -87,7 +87,7 @@ export class Load {
     if (this.#expectedDeliveries === 0) return;
 
     const isDelivered = () =>
-      step === "move" ? this.#groups.every(seesLastMove) : this.deliveredShare === 1;
+      step === "move" ? this.#groups.every(seesLastMoves) : this.deliveredShare === 1;
     await seen(isDelivered, `${title}: all readers are up to date`, WAIT_MS);
   }
 
@@ -98,7 +98,7 @@ export class Load {
   #step(group: Group): void {
     const { step } = this.#operation;
     const number = group.steps++;
-    const client = group.clients[step === "move" ? 0 : number % SEATS];
+    const client = group.clients[number % SEATS];
     if (client === undefined) throw new Error("a seat is empty");
     this.count += step === "rejoin" ? SEATS : 1;
 
@@ -137,7 +137,7 @@ export class Load {
   }
 }
 
-function seesLastMove({ clients, steps }: Group): boolean {
-  const [, ...readers] = clients;
-  return readers.every(({ cursorX }) => cursorX === steps - 1);
+function seesLastMoves({ clients, steps }: Group): boolean {
+  const isLast = (x: number) => x >= steps - SEATS;
+  return clients.every(({ cursors }) => [...cursors.values()].filter(isLast).length === SEATS - 1);
 }

@@ -25,7 +25,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     channel: "cursor",
     step: "move",
     topicsPerNode: 1,
-    stepsPerS: 20,
+    stepsPerS: 20 * SEATS,
     leadS: 3,
     // Three checkpoints of the presence.
     measureS: 4.5,
