@@ -3,8 +3,17 @@ import type { Cluster, Cost, Costs } from "./cluster.js";
 import { Load } from "./load.js";
 import type { Operation } from "./operations.js";
 
-const SETTLE_MS = 500;
-const IDLE_S = 2;
+/** Presences send heartbeats for some seconds after a change. */
+const SETTLE_MS = 4_500;
+const IDLE_S = 4;
+
+type Rates = Costs & { readonly operations: number };
+
+interface Side {
+  readonly cluster: Cluster;
+  readonly load: Load;
+  readonly busy: Rates[];
+}
 
 export interface Result {
   /** Per second, with silent clients. */
@@ -20,42 +29,38 @@ export async function measure(
   operation: Operation,
   roundCount: number,
 ): Promise<Result[]> {
-  const pairs = clusters.map((cluster) => ({ cluster, load: new Load(operation) }));
+  const sides: Side[] = clusters.map((cluster) => ({ cluster, load: new Load(operation), busy: [] }));
 
   try {
-    for (const { cluster, load } of pairs) await load.connect(cluster.ports);
-    for (const { load } of pairs) await load.warmUp();
-    await pause(SETTLE_MS);
-
-    const sides = await Promise.all(
-      pairs.map(async ({ cluster, load }) => {
-        const rounds: Costs[] = [];
-        return { cluster, load, rounds, idle: await ratesOf(cluster, load, IDLE_S) };
-      }),
-    );
+    for (const { cluster, load } of sides) await load.connect(cluster.ports);
+    for (const { load } of sides) await load.warmUp();
 
     for (let round = 0; round < roundCount; round++) {
-      for (const { cluster, load, idle, rounds } of round % 2 === 0 ? sides : [...sides].reverse()) {
-        const busy = await load.during(async () => {
+      for (const { cluster, load, busy } of round % 2 === 0 ? sides : [...sides].reverse()) {
+        await load.during(async () => {
           await pause(1_000 * operation.leadS);
-          return ratesOf(cluster, load, operation.measureS);
+          busy.push(await ratesOf(cluster, load, operation.measureS));
         });
         await load.settle();
-        rounds.push(costsOf((cost) => (busy[cost] - idle[cost]) / busy.operations));
       }
     }
-    return sides.map(({ load, idle, rounds }) => ({ idle, rounds, deliveredShare: load.deliveredShare }));
+
+    // Last, because a cluster that has just started is busier, which would favor the one that starts later.
+    await pause(SETTLE_MS);
+    return await Promise.all(sides.map(subtractIdle));
   } finally {
-    for (const { load } of pairs) load.close();
+    for (const { load } of sides) load.close();
   }
 }
 
+async function subtractIdle({ cluster, load, busy }: Side): Promise<Result> {
+  const idle = await ratesOf(cluster, load, IDLE_S);
+  const rounds = busy.map((rates) => costsOf((cost) => (rates[cost] - idle[cost]) / rates.operations));
+  return { idle, rounds, deliveredShare: load.deliveredShare };
+}
+
 /** The costs and the operations per second. */
-async function ratesOf(
-  cluster: Cluster,
-  load: Load,
-  seconds: number,
-): Promise<Costs & { operations: number }> {
+async function ratesOf(cluster: Cluster, load: Load, seconds: number): Promise<Rates> {
   const read = async () => ({ atMs: performance.now(), count: load.count, costs: await cluster.read() });
   const [before] = await Promise.all([read(), pause(1_000 * seconds)]);
   const after = await read();
