@@ -13,6 +13,7 @@ interface SenderContext {
   readonly clock: Clock;
   readonly flushMs: number;
   readonly messageBytesMax: number;
+  hasPeers(): boolean;
   /** Sends to the nodes with readers in the topic. */
   send(topic: string, moves: readonly Move[]): void;
 }
@@ -46,6 +47,7 @@ export class MoveSender {
 
     const moved = this.#moved.get(entry.topic) ?? new Map<number, OnReplaced>();
     this.#moved.set(entry.topic, moved.set(entry.clock, onReplaced));
+    if (!this.#context.hasPeers()) return entry;
 
     const unsent = this.#unsent.get(entry.topic) ?? new Set<number>();
     this.#unsent.set(entry.topic, unsent.add(entry.clock));

@@ -120,6 +120,7 @@ export class Tracker implements Subscriber {
       ...options,
       own: this.own,
       clock,
+      hasPeers: () => this.#replicas.size > 0,
       send: (topic, moves) => pubsub.sendToOthers(movesPrefix + topic, EVENT, { type: "moves", from, moves }),
     });
 
@@ -234,7 +235,7 @@ export class Tracker implements Subscriber {
 
     for (const { readsMoves, hasEnded } of this.#replicas.values())
       if (!readsMoves && !hasEnded) return false;
-    return this.#replicas.size > 0;
+    return true;
   }
 
   #moversOf(topic: string): ReplicaId[] {
