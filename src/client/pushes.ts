@@ -26,6 +26,8 @@ const refPrefixes = { fresh: "once:", late: "late:" };
 interface PushSender {
   /** Returns an id that no other push has, also of other clients. */
   createPushId(): string;
+  /** Sends the joins that have waited for `release`. */
+  resumeJoins?(): void;
   readonly features: { readonly knowsLatePushes: boolean; readonly keepsOrder: boolean };
   readonly connection: { readonly isOpen: boolean; send(frame: Frame): void; check(): void };
 }
@@ -200,12 +202,17 @@ export class Pushes {
     this.#cancelRelease ??= after(limitMs, () => this.release());
   }
 
+  get holdsAnyBack(): boolean {
+    return this.#cancelRelease !== undefined && [...this.#queued].some(({ topic }) => topic.canPush);
+  }
+
   release(): void {
     if (this.#cancelRelease === undefined) return;
 
     this.#cancelRelease();
     this.#cancelRelease = undefined;
     this.flush();
+    this.#sender.resumeJoins?.();
   }
 
   /** Returns false if the reply does not belong to a pending push. */
@@ -325,14 +332,14 @@ export class Pushes {
       .map(({ id, event }) => [refPrefixes.late + id, event]);
   }
 
-  /** Sends the queued pushes, as fast as the server allows. */
-  flush(): void {
+  /** Sends the queued pushes, as fast as the server allows. Those of a `leaving` topic are not held back. */
+  flush(leaving?: PushTopic): void {
     this.#cancelFlush?.();
     if (!this.#sender.connection.isOpen) return;
     const nowMs = Date.now();
 
     for (const push of this.#queued) {
-      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null;
+      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== leaving;
       if (!push.topic.canPush || isHeldBack) continue;
       const frame = this.#prepare(push, nowMs);
       if (frame === undefined) continue;

@@ -187,6 +187,24 @@ describe("an automatic renewal", () => {
     expect(server.orders).toBe(2);
   });
 
+  it.each([{}, { ipaddr: 2 }])(
+    "keeps holding a push while other topics are joined and left, with claims %o",
+    async (claims) => {
+      const { client, session, page, server } = await open({ lifetimeS: 10 });
+      const [stays, leaves] = [client.channel("shop:2"), client.channel("shop:3")];
+      await settled(Promise.all([stays.join(), leaves.join()]));
+      session.claims = claims;
+      void page.push("order", { ms: 6_000 });
+      await pass(5_500);
+
+      const done = Promise.all([stays.push("order", { ms: 1_000 }), client.channel("shop:4").join()]);
+      leaves.leave();
+      await pass(100);
+      expect(server).toMatchObject({ orders: 1, joins: 3 });
+      expect(await settled(done)).toMatchObject([{ isDone: true }, {}]);
+    },
+  );
+
   it.each(["leave", "disconnect"])("sends the pushes that it holds before %s()", async (end) => {
     const { client, page, server } = await open({ lifetimeS: 10 });
     const other = client.channel("shop:2");

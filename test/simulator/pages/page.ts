@@ -157,6 +157,9 @@ export class Page {
     const [atMs, connects] = [systemClock.now(), this.network.connects];
     const settle = (outcome: MadePush["outcome"]) =>
       Object.assign(push, { outcome, mayRunTwice: connects !== this.network.connects });
+    const ahead = this.pushes.filter(
+      (other) => other.outcome === "pending" && other.component.topic === topic,
+    );
     this.pushes.push(push);
 
     component.push(event, { id, slot: this.name }, options).then(
@@ -166,7 +169,10 @@ export class Page {
         const hasLeft = !component.isBinding && !this.components.includes(component);
         // A topic that has never been joined isn't known to retry its pushes.
         const isPlain = topic.startsWith("plain") || (error.status === "timeout" && !topic.endsWith(":1"));
+        // A renewal waits 2 s for replies, and each order takes 400 ms.
+        const isTooSlow = ahead.length >= 4 && systemClock.now() - atMs >= 2_000;
         const mayFail =
+          (isPlain && isTooSlow && error.reason === "claims changed") ||
           this.model.allows("all pushes fail", atMs) ||
           (isPlain && this.model.allows("plain pushes fail", atMs));
         this.model.require(hasLeft || mayFail, `push ${id} to ${topic} is lost: ${error.message}`);
