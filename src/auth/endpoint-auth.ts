@@ -59,6 +59,8 @@ const SWEEP_GAP_MS = 100;
 const DIGEST_JITTER_MS = 200;
 /** How long a starting node waits for its store before it asks other nodes. They must have time to answer before the start ends. */
 const STORE_FIRST_MS = 2_000;
+/** Enough for a digest, a request and the entries. */
+const ANSWER_MS_MAX = DIGEST_JITTER_MS + 300;
 /** Minimum milliseconds between two requests for the entries of other nodes. */
 const PULL_GAP_MS = 500;
 /** The same for nodes with different clocks, whose hashes are never equal. */
@@ -123,6 +125,7 @@ export class EndpointAuth implements Subscriber {
 
     // After the subscription, so that each revocation is either in the store by now, or still to arrive.
     const loaded = this.#storage?.start();
+    const sinceMs = clock.monotonic();
     if (loaded !== undefined) {
       this.#loading = settlesWithin(clock, STORE_FIRST_MS, loaded);
       await this.#loading;
@@ -131,6 +134,11 @@ export class EndpointAuth implements Subscriber {
 
     // The others answer with their digests, so that a new node finds the differences.
     this.#sendDigest();
+
+    // They may know revocations that the store lacks, so they get back the time that it has taken.
+    const answerMs = Math.min(clock.monotonic() - sinceMs, ANSWER_MS_MAX);
+    if (loaded !== undefined && answerMs > 0 && pubsub.engine !== "local")
+      await new Promise<void>((resolve) => clock.after(answerMs, resolve));
     await loaded;
   }
 

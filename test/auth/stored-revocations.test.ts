@@ -296,11 +296,11 @@ describe("in a cluster with stored revocations", () => {
 
     control.readMs = 1_000;
     cluster.publishedBytes = 0;
-    const starting = join();
-    await pass(1_100);
+    const status = join().then((node) => node.statusOf());
+    await pass(1_600);
     // The whole table is 50 KB.
     expect(cluster.publishedBytes).toBeLessThan(15_000);
-    expect(await (await starting).statusOf()).toBe(401);
+    expect(await status).toBe(401);
   });
 
   it("a starting node whose store is silent gets them from other nodes before its start ends", async () => {
