@@ -80,7 +80,7 @@ export const fleetDefaults = {
   rebalance: false,
   /**
    * The capacity of one node, the same on all nodes. `simurgh_fleet_nodes_wanted` of `GET /metrics` is computed from
-   * it. Default: 70 % of `socketsPerNodeMax` or else of 10 000 connections, and an event loop that is busy 60 % of the time.
+   * it. Default: 70 % of 10 000 connections or a lower `socketsPerNodeMax`, and an event loop that is busy 60 % of the time.
    */
   signals: option<NonNullable<AutoscalePolicyInput["signals"]>>(),
 };

@@ -26,18 +26,20 @@ export type AutoscalePolicyInput = Partial<Omit<AutoscalePolicy, "signals">> & {
   readonly signals?: { readonly [Name in SignalName]?: Partial<SignalTarget> };
 };
 
+const connectionsCapacity = 10_000;
+
 export const policyDefaults: AutoscalePolicy = {
   minNodes: 1,
   maxNodes: 10,
   signals: {
-    connections: { capacity: 10_000, target: 0.7 },
+    connections: { capacity: connectionsCapacity, target: 0.7 },
     eventLoop: { capacity: 1, target: 0.6 },
   },
   scaleInDelayMs: 300_000,
 };
 
-/** A node's limit of connections is its capacity. With a higher capacity, a fleet could be full and never grow. */
+/** A node's limit of connections caps its capacity. With a higher capacity, a fleet could be full and never grow. */
 export function defaultSignals(socketsPerNodeMax: number): AutoscalePolicyInput["signals"] {
-  if (socketsPerNodeMax > Number.MAX_SAFE_INTEGER) return policyDefaults.signals;
+  if (socketsPerNodeMax >= connectionsCapacity) return policyDefaults.signals;
   return { ...policyDefaults.signals, connections: { capacity: socketsPerNodeMax } };
 }
