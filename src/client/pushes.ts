@@ -26,8 +26,6 @@ const refPrefixes = { fresh: "once:", late: "late:" };
 interface PushSender {
   /** Returns an id that no other push has, also of other clients. */
   createPushId(): string;
-  /** Sends the joins that have waited for `release`. */
-  resumeJoins?(): void;
   readonly features: { readonly knowsLatePushes: boolean; readonly keepsOrder: boolean };
   readonly connection: { readonly isOpen: boolean; send(frame: Frame): void; check(): void };
 }
@@ -202,8 +200,9 @@ export class Pushes {
     this.#cancelRelease ??= after(limitMs, () => this.release());
   }
 
-  get holdsAnyBack(): boolean {
-    return this.#cancelRelease !== undefined && [...this.#queued].some(({ topic }) => topic.canPush);
+  /** Sends what is held back for a topic that is about to be left or rejoined. The other topics keep waiting. */
+  releaseTopic(topic: PushTopic): void {
+    if (this.#cancelRelease !== undefined) this.flush(topic);
   }
 
   release(): void {
@@ -212,7 +211,6 @@ export class Pushes {
     this.#cancelRelease();
     this.#cancelRelease = undefined;
     this.flush();
-    this.#sender.resumeJoins?.();
   }
 
   /** Returns false if the reply does not belong to a pending push. */
@@ -332,14 +330,14 @@ export class Pushes {
       .map(({ id, event }) => [refPrefixes.late + id, event]);
   }
 
-  /** Sends the queued pushes, as fast as the server allows. Those of a `leaving` topic are not held back. */
-  flush(leaving?: PushTopic): void {
+  /** Sends the queued pushes, as fast as the server allows. */
+  flush(released?: PushTopic): void {
     this.#cancelFlush?.();
     if (!this.#sender.connection.isOpen) return;
     const nowMs = Date.now();
 
     for (const push of this.#queued) {
-      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== leaving;
+      const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== released;
       if (!push.topic.canPush || isHeldBack) continue;
       const frame = this.#prepare(push, nowMs);
       if (frame === undefined) continue;

@@ -187,7 +187,7 @@ export class Topic implements PushTopic {
   leave(): void {
     if (this.#state.kind === "ended") return;
 
-    if (this.#socket.pushes.holdsAnyBack) this.#socket.pushes.flush(this);
+    this.#socket.pushes.releaseTopic(this);
     for (const frame of this.leaveMessages()) this.#socket.send(frame);
     this.end({ status: "closed" });
   }
@@ -195,14 +195,13 @@ export class Topic implements PushTopic {
   /** Sends a new join at the application's request. */
   join(): void {
     if (this.#state.kind === "ended") return;
-    // A join must not overtake the pushes that a renewal holds back. A first one waits with them.
-    const { pushes } = this.#socket;
-    if (this.#state.kind !== "disconnected") pushes.release();
+    // A join must not overtake the pushes that a renewal holds back.
+    this.#socket.pushes.releaseTopic(this);
 
     this.error = undefined;
     this.status = "joining";
     this.#isJoinRequested = true;
-    if (!pushes.holdsAnyBack) this.sendJoin();
+    this.sendJoin();
     this.#announce();
   }
 

@@ -200,7 +200,7 @@ describe("an automatic renewal", () => {
       const done = Promise.all([stays.push("order", { ms: 1_000 }), client.channel("shop:4").join()]);
       leaves.leave();
       await pass(100);
-      expect(server).toMatchObject({ orders: 1, joins: 3 });
+      expect(server).toMatchObject({ orders: 1, joins: 4 });
       expect(await settled(done)).toMatchObject([{ isDone: true }, {}]);
     },
   );
