@@ -137,8 +137,8 @@ export class EndpointAuth implements Subscriber {
 
     // They may know revocations that the store lacks, so they get back the time that it has taken.
     const answerMs = Math.min(clock.monotonic() - sinceMs, ANSWER_MS_MAX);
-    if (loaded !== undefined && answerMs > 0 && pubsub.engine !== "local")
-      await new Promise<void>((resolve) => clock.after(answerMs, resolve));
+    const awaitsPeers = loaded !== undefined && pubsub.engine !== "local" && this.#state === "started";
+    if (awaitsPeers && answerMs > 0) await new Promise<void>((resolve) => clock.after(answerMs, resolve));
     await loaded;
   }
 

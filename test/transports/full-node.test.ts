@@ -89,10 +89,13 @@ describe("a node with socketsPerNodeMax", () => {
     page.close();
   });
 
-  it("takes the limit as its capacity for autoscaling", async () => {
-    const { core } = await startNode(socket(), { guards: { limits: { socketsPerNodeMax: 500 } } });
+  it.each([
+    [500, 500],
+    [50_000, 10_000],
+  ])("with a limit of %i has a capacity of %i for autoscaling", async (socketsPerNodeMax, capacity) => {
+    const { core } = await startNode(socket(), { guards: { limits: { socketsPerNodeMax } } });
     onTestFinished(() => core.stop());
 
-    expect(core.signals).toMatchObject({ connections: { capacity: 500, target: 0.7 }, eventLoop: {} });
+    expect(core.signals).toMatchObject({ connections: { capacity, target: 0.7 }, eventLoop: {} });
   });
 });
