@@ -1,4 +1,5 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { PubSub } from "../../src/channels/delivery/pubsub.js";
 import { board, Tab } from "../simulator/cursors/tab.js";
 import { pass } from "../simulator/pages/time.js";
 import { type RoomNode, useRoomCluster } from "../support/rooms/room-cluster.js";
@@ -160,4 +161,13 @@ describe("all nodes get at once", () => {
     const { idle } = await start();
     expect(listed(idle)).toEqual([5]);
   });
+});
+
+it("a cursor's moves reach every node with PostgreSQL as the engine, which has no cheaper way", async () => {
+  const engine = vi.spyOn(PubSub.prototype, "engine", "get").mockReturnValue("postgres");
+  onTestFinished(() => engine.mockRestore());
+
+  const { reader, idle } = await start();
+  expect(listed(idle)).toEqual([5]);
+  expect([...reader.node.topics].filter((topic) => topic.startsWith("phx_moves"))).toEqual([]);
 });
