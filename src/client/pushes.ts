@@ -15,6 +15,8 @@ const checkedEventsMax = 1_000;
 const replyMs = 10_000;
 /** The same in a topic with history or state, where the push is retried. The server remembers its id for twice as long. */
 const retryWindowMs = 60_000;
+/** Maximum milliseconds that a renewal or a rejoin waits for the replies that it would lose. */
+export const repliesWaitMsMax = 2_000;
 /** A push with a shorter timeout is not held back for a token renewal. */
 const patientMsMin = 5_000;
 /** Maximum bytes of a push with all its retries. Its size may be why the connection is closed. */
@@ -38,6 +40,10 @@ export interface PushTopic {
   readonly canPush: boolean;
   /** Whether the server deduplicates a retried push. */
   readonly canRetry: boolean;
+  /** The key of the params that the application has given last. */
+  readonly paramsKey?: string;
+  /** Whether a rejoin waits for pushes that a renewal has delayed. That delays the next pushes too. */
+  readonly isFinishing?: boolean;
 }
 
 /** Follows an optimistic push. */
@@ -65,6 +71,8 @@ export interface Push {
   sequence: number;
   /** Whether it may have been handled before, or has waited through an outage. The server then broadcasts only kept events. */
   isLate: boolean;
+  /** Set if a renewal has delayed it. The application can't know that, so the push must not run with the params of a later rejoin. */
+  paramsKey: string | undefined;
   /** What the caller gets when the time is over. */
   timeoutReply: ServerReply;
   cancelTimer: Cancel;
@@ -130,6 +138,7 @@ export class Pushes {
         transmissions: 0,
         sequence: 0,
         isLate: false,
+        paramsKey: topic.isFinishing ? topic.paramsKey : undefined,
         timeoutReply: { status: "timeout" },
         cancelTimer: after(timeoutMs ?? replyMs, () => this.#checkTimeout(push)),
         releaseSignal: () => signal?.removeEventListener("abort", abort),
@@ -338,7 +347,12 @@ export class Pushes {
 
     for (const push of this.#queued) {
       const isHeldBack = this.#cancelRelease && push.topic.joinRef !== null && push.topic !== released;
-      if (!push.topic.canPush || isHeldBack) continue;
+      if (!push.topic.canPush) continue;
+      if (isHeldBack) {
+        push.paramsKey ??= push.topic.paramsKey;
+        continue;
+      }
+
       const frame = this.#prepare(push, nowMs);
       if (frame === undefined) continue;
 
@@ -434,6 +448,14 @@ export class Pushes {
     this.#markOvertaking(push);
     this.#reviewHeld(push.topic);
   }
+}
+
+/** Resolves once the pushes have settled, or after `limitMs`. */
+export function afterReplies(pushes: readonly Push[], limitMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    const cancel = after(limitMs, resolve);
+    void whenSettled(pushes).then(cancel).then(resolve);
+  });
 }
 
 /** Never rejects. */

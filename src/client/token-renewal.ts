@@ -1,6 +1,6 @@
 import { phx } from "../channels/protocol/message.js";
 import { ChannelError } from "./errors.js";
-import { type PushTopic, whenSettled } from "./pushes.js";
+import { afterReplies, type PushTopic, repliesWaitMsMax } from "./pushes.js";
 import { isTemporary } from "./refusals.js";
 import type { Socket } from "./socket.js";
 import { after, type Cancel } from "./timer.js";
@@ -11,9 +11,6 @@ import type { TokenResult } from "./user.js";
 const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: true, canRetry: false };
 
 const tokenFailed = { reason: "token function failed" };
-
-/** Maximum milliseconds that an automatic renewal waits for replies. New pushes wait twice as long at most, until the token is checked. */
-const repliesWaitMsMax = 2_000;
 
 interface Renewal {
   /** `expiry`: the server has warned. `sign-in`: the application has asked, so the user may be another one. */
@@ -111,13 +108,10 @@ export class TokenRenewal {
   #awaitReplies(): Promise<void> {
     const { pushes, user } = this.#socket;
     const waitMs = Math.max(0, Math.min(repliesWaitMsMax, (this.#expiresAtMs - Date.now()) / 2));
-    // If the assigns can't be compared, a reconnect would reject the held pushes too.
+    // New pushes also wait for the token check. If the assigns can't be compared, a reconnect would reject them anyway.
     if (user.canCompareAssigns) pushes.holdBack(2 * waitMs);
 
-    return new Promise((resolve) => {
-      const cancel = after(waitMs, resolve);
-      void whenSettled(pushes.sent()).then(cancel).then(resolve);
-    });
+    return afterReplies(pushes.sent(), waitMs);
   }
 
   #accepted(renewal: Renewal, assignsHash: string | undefined): void {

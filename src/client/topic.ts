@@ -12,7 +12,7 @@ import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
 import { eventsOutdated, JoinParams } from "./join-params.js";
 import { Presences, presenceChanged } from "./presence.js";
-import { type Push, type PushTopic, whenSettled } from "./pushes.js";
+import { afterReplies, type Push, type PushTopic, repliesWaitMsMax, whenSettled } from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
 import { isStatePayload, TopicRoom } from "./room.js";
 import { type ServerFeatures, sinceParam } from "./server-features.js";
@@ -51,6 +51,8 @@ type State =
   | { readonly kind: "joining" }
   | Loading
   | { readonly kind: "joined" }
+  /** The application has asked for another join, which waits for the replies to pushes that a renewal has delayed. */
+  | { readonly kind: "finishing" }
   /** The backoff after a failure that may pass. */
   | { readonly kind: "waiting"; readonly cancel: Cancel }
   /** It was left, refused for good, or stopped by the server. A later join makes a new `Topic`. */
@@ -74,9 +76,9 @@ interface JoinCall {
 /**
  * The join that all handles of a topic share. It is retried after each failure that may pass:
  *
- *     disconnected ⇄ joining → (loading) → joined        any state → ended
+ *     disconnected ⇄ joining → (loading) → joined → (finishing) → joining
  *                      ↑ ↓         ↓         ↓
- *                    waiting ←─────┴─────────┘
+ *                    waiting ←─────┴─────────┘          any state → ended
  */
 export class Topic implements PushTopic {
   readonly name: string;
@@ -139,6 +141,14 @@ export class Topic implements PushTopic {
     return this.isJoined && this.#socket.user.status !== "signing in";
   }
 
+  get isFinishing(): boolean {
+    return this.#state.kind === "finishing";
+  }
+
+  get paramsKey(): string {
+    return this.params.source.key;
+  }
+
   get canRetry(): boolean {
     return this.#hasHistory || this.room.hasState || this.#roomJoinRef !== undefined;
   }
@@ -195,14 +205,30 @@ export class Topic implements PushTopic {
   /** Sends a new join at the application's request. */
   join(): void {
     if (this.#state.kind === "ended") return;
-    // A join must not overtake the pushes that a renewal holds back.
-    this.#socket.pushes.releaseTopic(this);
 
     this.error = undefined;
     this.status = "joining";
     this.#isJoinRequested = true;
-    this.sendJoin();
+    if (!this.isFinishing) this.#joinAfterDelayedPushes();
     this.#announce();
+  }
+
+  /** A join ends the previous channel, and its replies. Without the renewal, these pushes might have been answered long ago. */
+  #joinAfterDelayedPushes(): void {
+    const { pushes } = this.#socket;
+    pushes.releaseTopic(this);
+
+    const delayed = pushes.sent(this).filter((push) => push.paramsKey);
+    if (!this.isJoined || delayed.length === 0) {
+      this.sendJoin();
+      return;
+    }
+
+    const finishing: State = { kind: "finishing" };
+    this.#enter(finishing);
+    void afterReplies(delayed, repliesWaitMsMax).then(() => {
+      if (this.#state === finishing) this.sendJoin();
+    });
   }
 
   /** Resolves with the reply to the join. Rejects when the topic ends first. */
@@ -247,7 +273,7 @@ export class Topic implements PushTopic {
    * server's features, and a join without subscribers must be the same user's.
    */
   sendJoin(): void {
-    const { connection, user, isGreeted } = this.#socket;
+    const { connection, pushes, user, isGreeted } = this.#socket;
     const canSend = connection.isOpen && user.status !== "signing in";
     if (canSend) this.#endAbandonedLeases();
     if (this.status === "closed") return;
@@ -274,7 +300,7 @@ export class Topic implements PushTopic {
     }
 
     // Such a join would end the connection of all topics, again and again.
-    const fault = faultOf(frame, this.#socket.pushes.rate.limits.frame_bytes);
+    const fault = faultOf(frame, pushes.rate.limits.frame_bytes);
     if (fault !== undefined) {
       this.#retry({ status: "error", response: { reason: fault } });
       return;
@@ -285,6 +311,9 @@ export class Topic implements PushTopic {
     this.presences.joining();
     this.#enter({ kind: "joining" });
     this.#socket.send(frame);
+
+    const outdated = pushes.all(this).filter(({ paramsKey }) => paramsKey && paramsKey !== this.paramsKey);
+    pushes.reject(outdated, { reason: "params changed" });
   }
 
   /** If all components have moved on, changed params are those of other topics. Only their pushes are still worth a join. */
@@ -559,8 +588,8 @@ export class Topic implements PushTopic {
     const { pushes } = this.#socket;
     const mayHaveCommitted = pushes.all(this).some((push) => push.isLate && push.transmissions > 0);
 
-    if (isRoomEnd(response) && mayHaveCommitted) {
-      // A retry has crossed the close. The refusal of one more join brings its first reply.
+    // A retry that has crossed a room's close gets its first reply with the refusal of one more join.
+    if (this.isFinishing || (isRoomEnd(response) && mayHaveCommitted)) {
       this.sendJoin();
       pushes.repliesLost(this);
       return;

@@ -24,6 +24,8 @@ const numbered = z.object({ id: z.number(), slot: z.string().default("") });
 /** The application of all nodes. `runs` has, for each push, as whom its handler has run. */
 export function createApp() {
   const runs = new Map<number, string[]>();
+  /** The pushes that have run with the params of another join. */
+  const misplaced: number[] = [];
   const record = (id: number, { who }: Assigns) => void runs.set(id, [...(runs.get(id) ?? []), who]);
 
   const room = channel<object, Assigns>()
@@ -62,6 +64,16 @@ export function createApp() {
       ch.push("note", { id, for: ch.assigns.who });
     });
 
+  const shelves = channel<{ note: Note }, Assigns & { shelf?: number }>()
+    .history("note")
+    .join(z.object({ shelf: z.number() }), (ch, { shelf }) => {
+      ch.assigns.shelf = shelf;
+    })
+    .on("put", z.object({ id: z.number(), shelf: z.number() }), async (ch, { id, shelf }) => {
+      if (shelf !== ch.assigns.shelf) misplaced.push(id);
+      await delay(50);
+    });
+
   const app = socket({
     auth: { verifier: jsonVerifier, permissions: "may" },
     connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
@@ -69,8 +81,9 @@ export function createApp() {
     .channel("room:*", room)
     .channel("chat:*", chat)
     .channel("plain:*", plain)
+    .channel("shelves", shelves)
     .channel("staff", plain)
     .channel("doc", withDocument(channel().join(() => ({ canWrite: true }))));
 
-  return { app, runs };
+  return { app, runs, misplaced };
 }

@@ -8,6 +8,7 @@ import type { View } from "./app.js";
 import { type Component, mountBinding, mountChatWindow, mountHandle } from "./component.js";
 import { type Allowance, Model } from "./model.js";
 import type { Network } from "./network.js";
+import { Shelves } from "./shelves.js";
 
 export interface Account {
   user: string;
@@ -41,6 +42,7 @@ export class Page {
   readonly client;
   readonly board;
   readonly provider;
+  readonly shelves: Shelves;
   readonly staff: Component;
   readonly components: Component[];
   readonly pushes: MadePush[] = [];
@@ -74,6 +76,7 @@ export class Page {
       mountBinding(this.client, topic, this.model),
     );
     this.staff = mountHandle(this.client, "staff", this.model);
+    this.shelves = new Shelves(this);
     this.provider = documentProvider(this.client, "doc");
 
     this.board = this.client.channel("room:1");
@@ -261,7 +264,7 @@ export class Page {
 
     const iat = systemClock.now() / 1_000 - (this.#hasExpiredToken ? 600 : 0);
     this.#hasExpiredToken = false;
-    const topics = ["room:*", "chat:*", "plain:*", "doc", ...(isStaff ? ["staff"] : [])];
+    const topics = ["room:*", "chat:*", "plain:*", "doc", "shelves", ...(isStaff ? ["staff"] : [])];
     const may = Object.fromEntries(topics.map((topic) => [topic, ["*"]]));
     return jsonToken({ sub: user, role, may, ipaddr: this.ipaddr, iat, exp: iat + TOKEN_LIFETIME_S });
   }

@@ -53,6 +53,7 @@ const actions: Record<string, readonly [number, Action]> = {
   ],
   unmount: [10, unmount],
   "send and open a chat": [10, (page, prng, id) => page.sendAndOpenChat(prng.pick(LOCKED_CHATS) ?? "", id)],
+  "push and rejoin": [20, (page, _prng, id) => page.shelves.putAndMoveOn(id)],
   cursor: [4, (page, _prng, id) => page.moveCursor(id)],
   type: [4, (page, _prng, id) => page.type(id)],
   drop: [4, drop],
@@ -80,7 +81,7 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
   vi.spyOn(Math, "random").mockImplementation(() => noise.fraction());
   vi.spyOn(systemRandom, "bytes").mockImplementation((length) => noise.bytes(length));
 
-  const { app, runs } = createApp();
+  const { app, runs, misplaced } = createApp();
   const sockets = { "/socket": { socket: app, longpoll: true } };
   const startNode = () =>
     cluster.start(channel().join(), { sockets, secretKeyBase: "k".repeat(64), history: { ttlMs: 600_000 } });
@@ -143,6 +144,7 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
     checkValues(one, pages, server);
   }
   const violations = pages.flatMap(({ name, model }) => model.violations.map((line) => `${name}, ${line}`));
+  violations.push(...misplaced.map((id) => `push ${id} has run with the params of another join`));
   for (const one of pages) one.close();
   await pass(1_500);
 

@@ -1,0 +1,100 @@
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { channel, socket, stop } from "../../src/index.js";
+import { pass, settled } from "../simulator/pages/time.js";
+import { jsonVerifier } from "../support/auth/json-tokens.js";
+import { useSimulatedClient } from "../support/clients/simulated-client.js";
+import { delay } from "../support/rooms/room-cluster.js";
+
+const start = useSimulatedClient();
+
+/** A topic that is joined as tenant A. For the next 1.5 s, a renewal holds pushes back. */
+async function openDuringRenewal(topic: string, claims: object) {
+  const ranAs: string[] = [];
+  const shop = () =>
+    channel<{ note: object }, { tenant?: string }>()
+      .join(z.object({ tenant: z.string() }), (ch, { tenant }) => {
+        ch.assigns.tenant = tenant;
+        return { tenant };
+      })
+      .on("close", () => stop("normal"))
+      .on("order", z.object({ ms: z.number() }), async (ch, { ms }) => {
+        ranAs.push(String(ch.assigns.tenant));
+        await delay(ms);
+      });
+  const room = shop().state(() => ({}));
+  const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) })
+    .channel("slow", shop())
+    .channel("plain", shop())
+    .channel("history", shop().history("note"))
+    .channel("room", room);
+
+  const { client, session, network } = await start(app, { lifetimeS: 10 });
+  const [slow, handle] = [client.channel("slow"), client.channel(topic)];
+  const joined = handle.join({ tenant: "A" });
+  await settled(slow.join({ tenant: "A" }));
+  session.claims = claims;
+  void slow.push("order", { ms: 6_800 });
+  await pass(5_300);
+  await joined;
+
+  ranAs.length = 0;
+  return { handle, network, ranAs };
+}
+
+const paramsChanged = { status: "closed", reason: "params changed" };
+
+describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has delayed", (claims) => {
+  describe.each(["plain", "history", "room"])("in the topic %s", (topic) => {
+    it.each(["A", "B"])("runs once and is answered before a rejoin as %s", async (tenant) => {
+      const { handle, ranAs } = await openDuringRenewal(topic, claims);
+      const pushed = handle.push("order", { ms: 100 });
+      await pass(300);
+      expect(ranAs).toEqual([]);
+
+      await settled(Promise.all([pushed, handle.rejoin({ tenant }), handle.push("order", { ms: 100 })]));
+      await pass(5_000);
+      expect(ranAs).toEqual(["A", tenant]);
+    });
+
+    it("doesn't make the next push run with the params of a second rejoin", async () => {
+      const { handle, ranAs } = await openDuringRenewal(topic, claims);
+      void handle.push("order", { ms: 200 });
+      void handle.rejoin({ tenant: "B" });
+      const pushed = handle.push("order", { ms: 0 });
+      await pass(100);
+
+      expect(await settled(handle.rejoin({ tenant: "C" }))).toEqual({ tenant: "C" });
+      await expect(settled(pushed)).rejects.toMatchObject(paramsChanged);
+      expect(ranAs).toEqual(["A"]);
+    });
+
+    it("doesn't run with other params after a lost connection", async () => {
+      const { handle, network, ranAs } = await openDuringRenewal(topic, claims);
+      const pushed = handle.push("order", { ms: 0 });
+      network.drop(500);
+      await pass(100);
+      await settled(handle.rejoin({ tenant: "B" }));
+
+      await expect(settled(pushed)).rejects.toMatchObject(paramsChanged);
+      expect(ranAs).toEqual([]);
+    });
+
+    it("delays a rejoin for two seconds at most, and isn't retried", async () => {
+      const { handle, ranAs } = await openDuringRenewal(topic, claims);
+      const pushed = handle.push("order", { ms: 4_000 });
+      void handle.rejoin({ tenant: "B" });
+      await pass(3_000);
+
+      expect(handle.reply).toEqual({ tenant: "B" });
+      await expect(settled(pushed)).rejects.toMatchObject({ status: "closed" });
+      expect(ranAs).toEqual(["A"]);
+    });
+
+    it("doesn't end the rejoin by stopping its channel", async () => {
+      const { handle } = await openDuringRenewal(topic, claims);
+      handle.push("close").catch(() => {});
+      expect(await settled(handle.rejoin({ tenant: "B" }))).toEqual({ tenant: "B" });
+    });
+  });
+});
