@@ -12,7 +12,7 @@ import {
 import { diffBetween } from "./delivery.js";
 import type { ListReader, Share } from "./list-feeds.js";
 import { type ClockOf, ListSnapshot, stateToEncode } from "./list-snapshot.js";
-import { patchOfList } from "./patch.js";
+import { patchOfList, withoutKey } from "./patch.js";
 
 abstract class ChannelReader implements ListReader {
   seen: ListSnapshot | undefined = undefined;
@@ -76,12 +76,12 @@ export class CompactReader extends ChannelReader {
     this.seen = list;
 
     const forAll = share("compact", () => this.#payloadOf(seen ?? ListSnapshot.empty, list));
-    const { [this.#ownKey]: ownChange, ...patch } = forAll.patch;
+    const patch = withoutKey(forAll.patch, this.#ownKey);
 
     // The first message tells the client that its list from before the join is outdated.
     const isNews = seen === undefined || forAll.count !== undefined || Object.keys(patch).length > 0;
     if (isNews)
-      this.channel.push(clientPresenceEvents.others, ownChange === undefined ? forAll : { ...forAll, patch });
+      this.channel.push(clientPresenceEvents.others, patch === forAll.patch ? forAll : { ...forAll, patch });
   }
 
   #payloadOf(seen: ListSnapshot, list: ListSnapshot): OthersPayload {

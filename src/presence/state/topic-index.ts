@@ -55,8 +55,8 @@ export class TopicIndex {
   }
 
   /** An entry as it should be added. All entries of a topic share one string for its name. */
-  compacted(entry: Entry): Entry {
-    return this.#form({ ...entry, topic: this.#topics.get(entry.topic)?.name ?? entry.topic });
+  compacted({ topic, key, clock, ref, prevRef, meta }: Entry): Entry {
+    return this.#form({ topic: this.#topics.get(topic)?.name ?? topic, key, clock, ref, prevRef, meta });
   }
 
   /** Returns what has changed since the previous call. */
