@@ -100,7 +100,7 @@ const benches: Readonly<
     run: benchSaturation,
   },
   "scale-out": {
-    what: "the cost of an operation on 1 to 16 nodes, and for a node without clients; arguments: engines, cursor, broadcast, history, join, join-presence, join-history, action, nodes=1,16, rounds=3, seconds=4, topics=2",
+    what: "the cost of an operation on 1 to 16 nodes, and for a node without clients; arguments: engines, cursor, broadcast, history, join, join-presence, join-history, action, nodes=1,16, rounds=3, seconds=4, topics=2, rate=20",
     run: benchScaleOut,
   },
   "sign-outs": {

@@ -9,7 +9,7 @@ import { VERSIONS } from "./versions.js";
 const MESH_SIZES = [1, 2, 4, 8, 16];
 const BROKER_SIZES = [8];
 const ROUNDS = 3;
-const NUMBERS = /^(nodes=([1-9]\d*,)*|rounds=|seconds=|topics=)[1-9]\d*$/;
+const NUMBERS = /^(nodes=([1-9]\d*,)*|rounds=|seconds=|topics=|rate=)[1-9]\d*$/;
 
 const COLUMNS: readonly (readonly [Cost, string])[] = [
   ["cpuUs", "CPU µs"],
@@ -25,7 +25,7 @@ export async function benchScaleOut(words: readonly string[]): Promise<void> {
   const unknown = words.find((word) => !names.includes(word) && !NUMBERS.test(word));
   if (unknown !== undefined)
     throw new Error(
-      `unknown argument ${unknown}; use ${names.join(", ")}, nodes=, rounds=, seconds= or topics=`,
+      `unknown argument ${unknown}; use ${names.join(", ")}, nodes=, rounds=, seconds=, topics= or rate=`,
     );
 
   const operations = operationsOf(words);
@@ -66,6 +66,7 @@ function operationsOf(words: readonly string[]): Operation[] {
   return operations.map((operation) => ({
     ...operation,
     measureS: numbersOf(words, "seconds")?.[0] ?? operation.measureS,
+    stepsPerS: numbersOf(words, "rate")?.[0] ?? operation.stepsPerS,
     topicsPerNode: numbersOf(words, "topics")?.[0] ?? operation.topicsPerNode,
   }));
 }
