@@ -97,6 +97,9 @@ export class Load {
 
   #step(group: Group): void {
     const { step } = this.#operation;
+    // On a busy machine, the slower version would merge more moves, and so do less work for each.
+    if (step === "move" && !hasSeenMove(group, group.steps - SEATS)) return;
+
     const number = group.steps++;
     const client = group.clients[number % SEATS];
     if (client === undefined) throw new Error("a seat is empty");
@@ -135,6 +138,10 @@ export class Load {
         this.#unanswered -= 1;
       });
   }
+}
+
+function hasSeenMove({ clients }: Group, x: number): boolean {
+  return x < 0 || clients.filter(({ cursors }) => cursors.get(x % SEATS) === x).length === SEATS - 1;
 }
 
 function seesLastMoves({ clients, steps }: Group): boolean {
