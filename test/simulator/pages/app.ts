@@ -69,6 +69,7 @@ export function createApp() {
     .join(z.object({ shelf: z.number() }), (ch, { shelf }) => {
       ch.assigns.shelf = shelf;
     })
+    .on("count", () => delay(800))
     .on("put", z.object({ id: z.number(), shelf: z.number() }), async (ch, { id, shelf }) => {
       if (shelf !== ch.assigns.shelf) misplaced.push(id);
       await delay(50);
@@ -81,7 +82,7 @@ export function createApp() {
     .channel("room:*", room)
     .channel("chat:*", chat)
     .channel("plain:*", plain)
-    .channel("shelves", shelves)
+    .channel("shelves:*", shelves)
     .channel("staff", plain)
     .channel("doc", withDocument(channel().join(() => ({ canWrite: true }))));
 

@@ -264,7 +264,7 @@ export class Page {
 
     const iat = systemClock.now() / 1_000 - (this.#hasExpiredToken ? 600 : 0);
     this.#hasExpiredToken = false;
-    const topics = ["room:*", "chat:*", "plain:*", "doc", "shelves", ...(isStaff ? ["staff"] : [])];
+    const topics = ["room:*", "chat:*", "plain:*", "doc", "shelves:*", ...(isStaff ? ["staff"] : [])];
     const may = Object.fromEntries(topics.map((topic) => [topic, ["*"]]));
     return jsonToken({ sub: user, role, may, ipaddr: this.ipaddr, iat, exp: iat + TOKEN_LIFETIME_S });
   }

@@ -53,7 +53,7 @@ const actions: Record<string, readonly [number, Action]> = {
   ],
   unmount: [10, unmount],
   "send and open a chat": [10, (page, prng, id) => page.sendAndOpenChat(prng.pick(LOCKED_CHATS) ?? "", id)],
-  "push and rejoin": [20, (page, _prng, id) => page.shelves.putAndMoveOn(id)],
+  "push and rejoin": [6, (page, _prng, id) => page.shelves.fill(id)],
   cursor: [4, (page, _prng, id) => page.moveCursor(id)],
   type: [4, (page, _prng, id) => page.type(id)],
   drop: [4, drop],
