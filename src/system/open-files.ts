@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { isWindows } from "./windows.js";
 
 /** Assumed limit if the system does not report one. */
@@ -21,6 +22,21 @@ function openFilesMax(): number {
   // Windows has no such limit for sockets, and its report can take seconds.
   if (isWindows) return Number.POSITIVE_INFINITY;
 
+  return limitOnLinux() ?? reportedLimit();
+}
+
+/** Preferred to the report, which blocks on DNS lookups for the sockets of worker threads, even with `excludeNetwork`. */
+function limitOnLinux(): number | undefined {
+  try {
+    const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
+    return soft === undefined ? undefined : Number(soft);
+  } catch {
+    // Another system, or a sandbox.
+    return undefined;
+  }
+}
+
+function reportedLimit(): number {
   const reporter: typeof process.report & { excludeNetwork?: boolean } = process.report; // Newer than the types.
   const { excludeNetwork = false } = reporter;
 

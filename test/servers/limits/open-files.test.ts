@@ -77,12 +77,16 @@ describe.skipIf(namespaces.missing)("with a DNS server that does not answer", ()
       import { createSocket } from "node:dgram";
       import { once } from "node:events";
       import { connect, createServer } from "node:net";
+      import { Worker } from "node:worker_threads";
       import { openFilesForClients } from ${JSON.stringify(module)};
       let queries = 0;
       const dns = createSocket("udp4", () => queries++).bind(53, "127.0.0.1");
       const server = createServer().listen(0, "127.0.0.1");
       await once(server, "listening");
       await once(connect({ port: server.address().port, host: "127.0.0.1", localAddress: "127.9.9.9" }), "connect");
+      // As the thread of the health port does.
+      const listen = 'require("net").createServer().listen(0, "127.9.9.8", () => require("worker_threads").parentPort.postMessage(0))';
+      await once(new Worker(listen, { eval: true, execArgv: [] }), "message");
       const files = openFilesForClients();
       setTimeout(() => { console.log(files > 0, queries); process.exit(); }, 50);`;
     const mounted = `mount --bind resolv.conf /etc/resolv.conf && ${namespaces.path} link set lo up && exec "$@"`;
