@@ -40,8 +40,8 @@ export interface PushTopic {
   readonly canPush: boolean;
   /** Whether the server deduplicates a retried push. */
   readonly canRetry: boolean;
-  /** The key of the params that the application has given last. */
-  readonly paramsKey?: string;
+  /** The key of the latest join's params. */
+  readonly paramsKey?: string | undefined;
   /** Whether a rejoin waits for pushes that a renewal has delayed. That delays the next pushes too. */
   readonly isFinishing?: boolean;
 }
@@ -71,7 +71,7 @@ export interface Push {
   sequence: number;
   /** Whether it may have been handled before, or has waited through an outage. The server then broadcasts only kept events. */
   isLate: boolean;
-  /** Set if a renewal has delayed it. The application can't know that, so the push must not run with the params of a later rejoin. */
+  /** Set if a renewal has delayed it. The application can't know that, so the push must not run with the params of a later join. */
   paramsKey: string | undefined;
   /** What the caller gets when the time is over. */
   timeoutReply: ServerReply;

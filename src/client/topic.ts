@@ -52,7 +52,7 @@ type State =
   | Loading
   | { readonly kind: "joined" }
   /** The application has asked for another join, which waits for the replies to pushes that a renewal has delayed. */
-  | { readonly kind: "finishing" }
+  | { readonly kind: "finishing"; params?: Params }
   /** The backoff after a failure that may pass. */
   | { readonly kind: "waiting"; readonly cancel: Cancel }
   /** It was left, refused for good, or stopped by the server. A later join makes a new `Topic`. */
@@ -145,8 +145,8 @@ export class Topic implements PushTopic {
     return this.#state.kind === "finishing";
   }
 
-  get paramsKey(): string {
-    return this.params.source.key;
+  get paramsKey(): string | undefined {
+    return this.params.latestKey;
   }
 
   get canRetry(): boolean {
@@ -210,6 +210,7 @@ export class Topic implements PushTopic {
     this.status = "joining";
     this.#isJoinRequested = true;
     if (!this.isFinishing) this.#joinAfterDelayedPushes();
+    this.#readParamsOfWaitingJoin();
     this.#announce();
   }
 
@@ -229,6 +230,21 @@ export class Topic implements PushTopic {
     void afterReplies(delayed, repliesWaitMsMax).then(() => {
       if (this.#state === finishing) this.sendJoin();
     });
+  }
+
+  /** A params function may return something else by the time the join is sent. */
+  #readParamsOfWaitingJoin(): void {
+    if (this.#state.kind !== "finishing") return;
+
+    try {
+      this.#state.params = { ...this.params.next() };
+    } catch (cause) {
+      this.#paramsFailed(cause);
+    }
+  }
+
+  #paramsFailed(cause: unknown): void {
+    this.#retry({ status: "error", response: { reason: `the params failed: ${cause}` } });
   }
 
   /** Resolves with the reply to the join. Rejects when the topic ends first. */
@@ -287,10 +303,11 @@ export class Topic implements PushTopic {
     const joinRef = this.#socket.createRef();
     let frame: Frame | undefined;
     try {
-      const params = isForLastPushes ? this.params.unchanged() : this.params.next();
+      const requested = this.#state.kind === "finishing" ? this.#state.params : undefined;
+      const params = requested ?? (isForLastPushes ? this.params.unchanged() : this.params.next());
       frame = params && encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload(params));
     } catch (cause) {
-      this.#retry({ status: "error", response: { reason: `the params failed: ${cause}` } });
+      this.#paramsFailed(cause);
       return;
     }
 
@@ -406,7 +423,7 @@ export class Topic implements PushTopic {
     if (joinRef) for (const plugin of this.plugins) if (plugin.receive?.(event, payload)) return;
 
     // Kept events that precede the reply to a join come again after it.
-    if (position && !this.isJoined) return;
+    if (position && !this.isJoined && !this.isFinishing) return;
     this.#history.receive(message);
     this.#history.announceCaughtUp();
 

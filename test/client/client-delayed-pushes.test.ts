@@ -17,6 +17,8 @@ async function openDuringRenewal(topic: string, claims: object) {
         ch.assigns.tenant = tenant;
         return { tenant };
       })
+      .on("say", (ch) => ch.broadcast("note", {}))
+      .intercept("note", (ch, note) => ch.push("note", note))
       .on("close", () => stop("normal"))
       .on("order", z.object({ ms: z.number() }), async (ch, { ms }) => {
         ranAs.push(String(ch.assigns.tenant));
@@ -31,7 +33,8 @@ async function openDuringRenewal(topic: string, claims: object) {
 
   const { client, session, network } = await start(app, { lifetimeS: 10 });
   const [slow, handle] = [client.channel("slow"), client.channel(topic)];
-  const joined = handle.join({ tenant: "A" });
+  const params = { tenant: "A" };
+  const joined = handle.join(() => params);
   await settled(slow.join({ tenant: "A" }));
   session.claims = claims;
   void slow.push("order", { ms: 6_800 });
@@ -39,12 +42,23 @@ async function openDuringRenewal(topic: string, claims: object) {
   await joined;
 
   ranAs.length = 0;
-  return { handle, network, ranAs };
+  return { handle, network, params, ranAs };
 }
 
 const paramsChanged = { status: "closed", reason: "params changed" };
 
 describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has delayed", (claims) => {
+  it("gets its own stored event once, before the reply", async () => {
+    const { handle } = await openDuringRenewal("history", claims);
+    let notes = 0;
+    handle.on("note", () => notes++);
+    const notesAtReply = handle.push("say").then(() => notes);
+    void handle.rejoin();
+
+    await pass(5_000);
+    expect([await notesAtReply, notes]).toEqual([1, 1]);
+  });
+
   describe.each(["plain", "history", "room"])("in the topic %s", (topic) => {
     it.each(["A", "B"])("runs once and is answered before a rejoin as %s", async (tenant) => {
       const { handle, ranAs } = await openDuringRenewal(topic, claims);
@@ -70,11 +84,10 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
     });
 
     it("doesn't run with other params after a lost connection", async () => {
-      const { handle, network, ranAs } = await openDuringRenewal(topic, claims);
+      const { handle, network, params, ranAs } = await openDuringRenewal(topic, claims);
       const pushed = handle.push("order", { ms: 0 });
       network.drop(500);
-      await pass(100);
-      await settled(handle.rejoin({ tenant: "B" }));
+      params.tenant = "B";
 
       await expect(settled(pushed)).rejects.toMatchObject(paramsChanged);
       expect(ranAs).toEqual([]);
@@ -89,6 +102,16 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
       expect(handle.reply).toEqual({ tenant: "B" });
       await expect(settled(pushed)).rejects.toMatchObject({ status: "closed" });
       expect(ranAs).toEqual(["A"]);
+    });
+
+    it("doesn't make the rejoin read its params late", async () => {
+      const { handle, params } = await openDuringRenewal(topic, claims);
+      void handle.push("order", { ms: 200 });
+      params.tenant = "B";
+      const joined = handle.rejoin();
+      params.tenant = "C";
+
+      expect(await settled(joined)).toEqual({ tenant: "B" });
     });
 
     it("doesn't end the rejoin by stopping its channel", async () => {
