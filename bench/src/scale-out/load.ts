@@ -30,7 +30,7 @@ export class Load {
     this.#operation = operation;
   }
 
-  /** NaN if the operation has only replies. Below 1 for cursors, if nodes have merged moves. */
+  /** NaN if the operation has only replies. */
   get deliveredShare(): number {
     const clients = this.#groups.flatMap((group) => group.clients);
     return sum(clients.map(({ deliveries }) => deliveries)) / this.#expectedDeliveries;
@@ -54,7 +54,7 @@ export class Load {
 
   async warmUp(): Promise<void> {
     const { step, stepsPerS } = this.#operation;
-    // Nodes would merge faster moves. Cursors warm up before each measurement instead.
+    // Moves can't be sped up. Cursors warm up before each measurement instead.
     if (step === "move") return;
 
     for (let round = 0; round < WARM_UP_S * stepsPerS; round++) {
