@@ -8,6 +8,7 @@ import type { ServerMessage, ServerReply } from "./wire.js";
 
 interface HistoryTopic {
   readonly isJoined: boolean;
+  readonly isFinishing: boolean;
   /** False during a sign-in, when a request would be answered with the previous user's messages. */
   readonly canPush: boolean;
   readonly features: ServerFeatures;
@@ -73,9 +74,10 @@ export class TopicHistory {
 
   add(subscriber: Subscriber): void {
     this.#loading.add(subscriber);
-    // What arrives during a sign-in is for the previous user, so the subscriber asks for it afterwards.
-    if (this.#topic.isJoined && !this.#topic.canPush && !startOf(subscriber))
-      subscriber.position = this.position;
+    // What arrives now may be for the previous user or params, so the subscriber asks for it afterwards.
+    const { isJoined, isFinishing, canPush } = this.#topic;
+    const mustWait = isFinishing || (isJoined && !canPush);
+    if (mustWait && !startOf(subscriber)) subscriber.position = this.position;
 
     if (startOf(subscriber)) {
       this.#subscribers.set(subscriber, { kind: "behind" });

@@ -52,7 +52,7 @@ type State =
   | Loading
   | { readonly kind: "joined" }
   /** The application has asked for another join, which waits for the replies to pushes that a renewal has delayed. */
-  | { readonly kind: "finishing"; params?: Params }
+  | { readonly kind: "finishing"; paramsJson?: string }
   /** The backoff after a failure that may pass. */
   | { readonly kind: "waiting"; readonly cancel: Cancel }
   /** It was left, refused for good, or stopped by the server. A later join makes a new `Topic`. */
@@ -237,7 +237,7 @@ export class Topic implements PushTopic {
     if (this.#state.kind !== "finishing") return;
 
     try {
-      this.#state.params = { ...this.params.next() };
+      this.#state.paramsJson = JSON.stringify({ ...this.params.next() });
     } catch (cause) {
       this.#paramsFailed(cause);
     }
@@ -303,8 +303,7 @@ export class Topic implements PushTopic {
     const joinRef = this.#socket.createRef();
     let frame: Frame | undefined;
     try {
-      const requested = this.#state.kind === "finishing" ? this.#state.params : undefined;
-      const params = requested ?? (isForLastPushes ? this.params.unchanged() : this.params.next());
+      const params = this.#paramsOfJoin();
       frame = params && encode([joinRef, joinRef, this.name, phx.join], this.#joinPayload(params));
     } catch (cause) {
       this.#paramsFailed(cause);
@@ -331,6 +330,13 @@ export class Topic implements PushTopic {
 
     const outdated = pushes.all(this).filter(({ paramsKey }) => paramsKey && paramsKey !== this.paramsKey);
     pushes.reject(outdated, { reason: "params changed" });
+  }
+
+  #paramsOfJoin(): Params | undefined {
+    const requested = this.#state.kind === "finishing" && this.#state.paramsJson;
+    if (requested) return this.params.next(() => JSON.parse(requested));
+
+    return this.subscribers.size === 0 ? this.params.unchanged() : this.params.next();
   }
 
   /** If all components have moved on, changed params are those of other topics. Only their pushes are still worth a join. */

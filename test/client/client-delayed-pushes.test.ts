@@ -9,7 +9,7 @@ import { delay } from "../support/rooms/room-cluster.js";
 const start = useSimulatedClient();
 
 /** A topic that is joined as tenant A. For the next 1.5 s, a renewal holds pushes back. */
-async function openDuringRenewal(topic: string, claims: object) {
+async function openDuringRenewal(topic: string, claims: Record<string, unknown>) {
   const ranAs: string[] = [];
   const shop = () =>
     channel<{ note: object }, { tenant?: string }>()
@@ -18,6 +18,12 @@ async function openDuringRenewal(topic: string, claims: object) {
         return { tenant };
       })
       .on("say", (ch) => ch.broadcast("note", {}))
+      .on("say later", async (ch) => {
+        await delay(100);
+        ch.broadcast("note", {});
+        // No reply, so that a rejoin waits as long as it may.
+        ch.socketRef();
+      })
       .intercept("note", (ch, note) => ch.push("note", note))
       .on("close", () => stop("normal"))
       .on("order", z.object({ ms: z.number() }), async (ch, { ms }) => {
@@ -42,7 +48,7 @@ async function openDuringRenewal(topic: string, claims: object) {
   await joined;
 
   ranAs.length = 0;
-  return { handle, network, params, ranAs };
+  return { client, handle, network, params, ranAs };
 }
 
 const paramsChanged = { status: "closed", reason: "params changed" };
@@ -120,4 +126,22 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
       expect(await settled(handle.rejoin({ tenant: "B" }))).toEqual({ tenant: "B" });
     });
   });
+});
+
+it("a handle that joins while a rejoin waits gets stored events only once that join is accepted", async () => {
+  const { client, handle } = await openDuringRenewal("history", {});
+  const [earlier, later]: [unknown[], unknown[]] = [[], []];
+  handle.on("note", (note) => earlier.push(note));
+  handle.push("say later").catch(() => {});
+  void handle.rejoin();
+
+  const newcomer = client.channel("history");
+  newcomer.on("note", (note) => later.push(note));
+  void newcomer.join();
+
+  await pass(900);
+  expect([earlier, later]).toEqual([[{}], []]);
+
+  await pass(3_000);
+  expect([earlier, later]).toEqual([[{}], [{}]]);
 });
