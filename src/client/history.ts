@@ -221,7 +221,7 @@ export class TopicHistory {
   }
 
   #receiveEvent(position: string | null, event: string, payload: unknown): void {
-    const receivers = position ? this.#receiversOfKeptEvent() : [...this.#subscribers.keys()];
+    const receivers = position ? this.#receiversOfKeptEvent() : this.#joinedSubscribers();
     if (position) this.#advance(position);
 
     for (const subscriber of receivers) {
@@ -233,6 +233,13 @@ export class TopicHistory {
   #receiversOfKeptEvent(): Subscriber[] {
     const live = this.#liveSubscribers();
     return this.#earlierLeft > 0 ? live.filter(startOf) : live;
+  }
+
+  /** A subscriber that is behind still waits for its join. An event may be for the previous user, or a binary one that will be replayed. */
+  #joinedSubscribers(): Subscriber[] {
+    return [...this.#subscribers]
+      .filter(([, { kind }]) => kind !== "behind")
+      .map(([subscriber]) => subscriber);
   }
 
   #liveSubscribers(): Subscriber[] {

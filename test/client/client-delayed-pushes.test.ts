@@ -12,7 +12,7 @@ const start = useSimulatedClient();
 async function openDuringRenewal(topic: string, claims: Record<string, unknown>) {
   const ranAs: string[] = [];
   const shop = () =>
-    channel<{ note: object }, { tenant?: string }>()
+    channel<{ note: object; text: object; bytes: Uint8Array }, { tenant?: string }>()
       .join(z.object({ tenant: z.string() }), (ch, { tenant }) => {
         ch.assigns.tenant = tenant;
         return { tenant };
@@ -21,6 +21,8 @@ async function openDuringRenewal(topic: string, claims: Record<string, unknown>)
       .on("say later", async (ch) => {
         await delay(100);
         ch.broadcast("note", {});
+        ch.broadcast("text", {});
+        ch.broadcast("bytes", new Uint8Array(1));
         // No reply, so that a rejoin waits as long as it may.
         ch.socketRef();
       })
@@ -34,7 +36,7 @@ async function openDuringRenewal(topic: string, claims: Record<string, unknown>)
   const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) })
     .channel("slow", shop())
     .channel("plain", shop())
-    .channel("history", shop().history("note"))
+    .channel("history", shop().history("note", "text", "bytes"))
     .channel("room", room);
 
   const { client, session, network } = await start(app, { lifetimeS: 10 });
@@ -131,17 +133,19 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
 it("a handle that joins while a rejoin waits gets stored events only once that join is accepted", async () => {
   const { client, handle } = await openDuringRenewal("history", {});
   const [earlier, later]: [unknown[], unknown[]] = [[], []];
-  handle.on("note", (note) => earlier.push(note));
+  const events = ["note", "text", "bytes"];
+  for (const event of events) handle.on(event, () => earlier.push(event));
   handle.push("say later").catch(() => {});
   void handle.rejoin();
 
   const newcomer = client.channel("history");
-  newcomer.on("note", (note) => later.push(note));
+  for (const event of events) newcomer.on(event, () => later.push(event));
   void newcomer.join();
 
   await pass(900);
-  expect([earlier, later]).toEqual([[{}], []]);
+  expect([earlier, later]).toEqual([events, []]);
 
   await pass(3_000);
-  expect([earlier, later]).toEqual([[{}], [{}]]);
+  // The server replays no intercepted events to a later handle.
+  expect([earlier, later]).toEqual([events, ["text", "bytes"]]);
 });
