@@ -4,7 +4,7 @@ import type { ServerFeatures } from "./server-features.js";
 import type { Params, Subscriber } from "./subscriber.js";
 import { after, type Cancel } from "./timer.js";
 import type { HistoryEvent } from "./types.js";
-import type { ServerMessage, ServerReply } from "./wire.js";
+import { bytesOf, type ServerMessage, type ServerReply } from "./wire.js";
 
 interface HistoryTopic {
   readonly isJoined: boolean;
@@ -59,6 +59,8 @@ export class TopicHistory {
   readonly #backoff = new Backoff(1_000, 10_000);
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
   #earlierLeft = 0;
+  /** How many kept events of the latest join still follow. Binary ones have no position to tell them by. */
+  #resumedLeft = 0;
   #replay: Replay | undefined;
   /** The `since` of the latest join, until the server's history event comes. */
   #joinedSince: string | undefined;
@@ -208,6 +210,7 @@ export class TopicHistory {
     const isComplete = recovered && !this.#hasGap;
 
     this.#earlierLeft = earlierCount;
+    this.#resumedLeft = count;
     this.position = position;
     this.#joinedSince = undefined;
     this.#hasGap = false;
@@ -221,7 +224,8 @@ export class TopicHistory {
   }
 
   #receiveEvent(position: string | null, event: string, payload: unknown): void {
-    const receivers = position ? this.#receiversOfKeptEvent() : this.#joinedSubscribers();
+    const isKept = position || (this.#resumedLeft > 0 && bytesOf(payload));
+    const receivers = isKept ? this.#receiversOfKeptEvent() : this.#joinedSubscribers();
     if (position) this.#advance(position);
 
     for (const subscriber of receivers) {
@@ -261,6 +265,7 @@ export class TopicHistory {
   #advance(position: string): void {
     this.position = position;
     if (this.#earlierLeft > 0) this.#earlierLeft--;
+    if (this.#resumedLeft > 0) this.#resumedLeft--;
   }
 
   #beginReplay(position: string, { recovered, count }: HistoryPayload, ref: string): void {

@@ -289,3 +289,25 @@ it("a handle that joins during renewToken() shares the join, and pending pushes 
   ]);
   expect(await settled(pushed)).toEqual({ isDone: true });
 });
+
+it("a handle that joins during a sign-in gets each stored binary event once", async () => {
+  const feed = channel<{ bytes: Uint8Array }>().history("bytes").join();
+  const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) }).channel("feed", feed);
+  const { client, network, node } = await start(app);
+  const [first, second] = [client.channel("feed"), client.channel("feed")];
+  const send = (byte: number) => node.core.broadcast("feed", "bytes", Uint8Array.of(byte));
+  await settled(first.join());
+  await pass(1_000);
+
+  const received: number[] = [];
+  second.on("bytes", (bytes) => received.push(...new Uint8Array(Object(bytes))));
+  send(1);
+  await pass(500);
+  network.drop(500);
+  void client.renewToken();
+  void second.join({ since: "-5" });
+  send(2);
+
+  await pass(5_000);
+  expect(received).toEqual([1, 2]);
+});
