@@ -59,7 +59,7 @@ export class TopicHistory {
   readonly #backoff = new Backoff(1_000, 10_000);
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
   #earlierLeft = 0;
-  /** How many kept events of the latest join still follow. Binary ones have no position to tell them by. */
+  /** How many kept events of a rejoin still follow. Binary ones have no position to tell them by. */
   #resumedLeft = 0;
   #replay: Replay | undefined;
   /** The `since` of the latest join, until the server's history event comes. */
@@ -210,7 +210,7 @@ export class TopicHistory {
     const isComplete = recovered && !this.#hasGap;
 
     this.#earlierLeft = earlierCount;
-    this.#resumedLeft = count;
+    this.#resumedLeft = count - earlierCount;
     this.position = position;
     this.#joinedSince = undefined;
     this.#hasGap = false;
