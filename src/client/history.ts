@@ -4,7 +4,7 @@ import type { ServerFeatures } from "./server-features.js";
 import type { Params, Subscriber } from "./subscriber.js";
 import { after, type Cancel } from "./timer.js";
 import type { HistoryEvent } from "./types.js";
-import { bytesOf, type ServerMessage, type ServerReply } from "./wire.js";
+import { hasPosition, type ServerMessage, type ServerReply } from "./wire.js";
 
 interface HistoryTopic {
   readonly isJoined: boolean;
@@ -59,8 +59,6 @@ export class TopicHistory {
   readonly #backoff = new Backoff(1_000, 10_000);
   /** How many messages from before the first join still follow. Only subscribers that asked for earlier messages receive them. */
   #earlierLeft = 0;
-  /** How many kept events of a rejoin still follow. Binary ones have no position to tell them by. */
-  #resumedLeft = 0;
   #replay: Replay | undefined;
   /** The `since` of the latest join, until the server's history event comes. */
   #joinedSince: string | undefined;
@@ -159,7 +157,8 @@ export class TopicHistory {
     this.#subscribers.set(subscriber, { kind: "waiting", cancel });
   }
 
-  receive([, position, , event, payload]: ServerMessage): void {
+  receive(message: ServerMessage): void {
+    const [, position, , event, payload] = message;
     const { historyEvent, positionEvent } = this.#topic.features;
 
     if (position && event === historyEvent) {
@@ -178,7 +177,7 @@ export class TopicHistory {
       this.#receiveReplayed(this.#replay, position, event, payload);
     } else {
       this.#replay = undefined;
-      this.#receiveEvent(position, event, payload);
+      this.#receiveEvent(message);
     }
   }
 
@@ -210,7 +209,6 @@ export class TopicHistory {
     const isComplete = recovered && !this.#hasGap;
 
     this.#earlierLeft = earlierCount;
-    this.#resumedLeft = count - earlierCount;
     this.position = position;
     this.#joinedSince = undefined;
     this.#hasGap = false;
@@ -223,9 +221,9 @@ export class TopicHistory {
     }
   }
 
-  #receiveEvent(position: string | null, event: string, payload: unknown): void {
-    const isKept = position || (this.#resumedLeft > 0 && bytesOf(payload));
-    const receivers = isKept ? this.#receiversOfKeptEvent() : this.#joinedSubscribers();
+  #receiveEvent(message: ServerMessage): void {
+    const [, position, , event, payload] = message;
+    const receivers = hasPosition(message) ? this.#receiversOfKeptEvent() : this.#joinedSubscribers();
     if (position) this.#advance(position);
 
     for (const subscriber of receivers) {
@@ -239,7 +237,7 @@ export class TopicHistory {
     return this.#earlierLeft > 0 ? live.filter(startOf) : live;
   }
 
-  /** A subscriber that is behind still waits for its join. An event may be for the previous user, or a binary one that will be replayed. */
+  /** A subscriber that is behind still waits for its join, and an event may be for the previous user. */
   #joinedSubscribers(): Subscriber[] {
     return [...this.#subscribers]
       .filter(([, { kind }]) => kind !== "behind")
@@ -265,7 +263,6 @@ export class TopicHistory {
   #advance(position: string): void {
     this.position = position;
     if (this.#earlierLeft > 0) this.#earlierLeft--;
-    if (this.#resumedLeft > 0) this.#resumedLeft--;
   }
 
   #beginReplay(position: string, { recovered, count }: HistoryPayload, ref: string): void {

@@ -19,7 +19,7 @@ import { type ServerFeatures, sinceParam } from "./server-features.js";
 import type { Socket } from "./socket.js";
 import type { Params, Subscriber } from "./subscriber.js";
 import { after, type Cancel } from "./timer.js";
-import { encode, type Frame, faultOf, type ServerMessage, type ServerReply } from "./wire.js";
+import { encode, type Frame, faultOf, hasPosition, type ServerMessage, type ServerReply } from "./wire.js";
 
 /** Milliseconds until a join without a reply has failed. A server gives up after 15 seconds by default, and says so. */
 const firstJoinTimeoutMs = 16_000;
@@ -389,7 +389,7 @@ export class Topic implements PushTopic {
   }
 
   receive(message: ServerMessage): void {
-    const [joinRef, position, , event, payload] = message;
+    const [joinRef, , , event, payload] = message;
     const isOfEarlierJoin = Boolean(joinRef) && joinRef !== this.joinRef;
     if (isOfEarlierJoin) return;
 
@@ -429,7 +429,7 @@ export class Topic implements PushTopic {
     if (joinRef) for (const plugin of this.plugins) if (plugin.receive?.(event, payload)) return;
 
     // Kept events that precede the reply to a join come again after it.
-    if (position && !this.isJoined && !this.isFinishing) return;
+    if (hasPosition(message) && !this.isJoined && !this.isFinishing) return;
     this.#history.receive(message);
     this.#history.announceCaughtUp();
 

@@ -38,6 +38,11 @@ export function bytesOf(payload: unknown): Uint8Array | undefined {
   return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
 }
 
+/** Whether an event is in the history. A binary one has an empty join ref (from 0.7 on), and its position follows as another event. */
+export function hasPosition([joinRef, position]: ServerMessage): boolean {
+  return Boolean(position) || joinRef === "";
+}
+
 /** Encodes a message of the client. The payload is JSON or binary. Throws if a binary message cannot hold the header. */
 export function encode(header: Header, payload: string | Uint8Array): Frame {
   if (typeof payload === "string") return `${JSON.stringify(header).slice(0, -1)},${payload}]`;

@@ -45,8 +45,8 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
   #limit: string | undefined = undefined;
   /** Whether this channel has opened its topic in the history. */
   #isOpen = false;
-  /** Items in the mailbox that deliver broadcasts of the history. */
-  #queuedDeliveries = 0;
+  /** The broadcasts that each item in the mailbox has yet to deliver. Undefined while there is no such item. */
+  #queuedDeliveries: Set<Fifo<Broadcast>> | undefined = undefined;
 
   constructor(history: NodeHistory, route: Pick<Route, "callbacks" | "metrics">) {
     super();
@@ -183,7 +183,10 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     if (resume.since !== undefined) metrics.resumes.add(recovered ? "recovered" : "incomplete");
     if (request === undefined) this.hasGap = !recovered && typeof parseSince(resume.since) === "object";
 
+    const queued = this.#queuedPositions();
     const missed = broadcasts.filter((broadcast) => {
+      // It waits behind an `intercept`, and then reaches all handles of the client.
+      if (queued.has(broadcast.position)) return false;
       // After a request the client expects exactly `count` messages, and the application may drop an event that it intercepts.
       if (callbacks.intercepts.has(broadcast.event)) return request === undefined;
       // Some clients cannot receive bytes.
@@ -200,6 +203,11 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     announcement.position = position;
     writer.sendBroadcast(announcement, format);
     return missed;
+  }
+
+  #queuedPositions(): Set<string | undefined> {
+    const broadcasts = [...(this.#queuedDeliveries ?? [])].flatMap((remaining) => [...remaining]);
+    return new Set(broadcasts.map(({ position }) => position));
   }
 
   /**
@@ -234,7 +242,8 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
 
   /** A broadcast waits for the earlier ones, so that the position of the client never skips one. */
   intercept(channel: AttachedChannel, broadcast: Broadcast): void {
-    const mustWait = this.#queuedDeliveries > 0 || this.#route.callbacks.intercepts.has(broadcast.event);
+    const mustWait =
+      this.#queuedDeliveries !== undefined || this.#route.callbacks.intercepts.has(broadcast.event);
     if (mustWait) channel.postBroadcast(broadcast, this.#deliveryItem(channel, [broadcast]));
     else if (channel.alive) channel.writer.sendBroadcast(broadcast, channel.format);
   }
@@ -245,10 +254,12 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     broadcasts: readonly Broadcast[],
   ): () => MaybePromise<HandlerResult> {
     const remaining = queueOf(broadcasts);
-    this.#queuedDeliveries++;
+    this.#queuedDeliveries ??= new Set();
+    this.#queuedDeliveries.add(remaining);
     return () =>
       andThen(this.#deliver(channel, remaining), (result) => {
-        this.#queuedDeliveries--;
+        this.#queuedDeliveries?.delete(remaining);
+        if (this.#queuedDeliveries?.size === 0) this.#queuedDeliveries = undefined;
         return result;
       });
   }

@@ -2,6 +2,7 @@ import { SimurghError } from "../../shared/errors.js";
 import { isDense, type Steps } from "../../shared/json-in-steps.js";
 import type { Reply } from "../../shared/result.js";
 import type { Frame } from "../frame.js";
+import { OWN_HISTORY_EVENTS } from "../protocol/internal-events.js";
 import {
   decodeV1,
   decodeV2,
@@ -153,10 +154,13 @@ function encodeBroadcast(broadcast: Broadcast, format: FrameFormat): readonly Fr
   const canReceive = userEvent === undefined ? format.vsn === "2.0.0" : format.hasUserBytes;
   if (!canReceive) return [];
 
-  const frame =
-    userEvent === undefined
-      ? binaryFrame(format.vsn, "broadcast", { topic, event }, content)
-      : userFrame(topic, { event: userEvent, payload: content });
+  // `simurgh/client` must know that a position follows before it picks the handles that get the event.
+  const isMarked = position !== undefined && format.historyEvents === OWN_HISTORY_EVENTS;
+  let frame: Frame;
+  if (userEvent !== undefined) frame = userFrame(topic, { event: userEvent, payload: content });
+  else if (isMarked) frame = binaryFrame(format.vsn, "push", { join_ref: "", topic, event }, content);
+  else frame = binaryFrame(format.vsn, "broadcast", { topic, event }, content);
+
   // Binary frames have no ref, so an empty event with the position follows.
   return position === undefined ? [frame] : [frame, encodePosition(format, topic, position)];
 }

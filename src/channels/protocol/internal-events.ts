@@ -10,6 +10,7 @@
  * - A join of a topic with history gets them even without `since`.
  * - `phx_history` with `since` in a joined topic requests kept messages again. The answer is the same as after a join: `for` is the
  *   ref of the request, and `count` messages follow.
+ * - A binary broadcast whose `phx_position` follows is framed as a push with an empty join ref.
  * - `access_token` renews the token only in the topic `phoenix`. In a channel it is an event of the application.
  * - With `"diffs":true` beside the name, each room sends `room_diff` from its first state on.
  * - The reply to a push with an id has no `response` if the handler returns nothing.

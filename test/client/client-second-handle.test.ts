@@ -1,0 +1,90 @@
+import { describe, expect, it } from "vitest";
+import { channel, socket } from "../../src/index.js";
+import { pass, settled } from "../simulator/pages/time.js";
+import { jsonVerifier } from "../support/auth/json-tokens.js";
+import { useSimulatedClient } from "../support/clients/simulated-client.js";
+import { delay } from "../support/rooms/room-cluster.js";
+
+const start = useSimulatedClient();
+
+describe.each([
+  ["JSON", {}],
+  ["binary", new Uint8Array(1)],
+])("%s events", (_kind, payload) => {
+  async function open() {
+    const chat = channel<{ stored: object; checked: object; unstored: object }>()
+      .history("stored", "checked")
+      .join()
+      .intercept("checked", async (ch, message) => {
+        await delay(300);
+        ch.push("checked", message);
+      });
+    const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) }).channel("chat", chat);
+    const { client, network, node } = await start(app);
+
+    function join(since?: string) {
+      const handle = client.channel("chat");
+      const events: string[] = [];
+      for (const event of ["stored", "checked", "unstored"]) handle.on(event, () => events.push(event));
+      return { handle, events, joined: handle.join({ since }) };
+    }
+
+    const first = join();
+    await settled(first.joined);
+    await pass(500);
+    return {
+      client,
+      network,
+      first,
+      join,
+      send: (event: string) => node.core.broadcast("chat", event, payload),
+    };
+  }
+
+  it("all reach a handle that joins during an outage", async () => {
+    const { network, first, join, send } = await open();
+    network.drop(500);
+    await pass(20);
+    const second = join("-50");
+    send("checked");
+    send("stored");
+    void second.joined.then(() => send("unstored"));
+
+    await pass(5_000);
+    expect(first.events).toEqual(["unstored", "checked", "stored"]);
+    expect(second.events).toEqual(first.events);
+  });
+
+  it.each([undefined, "-50"])(
+    "wait behind an intercept for a handle that joins during a sign-in, since %s",
+    async (since) => {
+      const { client, first, join, send } = await open();
+      void client.renewToken();
+      const second = join(since);
+      send("checked");
+      send("stored");
+
+      await pass(5_000);
+      expect(first.events).toEqual(["checked", "stored"]);
+      expect(second.events).toEqual(first.events);
+    },
+  );
+
+  it("arrive once if they cross a handle's request for earlier ones", async () => {
+    const { first, join, send } = await open();
+    const second = join("-50");
+    send("stored");
+
+    await pass(1_000);
+    expect([first.events, second.events]).toEqual([["stored"], ["stored"]]);
+  });
+
+  it("arrive once if they cross a rejoin", async () => {
+    const { first, send } = await open();
+    void first.handle.rejoin();
+    send("stored");
+
+    await pass(1_000);
+    expect(first.events).toEqual(["stored"]);
+  });
+});
