@@ -177,7 +177,10 @@ export class Handle implements Subscriber {
       );
     }
 
-    if (this.#socket.user.hasUnconfirmedSignIn && this.lease?.isCurrent) topic.params.refresh();
+    if (this.#socket.user.hasUnconfirmedSignIn && this.lease?.isCurrent) {
+      // An effect that pushes must not push again when the params change.
+      this.lease.untrack(() => topic.params.refresh());
+    }
 
     this.#socket.start();
     const observer = optimistic && topic.room.observerFor(optimistic);

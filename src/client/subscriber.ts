@@ -2,12 +2,16 @@ import type { HistoryEvent } from "./types.js";
 
 export type Params = Readonly<Record<string, unknown>>;
 
+/** Calls `read` so that the framework's running effect doesn't come to depend on what it reads. */
+export type Untrack = (read: () => void) => void;
+
 /** What keeps a binding's handle joined. */
 export interface Lease {
   /** Whether its component still has this topic, or had it last. */
   readonly isCurrent: boolean;
   /** Whether nothing holds it, and its component now has another topic. */
   readonly hasMovedOn: boolean;
+  readonly untrack: Untrack;
   leave(): void;
 }
 

@@ -1,11 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { effectScope, ref } from "vue";
+import { effectScope, ref, watchEffect } from "vue";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
 import { channel, error, socket } from "../../src/index.js";
 import { useChannel } from "../../src/vue.js";
 import { pass, settled } from "../simulator/pages/time.js";
 import { jsonVerifier } from "../support/auth/json-tokens.js";
+import { mountSvelte } from "../support/browser/svelte-page.js";
 import { useSimulatedClient } from "../support/clients/simulated-client.js";
 
 const start = useSimulatedClient();
@@ -386,4 +387,43 @@ it("a late push reaches a topic with history, and its other broadcasts are count
     expect.stringContaining("mentioned from chat:*"),
   ]);
   expect(node.core.metrics.routes.get("chat:*")?.droppedBroadcasts).toBe(4);
+});
+
+describe("an effect that pushes during a sign-in doesn't push again when the params change", () => {
+  it.each([useChannel, bindChannel])("in Vue, with %o", async (bind) => {
+    const { client, said } = await open();
+    const [key, text] = [ref("a"), ref("one")];
+    const chat = effectScope().run(() => bind(client, "chat:1", () => ({ key: key.value })));
+    if (chat && "subscribe" in chat) chat.subscribe(() => {});
+    await pass(500);
+
+    void client.renewToken();
+    watchEffect(() => void chat?.push("say", { text: text.value }));
+    await pass(500);
+    key.value = "b";
+    await pass(500);
+    text.value = "two";
+    await pass(500);
+    expect(said).toEqual(["chat:1 a one", "chat:1 a two"]);
+  });
+
+  it("in Svelte", async () => {
+    const { client, said } = await open();
+    const page = `<script>
+      import { useChannel } from "simurgh/svelte";
+      const { client } = $props();
+      let key = $state("a");
+      let text = $state("");
+      const chat = useChannel(client, "chat:1", () => ({ key }));
+      $effect(() => { if (text) chat.push("say", { text }); });
+
+      setTimeout(() => { client.renewToken(); text = "one"; }, 500);
+      setTimeout(() => { key = "b"; }, 1000);
+      setTimeout(() => { text = "two"; }, 1500);
+    </script>`;
+    await mountSvelte(page, { client });
+
+    await pass(2_000);
+    expect(said).toEqual(["chat:1 a one", "chat:1 a two"]);
+  });
 });

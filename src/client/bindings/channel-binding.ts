@@ -4,6 +4,7 @@ import { ChannelError } from "../errors.js";
 import { keyOf } from "../join-params.js";
 import { type PresenceMeta, type PresentEntry, presenceList } from "../presence.js";
 import { PushWarnings } from "../push-reply.js";
+import type { Untrack } from "../subscriber.js";
 import type { ChannelStatus } from "../topic.js";
 import type {
   ChannelAt,
@@ -113,13 +114,15 @@ export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
 
 /**
  * `getParams` is called for each join. It returns the params, or a function that returns them. `getTopic` returns the topic that these
- * are meant for, because a component may have moved on to another one.
+ * are meant for, because a component may have moved on to another one. The default `untrack` suits any framework, but reads too late
+ * for a component that can move on.
  */
 export function createChannelBinding(
   client: object,
   topic: string | null | undefined,
   getParams: () => unknown,
   getTopic: () => unknown = () => topic,
+  untrack: Untrack = (read) => queueMicrotask(read),
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 
@@ -128,19 +131,20 @@ export function createChannelBinding(
     return { ...(typeof given === "function" ? given() : given) };
   }
   // The application's types only restrict the callers of its client.
-  return bindingOfTopic({ client: client as UntypedClient, topic, getParams: readParams, getTopic });
+  return bindingOfTopic({ client: client as UntypedClient, topic, getParams: readParams, getTopic, untrack });
 }
 
 /** For a component whose topic can change. The function returns the same binding until it gets another topic. */
 export function bindingsByTopic(
   client: object,
   getParams: () => unknown,
+  untrack: Untrack = (read) => read(),
 ): (topic: string | null | undefined) => UntypedChannelBinding {
   let latestTopic: unknown;
 
   return memoizeLast((topic) => {
     latestTopic = topic;
-    return createChannelBinding(client, topic, getParams, () => latestTopic);
+    return createChannelBinding(client, topic, getParams, () => latestTopic, untrack);
   });
 }
 

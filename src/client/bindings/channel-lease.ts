@@ -2,7 +2,7 @@ import { Backoff } from "../backoff.js";
 import type { ChannelError } from "../errors.js";
 import { isOverChannelLimit } from "../refusals.js";
 import type { Socket } from "../socket.js";
-import type { Lease } from "../subscriber.js";
+import type { Lease, Untrack } from "../subscriber.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 import type { User } from "../user.js";
@@ -46,6 +46,7 @@ export interface LeaseOptions {
   readonly getParams: () => Params;
   /** Returns the topic that the component has now. */
   readonly getTopic: () => unknown;
+  readonly untrack: Untrack;
   /** Called whenever the channel starts afresh, and not when it continues after a lost connection. */
   readonly beforeJoin?: () => void;
 }
@@ -62,6 +63,7 @@ const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
  */
 export class ChannelLease implements Lease {
   readonly channel: UntypedChannel;
+  readonly untrack: Untrack;
   readonly #active: Set<ChannelLease>;
   readonly #getParams: () => Params;
   readonly #getTopic: () => unknown;
@@ -74,8 +76,9 @@ export class ChannelLease implements Lease {
   /** The channel of an ended room, which this lease shows without a join of its own. */
   #ended: UntypedChannel | undefined;
 
-  constructor({ client, topic, getParams, getTopic, beforeJoin }: LeaseOptions) {
+  constructor({ client, topic, getParams, getTopic, untrack, beforeJoin }: LeaseOptions) {
     this.channel = client.channel(topic);
+    this.untrack = untrack;
     this.#active = activeLeases.get(client) ?? new Set();
     activeLeases.set(client, this.#active);
     this.#getParams = getParams;

@@ -76,6 +76,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
         topic,
         () => latest.current.params,
         () => latest.current.topic,
+        (read) => read(), // React tracks no reads.
       ),
     [client, topic, latest],
   );

@@ -44,7 +44,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => params);
+  const bindingOf = bindingsByTopic(client, () => params, untrack);
   const topics = toReadable(topic);
   const current = derived(topics, bindingOf);
   // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
@@ -139,6 +139,11 @@ function toReadable<Topic extends string | null | undefined>(topic: Source<Topic
   const toStore: typeof svelteStores.toStore | undefined = Reflect.get(svelteStores, "toStore");
   if (toStore === undefined) throw new TypeError("a function as the topic needs Svelte 5: pass a store");
   return toStore(topic);
+}
+
+/** Svelte 4 exports no such function, but Svelte 5 starts a store untracked. */
+function untrack(read: () => void): void {
+  get(readable(undefined, read));
 }
 
 /** The value of the binding that `current` currently holds. */

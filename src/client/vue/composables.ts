@@ -61,7 +61,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => toValue(params));
+  const bindingOf = bindingsByTopic(client, () => toValue(params), untrack);
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
@@ -156,6 +156,12 @@ export function useConnectionError(client: Connectable): ComputedRef<ConnectErro
 function toValue<Value>(source: Source<Value>): Value {
   // Topics and params are not functions.
   return typeof source === "function" ? (source as () => Value)() : unref(source as Value | Ref<Value>);
+}
+
+/** Vue exports no such function, so a watcher takes the dependencies, and ends. */
+function untrack(read: () => void): void {
+  const stop = watch(read, () => {});
+  stop();
 }
 
 /** The value of the binding that `getBinding` currently returns. */
