@@ -172,7 +172,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
    * after a join.
    */
   #announceMissed(channel: AttachedChannel, resume: Resume, request: Ref | undefined): readonly Broadcast[] {
-    const { topic, writer, format } = channel;
+    const { topic, writer, format, session } = channel;
     const { callbacks, metrics } = this.#route;
 
     const { recovered, position, broadcasts } = this.#history.missedBy(topic, {
@@ -189,7 +189,9 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
       if (queued.has(broadcast.position)) return false;
       // After a request the client expects exactly `count` messages, and the application may drop an event that it intercepts.
       if (callbacks.intercepts.has(broadcast.event)) return request === undefined;
-      // Some clients cannot receive bytes.
+      // Some clients cannot receive bytes. After a join, long poll still delivers their positions.
+      const isPolledBinary = typeof broadcast.content !== "string" && session.transport === "longpoll";
+      if (isPolledBinary && request !== undefined) return false;
       return framesOf(broadcast, format).length > 0;
     });
 
@@ -289,7 +291,9 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
     // The application may push the event. Pushes have no position, so the client gets it afterwards.
     const { payload, position } = broadcast;
     return andThen(handler(context, payload), (result) => {
-      if (position !== undefined && format.hasPositions) writer.send(encodePosition(format, topic, position));
+      // After a rejoin, the position would move the client past events that the next channel has yet to send.
+      if (channel.alive && position !== undefined && format.hasPositions)
+        writer.send(encodePosition(format, topic, position));
       return result;
     });
   }

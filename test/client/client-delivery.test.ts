@@ -246,6 +246,22 @@ describe("the client", () => {
     }
   });
 
+  it("keeps delivering over long poll after a second handle has asked for binary events", async () => {
+    const { enter, endpoint } = await serve();
+    const { client, lobby, heard } = await enter("ada", longPolling);
+    endpoint.broadcast("room:lobby", "said", new Uint8Array(1));
+    await lobby.push("say", { n: 1 });
+
+    const second = client.channel("room:lobby");
+    const replayed = new Promise((resolve) => second.on("said", resolve));
+    await second.join({ since: "-9" });
+    await replayed;
+
+    await lobby.push("say", { n: 2 });
+    await until(() => heard.length === 2, "the next message");
+    expect(heard).toEqual(["said 1", "said 2"]);
+  });
+
   it("receives bytes without a TextDecoder, as in React Native", async () => {
     const { lobby } = await (await serve()).enter("ada");
     const received: number[] = [];

@@ -12,11 +12,12 @@ describe.each([
   ["binary", new Uint8Array(1)],
 ])("%s events", (_kind, payload) => {
   async function open() {
+    const server = { checkMs: 300 };
     const chat = channel<{ stored: object; checked: object; unstored: object }>()
       .history("stored", "checked")
       .join()
       .intercept("checked", async (ch, message) => {
-        await delay(300);
+        await delay(server.checkMs);
         ch.push("checked", message);
       });
     const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) }).channel("chat", chat);
@@ -33,6 +34,7 @@ describe.each([
     await settled(first.joined);
     await pass(500);
     return {
+      server,
       client,
       network,
       first,
@@ -77,6 +79,20 @@ describe.each([
 
     await pass(1_000);
     expect([first.events, second.events]).toEqual([["stored"], ["stored"]]);
+  });
+
+  it("survive an outage after a rejoin that has crossed an intercept", async () => {
+    const { server, network, first, send } = await open();
+    for (const event of ["checked", "stored", "checked", "stored"]) send(event);
+    // The first stored event is on its way, and the second check has begun.
+    await pass(301);
+    server.checkMs = 1_000;
+    void first.handle.rejoin();
+    await pass(600);
+    network.drop(100);
+
+    await pass(5_000);
+    expect(first.events.filter((event) => event === "stored")).toHaveLength(2);
   });
 
   it("arrive once if they cross a rejoin", async () => {
