@@ -79,7 +79,10 @@ export class Socket implements ConnectionOwner {
     if (this.status === "closed" || this.isPaused || this.address === undefined) return;
     this.#detach ??= [
       register(this, this.address, this.options.params),
-      followPage(this.connection, () => this.pushes.release()),
+      followPage(this.connection, () => {
+        this.pushes.release();
+        for (const topic of this.#topics.values()) topic.pageClosing();
+      }),
     ];
 
     this.connection.connect();

@@ -47,8 +47,8 @@ interface Loading {
 type State =
   /** It joins when there is a connection. */
   | { readonly kind: "disconnected" }
-  /** The join is sent. */
-  | { readonly kind: "joining" }
+  /** The join is sent. `isLast`: the page is closing, so pushes follow without waiting for the reply. */
+  | { readonly kind: "joining"; isLast?: boolean }
   | Loading
   | { readonly kind: "joined" }
   /** The application has asked for another join, which waits for the replies to pushes that a renewal has delayed. */
@@ -138,7 +138,8 @@ export class Topic implements PushTopic {
   }
 
   get canPush(): boolean {
-    return this.isJoined && this.#socket.user.status !== "signing in";
+    const isLastJoin = this.#state.kind === "joining" && this.#state.isLast === true;
+    return (this.isJoined || isLastJoin) && this.#socket.user.status !== "signing in";
   }
 
   get isFinishing(): boolean {
@@ -230,6 +231,15 @@ export class Topic implements PushTopic {
     void afterReplies(delayed, repliesWaitMsMax).then(() => {
       if (this.#state === finishing) this.sendJoin();
     });
+  }
+
+  /** Without the renewal, a waiting join might have been accepted by now, and the pushes behind it sent. */
+  pageClosing(): void {
+    if (!this.isFinishing) return;
+
+    this.sendJoin();
+    if (this.#state.kind === "joining") this.#state.isLast = true;
+    this.#socket.pushes.flush();
   }
 
   /** A params function may return something else by the time the join is sent. */

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { channel, socket, stop } from "../../src/index.js";
 import { pass, settled } from "../simulator/pages/time.js";
@@ -120,6 +120,23 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
       params.tenant = "C";
 
       expect(await settled(joined)).toEqual({ tenant: "B" });
+    });
+
+    it("doesn't keep the pushes after a rejoin from a page that closes", async () => {
+      const page = new EventTarget();
+      vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
+      onTestFinished(() => void vi.unstubAllGlobals());
+
+      const { handle, ranAs } = await openDuringRenewal(topic, claims);
+      void handle.push("order", { ms: 1_800 });
+      void handle.rejoin({ tenant: "B" });
+      void handle.push("order", { ms: 0 });
+      await pass(400);
+
+      vi.stubGlobal("document", { hidden: true });
+      page.dispatchEvent(new Event("pagehide"));
+      await pass(5_000);
+      expect(ranAs).toEqual(["A", "B"]);
     });
 
     it("doesn't end the rejoin by stopping its channel", async () => {
