@@ -179,7 +179,7 @@ export class Handle implements Subscriber {
 
     if (this.#socket.user.hasUnconfirmedSignIn && this.lease?.isCurrent) {
       // An effect that pushes must not push again when the params change.
-      this.lease.untrack(() => topic.params.refresh());
+      this.lease.untrack?.(() => topic.params.refresh());
     }
 
     this.#socket.start();

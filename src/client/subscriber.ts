@@ -11,7 +11,8 @@ export interface Lease {
   readonly isCurrent: boolean;
   /** Whether nothing holds it, and its component now has another topic. */
   readonly hasMovedOn: boolean;
-  readonly untrack: Untrack;
+  /** Undefined if the framework is unknown. */
+  readonly untrack: Untrack | undefined;
   leave(): void;
 }
 

@@ -114,15 +114,14 @@ export function bindChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
 
 /**
  * `getParams` is called for each join. It returns the params, or a function that returns them. `getTopic` returns the topic that these
- * are meant for, because a component may have moved on to another one. The default `untrack` suits any framework, but reads too late
- * for a component that can move on.
+ * are meant for, because a component may have moved on to another one.
  */
 export function createChannelBinding(
   client: object,
   topic: string | null | undefined,
   getParams: () => unknown,
   getTopic: () => unknown = () => topic,
-  untrack: Untrack = (read) => queueMicrotask(read),
+  untrack?: Untrack,
 ): UntypedChannelBinding {
   if (topic === null || topic === undefined) return bindingWithoutTopic();
 

@@ -46,7 +46,7 @@ export interface LeaseOptions {
   readonly getParams: () => Params;
   /** Returns the topic that the component has now. */
   readonly getTopic: () => unknown;
-  readonly untrack: Untrack;
+  readonly untrack: Untrack | undefined;
   /** Called whenever the channel starts afresh, and not when it continues after a lost connection. */
   readonly beforeJoin?: () => void;
 }
@@ -63,7 +63,7 @@ const activeLeases = new WeakMap<UntypedClient, Set<ChannelLease>>();
  */
 export class ChannelLease implements Lease {
   readonly channel: UntypedChannel;
-  readonly untrack: Untrack;
+  readonly untrack: Untrack | undefined;
   readonly #active: Set<ChannelLease>;
   readonly #getParams: () => Params;
   readonly #getTopic: () => unknown;

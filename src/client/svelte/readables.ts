@@ -135,15 +135,25 @@ function toReadable<Topic extends string | null | undefined>(topic: Source<Topic
   if (typeof topic === "object" && topic !== null) return topic;
   if (typeof topic !== "function") return readable(topic);
 
-  // With an import by name, bundlers would refuse this module in Svelte 4.
-  const toStore: typeof svelteStores.toStore | undefined = Reflect.get(svelteStores, "toStore");
+  const toStore = findToStore();
   if (toStore === undefined) throw new TypeError("a function as the topic needs Svelte 5: pass a store");
   return toStore(topic);
 }
 
-/** Svelte 4 exports no such function, but Svelte 5 starts a store untracked. */
+/** With an import by name, bundlers would refuse this module in Svelte 4. */
+function findToStore(): typeof svelteStores.toStore | undefined {
+  return Reflect.get(svelteStores, "toStore");
+}
+
+/** Looking up Svelte 5's own `untrack` would bundle all of `svelte`. Instead, a store's effect takes the dependencies, and ends. */
 function untrack(read: () => void): void {
-  get(readable(undefined, read));
+  // `toStore` makes its first call in the running effect.
+  let isCreated = false;
+  const store = findToStore()?.(() => isCreated && read());
+  isCreated = true;
+
+  if (store === undefined) read();
+  else get(store);
 }
 
 /** The value of the binding that `current` currently holds. */
