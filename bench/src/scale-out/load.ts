@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { seen } from "../presence/protocol.js";
 import { sum } from "../stats.js";
 import { Client } from "./client.js";
@@ -7,6 +8,8 @@ const MESSAGE = { body: "x".repeat(60) };
 const WAIT_MS = 30_000;
 /** The warm-up does the work of so many seconds, without pauses. */
 const WARM_UP_S = 8;
+/** Moves can't be sped up, and their cost falls by half in about this time. */
+const MOVES_WARM_UP_MS = 60_000;
 
 /** The clients of one topic. */
 interface Group {
@@ -54,8 +57,11 @@ export class Load {
 
   async warmUp(): Promise<void> {
     const { step, stepsPerS } = this.#operation;
-    // Moves can't be sped up. Cursors warm up before each measurement instead.
-    if (step === "move") return;
+    if (step === "move") {
+      await this.during(() => pause(MOVES_WARM_UP_MS));
+      await this.settle();
+      return;
+    }
 
     for (let round = 0; round < WARM_UP_S * stepsPerS; round++) {
       for (const group of this.#groups) this.#step(group);
