@@ -239,6 +239,7 @@ export class Topic implements PushTopic {
 
     this.sendJoin();
     if (this.#state.kind === "joining") this.#state.isLast = true;
+    this.#retryPushesOfReplacedChannel();
     this.#socket.pushes.flush();
   }
 
@@ -552,12 +553,16 @@ export class Topic implements PushTopic {
     if (!hasSameParams) this.#dropCarried({ reason: "claims changed" });
     this.#carriedPushes = undefined;
 
-    // A channel that this join has replaced sends no more replies. Its pushes are retried now, so that no later one overtakes them.
-    if (this.room.epoch) this.#socket.pushes.repliesLost(this);
+    this.#retryPushesOfReplacedChannel();
 
     const needsState = this.#calls.size > 0 || !this.room.hasState || this.room.mayGetPieces;
     if (needsState && this.#roomJoinRef === this.joinRef) this.#enter({ kind: "loading", reply, early: [] });
     else this.#joined(reply);
+  }
+
+  /** A channel that a join has replaced sends no more replies. A room's pushes are retried now, so that no later one overtakes them. */
+  #retryPushesOfReplacedChannel(): void {
+    if (this.room.epoch) this.#socket.pushes.repliesLost(this);
   }
 
   #receiveWhileLoading({ reply, early }: Loading, message: ServerMessage): void {

@@ -32,7 +32,11 @@ async function openDuringRenewal(topic: string, claims: Record<string, unknown>)
         ranAs.push(String(ch.assigns.tenant));
         await delay(ms);
       });
-  const room = shop().state(() => ({}));
+  const room = shop()
+    .state(() => ({ items: [] as string[] }))
+    .action("add", z.object({ item: z.string() }), ({ state }, { item }) => {
+      state.items.push(item);
+    });
   const app = socket({ auth: { verifier: jsonVerifier }, connect: () => ({}) })
     .channel("slow", shop())
     .channel("plain", shop())
@@ -51,6 +55,18 @@ async function openDuringRenewal(topic: string, claims: Record<string, unknown>)
 
   ranAs.length = 0;
   return { client, handle, network, params, ranAs };
+}
+
+function stubPage() {
+  const page = new EventTarget();
+  vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
+  vi.stubGlobal("document", { hidden: true });
+  onTestFinished(() => void vi.unstubAllGlobals());
+
+  return {
+    close: () => page.dispatchEvent(new Event("pagehide")),
+    restore: () => page.dispatchEvent(new Event("pageshow")),
+  };
 }
 
 const paramsChanged = { status: "closed", reason: "params changed" };
@@ -123,18 +139,14 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
     });
 
     it("doesn't keep the pushes after a rejoin from a page that closes", async () => {
-      const page = new EventTarget();
-      vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
-      onTestFinished(() => void vi.unstubAllGlobals());
-
+      const page = stubPage();
       const { handle, ranAs } = await openDuringRenewal(topic, claims);
       void handle.push("order", { ms: 1_800 });
       void handle.rejoin({ tenant: "B" });
       void handle.push("order", { ms: 0 });
       await pass(400);
 
-      vi.stubGlobal("document", { hidden: true });
-      page.dispatchEvent(new Event("pagehide"));
+      page.close();
       await pass(5_000);
       expect(ranAs).toEqual(["A", "B"]);
     });
@@ -165,4 +177,20 @@ it("a handle that joins while a rejoin waits gets stored events only once that j
   await pass(3_000);
   // The server replays no intercepted events to a later handle.
   expect([earlier, later]).toEqual([events, ["text", "bytes"]]);
+});
+
+it("actions stay in order if the page closes while a rejoin waits", async () => {
+  const page = stubPage();
+  const { handle } = await openDuringRenewal("room", {});
+  void handle.push("order", { ms: 1_800 });
+  void handle.push("add", { item: "first" });
+  void handle.rejoin();
+  void handle.push("add", { item: "second" });
+  await pass(400);
+
+  page.close();
+  await pass(5_000);
+  page.restore();
+  await pass(5_000);
+  expect(handle.state).toEqual({ items: ["first", "second"] });
 });
