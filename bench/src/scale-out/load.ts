@@ -8,7 +8,7 @@ const MESSAGE = { body: "x".repeat(60) };
 const WAIT_MS = 30_000;
 /** The warm-up does the work of so many seconds, without pauses. */
 const WARM_UP_S = 8;
-/** Moves can't be sped up, and their cost falls by half in about this time. */
+/** Moves can't be sped up, and their cost takes about this long to level off. */
 const MOVES_WARM_UP_MS = 60_000;
 
 /** The clients of one topic. */
