@@ -48,7 +48,7 @@ type State =
   /** It joins when there is a connection. */
   | { readonly kind: "disconnected" }
   /** The join is sent. `isLast`: the page is closing, so pushes follow without waiting for the reply. */
-  | { readonly kind: "joining"; isLast?: boolean }
+  | { readonly kind: "joining"; isLast?: true }
   | Loading
   | { readonly kind: "joined" }
   /** The application has asked for another join, which waits for the replies to pushes that a renewal has delayed. */
@@ -138,8 +138,11 @@ export class Topic implements PushTopic {
   }
 
   get canPush(): boolean {
-    const isLastJoin = this.#state.kind === "joining" && this.#state.isLast === true;
-    return (this.isJoined || isLastJoin) && this.#socket.user.status !== "signing in";
+    return (this.isJoined || "isLast" in this.#state) && !this.#awaitsSignIn;
+  }
+
+  get #awaitsSignIn(): boolean {
+    return this.#socket.user.status === "signing in";
   }
 
   get isFinishing(): boolean {
@@ -164,7 +167,7 @@ export class Topic implements PushTopic {
 
   subscribe(subscriber: Subscriber): void {
     this.subscribers.add(subscriber);
-    if (this.#socket.user.status === "signing in") this.newcomers.add(subscriber);
+    if (this.#awaitsSignIn) this.newcomers.add(subscriber);
     this.#history.add(subscriber);
     this.#history.announceCaughtUp();
     if (this.room.state !== undefined) subscriber.stateChanged();
@@ -220,11 +223,16 @@ export class Topic implements PushTopic {
     const { pushes } = this.#socket;
     pushes.releaseTopic(this);
 
-    const delayed = pushes.sent(this).filter((push) => push.paramsKey);
-    if (!this.isJoined || delayed.length === 0) {
+    const sent = pushes.sent(this);
+    const first = sent.find((push) => push.paramsKey);
+    if (!this.isJoined || first === undefined) {
       this.sendJoin();
       return;
     }
+
+    // On the server, later pushes wait behind a delayed one.
+    const delayed = sent.slice(sent.indexOf(first));
+    for (const push of delayed) push.paramsKey ??= first.paramsKey;
 
     const finishing: State = { kind: "finishing" };
     this.#enter(finishing);
@@ -285,7 +293,7 @@ export class Topic implements PushTopic {
 
     for (const subscriber of this.newcomers) {
       // A listener may have begun the next sign-in.
-      if (this.#socket.user.status === "signing in") return;
+      if (this.#awaitsSignIn) return;
       this.newcomers.delete(subscriber);
       if (!this.subscribers.has(subscriber)) continue;
 
@@ -300,8 +308,8 @@ export class Topic implements PushTopic {
    * server's features, and a join without subscribers must be the same user's.
    */
   sendJoin(): void {
-    const { connection, pushes, user, isGreeted } = this.#socket;
-    const canSend = connection.isOpen && user.status !== "signing in";
+    const { connection, pushes, isGreeted } = this.#socket;
+    const canSend = connection.isOpen && !this.#awaitsSignIn;
     if (canSend) this.#endAbandonedLeases();
     if (this.status === "closed") return;
 

@@ -194,3 +194,21 @@ it("actions stay in order if the page closes while a rejoin waits", async () => 
   await pass(5_000);
   expect(handle.state).toEqual({ items: ["first", "second"] });
 });
+
+it.each([false, true])(
+  "a push behind a delayed one keeps its params too, page closes: %s",
+  async (closes) => {
+    const page = stubPage();
+    const { handle, ranAs } = await openDuringRenewal("room", {});
+    void handle.push("order", { ms: 5_000 });
+    await pass(2_500);
+    expect(ranAs).toEqual(["A"]);
+
+    void handle.push("order", { ms: 0 });
+    void handle.rejoin({ tenant: "B" });
+    if (closes) page.close();
+
+    await pass(8_000);
+    expect(ranAs).toEqual(["A", "A"]);
+  },
+);
