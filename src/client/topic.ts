@@ -223,16 +223,19 @@ export class Topic implements PushTopic {
     const { pushes } = this.#socket;
     pushes.releaseTopic(this);
 
-    const sent = pushes.sent(this);
-    const first = sent.find((push) => push.paramsKey);
-    if (!this.isJoined || first === undefined) {
+    // On the server, later pushes wait behind a delayed one.
+    let delayedKey: string | undefined;
+    for (const push of pushes.all(this)) {
+      if (push.transmissions === 0) continue;
+      push.paramsKey ??= delayedKey;
+      delayedKey = push.paramsKey;
+    }
+
+    const delayed = pushes.sent(this).filter((push) => push.paramsKey);
+    if (!this.isJoined || delayed.length === 0) {
       this.sendJoin();
       return;
     }
-
-    // On the server, later pushes wait behind a delayed one.
-    const delayed = sent.slice(sent.indexOf(first));
-    for (const push of delayed) push.paramsKey ??= first.paramsKey;
 
     const finishing: State = { kind: "finishing" };
     this.#enter(finishing);

@@ -195,18 +195,21 @@ it("actions stay in order if the page closes while a rejoin waits", async () => 
   expect(handle.state).toEqual({ items: ["first", "second"] });
 });
 
-it.each([false, true])(
-  "a push behind a delayed one keeps its params too, page closes: %s",
-  async (closes) => {
+it.each(["online", "offline", "closing"])(
+  "a push behind a delayed one keeps its params too, in a page that is %s",
+  async (state) => {
     const page = stubPage();
-    const { handle, ranAs } = await openDuringRenewal("room", {});
+    const { handle, network, ranAs } = await openDuringRenewal("room", {});
     void handle.push("order", { ms: 5_000 });
     await pass(2_500);
     expect(ranAs).toEqual(["A"]);
 
     void handle.push("order", { ms: 0 });
+    await pass(100);
+    if (state === "offline") network.drop(500);
+    await pass(100);
     void handle.rejoin({ tenant: "B" });
-    if (closes) page.close();
+    if (state === "closing") page.close();
 
     await pass(8_000);
     expect(ranAs).toEqual(["A", "A"]);
