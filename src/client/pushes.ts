@@ -470,3 +470,14 @@ function mayRetry({ topic, payload, transmissions }: Push): boolean {
 function deadlineOf({ deadlineMs, sinceMs, topic }: Push): number {
   return deadlineMs ?? sinceMs + (topic.canRetry ? retryWindowMs : replyMs);
 }
+
+/** The pushes of one topic that a renewal has delayed. Those sent behind one wait for it on the server, so they get its `paramsKey`. */
+export function delayedAmong(pushes: readonly Push[]): Push[] {
+  let key: string | undefined;
+  for (const push of pushes) {
+    if (push.transmissions === 0) continue;
+    push.paramsKey ??= key;
+    key = push.paramsKey;
+  }
+  return pushes.filter((push) => push.paramsKey);
+}

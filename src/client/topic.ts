@@ -12,7 +12,14 @@ import { ChannelError } from "./errors.js";
 import { TopicHistory } from "./history.js";
 import { eventsOutdated, JoinParams } from "./join-params.js";
 import { Presences, presenceChanged } from "./presence.js";
-import { afterReplies, type Push, type PushTopic, repliesWaitMsMax, whenSettled } from "./pushes.js";
+import {
+  afterReplies,
+  delayedAmong,
+  type Push,
+  type PushTopic,
+  repliesWaitMsMax,
+  whenSettled,
+} from "./pushes.js";
 import { isTemporary, retryAfterMsOf } from "./refusals.js";
 import { isStatePayload, TopicRoom } from "./room.js";
 import { type ServerFeatures, sinceParam } from "./server-features.js";
@@ -223,15 +230,7 @@ export class Topic implements PushTopic {
     const { pushes } = this.#socket;
     pushes.releaseTopic(this);
 
-    // On the server, later pushes wait behind a delayed one.
-    let delayedKey: string | undefined;
-    for (const push of pushes.all(this)) {
-      if (push.transmissions === 0) continue;
-      push.paramsKey ??= delayedKey;
-      delayedKey = push.paramsKey;
-    }
-
-    const delayed = pushes.sent(this).filter((push) => push.paramsKey);
+    const delayed = delayedAmong(pushes.sent(this));
     if (!this.isJoined || delayed.length === 0) {
       this.sendJoin();
       return;
@@ -350,7 +349,7 @@ export class Topic implements PushTopic {
     this.#enter({ kind: "joining" });
     this.#socket.send(frame);
 
-    const outdated = pushes.all(this).filter(({ paramsKey }) => paramsKey && paramsKey !== this.paramsKey);
+    const outdated = delayedAmong(pushes.all(this)).filter((push) => push.paramsKey !== this.paramsKey);
     pushes.reject(outdated, { reason: "params changed" });
   }
 

@@ -195,11 +195,11 @@ it("actions stay in order if the page closes while a rejoin waits", async () => 
   expect(handle.state).toEqual({ items: ["first", "second"] });
 });
 
-it.each(["online", "offline", "closing"])(
+it.each(["online", "offline", "reconnecting", "closing"])(
   "a push behind a delayed one keeps its params too, in a page that is %s",
   async (state) => {
     const page = stubPage();
-    const { handle, network, ranAs } = await openDuringRenewal("room", {});
+    const { handle, network, params, ranAs } = await openDuringRenewal("room", {});
     void handle.push("order", { ms: 5_000 });
     await pass(2_500);
     expect(ranAs).toEqual(["A"]);
@@ -208,7 +208,9 @@ it.each(["online", "offline", "closing"])(
     await pass(100);
     if (state === "offline") network.drop(500);
     await pass(100);
-    void handle.rejoin({ tenant: "B" });
+    params.tenant = "B";
+    if (state === "reconnecting") network.drop(500);
+    else void handle.rejoin();
     if (state === "closing") page.close();
 
     await pass(8_000);
