@@ -197,10 +197,7 @@ export class TopicHistory {
   }
 
   #requesterOf(ref: string | null): Subscriber | undefined {
-    for (const [subscriber, progress] of this.#subscribers) {
-      if (progress.kind === "requested" && progress.ref === ref) return subscriber;
-    }
-    return undefined;
+    return this.#subscribersWhere((progress) => progress.kind === "requested" && progress.ref === ref)[0];
   }
 
   /** The history event that follows the reply to a join. */
@@ -239,13 +236,17 @@ export class TopicHistory {
 
   /** A subscriber that is behind still waits for its join, and an event may be for the previous user. */
   #joinedSubscribers(): Subscriber[] {
-    return [...this.#subscribers]
-      .filter(([, { kind }]) => kind !== "behind")
-      .map(([subscriber]) => subscriber);
+    return this.#subscribersWhere(({ kind }) => kind !== "behind");
   }
 
   #liveSubscribers(): Subscriber[] {
-    return [...this.#subscribers].filter(([, { kind }]) => kind === "live").map(([subscriber]) => subscriber);
+    return this.#subscribersWhere(({ kind }) => kind === "live");
+  }
+
+  #subscribersWhere(matches: (progress: Progress) => boolean): Subscriber[] {
+    return [...this.#subscribers]
+      .filter(([, progress]) => matches(progress))
+      .map(([subscriber]) => subscriber);
   }
 
   /** The position of a message that could not carry it: a binary one, or one that the server's `intercept` has handled. */
