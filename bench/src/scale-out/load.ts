@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { seen } from "../presence/protocol.js";
 import { sum } from "../stats.js";
 import { Client } from "./client.js";
@@ -8,8 +7,6 @@ const MESSAGE = { body: "x".repeat(60) };
 const WAIT_MS = 30_000;
 /** The warm-up does the work of so many seconds, without pauses. */
 const WARM_UP_S = 8;
-/** Moves can't be sped up, and their cost takes about this long to level off. */
-const MOVES_WARM_UP_MS = 60_000;
 
 /** The clients of one topic. */
 interface Group {
@@ -57,11 +54,8 @@ export class Load {
 
   async warmUp(): Promise<void> {
     const { step, stepsPerS } = this.#operation;
-    if (step === "move") {
-      await this.during(() => pause(MOVES_WARM_UP_MS));
-      await this.settle();
-      return;
-    }
+    // Moves can't be sped up. Cursors have `warmUpRounds` instead.
+    if (step === "move") return;
 
     for (let round = 0; round < WARM_UP_S * stepsPerS; round++) {
       for (const group of this.#groups) this.#step(group);

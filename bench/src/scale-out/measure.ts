@@ -35,11 +35,12 @@ export async function measure(
     for (const { cluster, load } of sides) await load.connect(cluster.ports);
     for (const { load } of sides) await load.warmUp();
 
-    for (let round = 0; round < roundCount; round++) {
+    for (let round = -operation.warmUpRounds; round < roundCount; round++) {
       for (const { cluster, load, busy } of round % 2 === 0 ? sides : [...sides].reverse()) {
         await load.during(async () => {
           await pause(1_000 * operation.leadS);
-          busy.push(await ratesOf(cluster, load, operation.measureS));
+          const rates = await ratesOf(cluster, load, operation.measureS);
+          if (round >= 0) busy.push(rates);
         });
         await load.settle();
       }

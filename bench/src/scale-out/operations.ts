@@ -12,9 +12,11 @@ export interface Operation {
   /** How long the load runs before each measurement, and during it. */
   readonly leadS: number;
   readonly measureS: number;
+  /** Rounds that don't count. The versions take turns in them too, so that neither rests for long. */
+  readonly warmUpRounds: number;
 }
 
-const BRIEF = { topicsPerNode: 25, leadS: 0.25, measureS: 1 };
+const BRIEF = { topicsPerNode: 25, leadS: 0.25, measureS: 1, warmUpRounds: 0 };
 const MESSAGES = { ...BRIEF, step: "say", stepsPerS: 2 } as const;
 const JOINS = { ...BRIEF, step: "rejoin", stepsPerS: 0.24 } as const;
 
@@ -29,6 +31,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     leadS: 3,
     // Three checkpoints of the presence.
     measureS: 4.5,
+    warmUpRounds: 8,
   },
   broadcast: { ...MESSAGES, title: "broadcast", channel: "plain" },
   history: { ...MESSAGES, title: "message with history", channel: "history" },
