@@ -30,7 +30,10 @@ fail() {
 
 # The nodes that this deploy has created, including those that have exited. Containers of `docker compose run` aren't nodes.
 new_nodes() {
-  for container in $(compose ps --all --quiet node); do
+  local containers
+  containers=$(compose ps --all --quiet node) || return
+
+  for container in $containers; do
     [[ $old == *$container* ]] && continue
     [[ $(docker inspect --format '{{index .Config.Labels "com.docker.compose.oneoff"}}' "$container") == False ]] || continue
     echo "$container"
@@ -70,16 +73,21 @@ require_healthy() {
 
 roll_back() {
   # Neither a second Ctrl-C nor a closed terminal may leave both releases running.
-  trap '' INT TERM HUP PIPE
+  trap '' INT TERM HUP PIPE TTOU
   set +e
   echo "rolling-deploy: rolling back" >&2
 
+  # docker handles Ctrl-C even if the shell ignores it, so the loop runs in a process group of its own.
+  set -m
   for node in $(new_nodes); do
     docker logs --tail 20 "$node" >&2
     # This drains the node, which may already have clients.
     docker stop "$node" >/dev/null
     docker rm "$node" >/dev/null
-  done
+  done &
+  wait
+
+  [[ $(compose ps --quiet node) == "$old" ]] || fail "the rollback is incomplete: check docker compose ps"
   echo "rolling-deploy: the deploy was canceled, and the old nodes are still running" >&2
 }
 
@@ -96,9 +104,14 @@ count=$(($(wc -l <<<"$old")))
 
 echo "replacing $count running nodes"
 compose build node
+# Otherwise, a rollback would remove the nodes of the other deploy.
+[[ $(compose ps --quiet node) == "$old" ]] || fail "the nodes have changed during the build: is another deploy running?"
 # Compose would restart stopped nodes instead of creating new ones.
 compose rm --force node
 
+# With these, the rollback waits for a running docker command, and begins even if docker has handled the signal.
+trap 'exit 130' INT
+trap 'exit 143' TERM
 trap roll_back EXIT
 
 # One at a time: HAProxy tries a new address before its first check, and retries a refused request only once.

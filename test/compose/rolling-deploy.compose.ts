@@ -130,6 +130,54 @@ it("keeps the old nodes if it's interrupted twice while the new ones settle", as
   expect(await nodes()).toEqual(old);
 });
 
+it("finishes the rollback however often Ctrl-C is pressed", async () => {
+  const old = await nodes();
+  // A terminal sends Ctrl-C to the whole process group.
+  const script = startProgram("setsid", ["deploy/rolling-deploy.sh", ...options], env);
+  await until(() => script.stdout.includes("starting new node 3"), "two new nodes are ready", 300_000);
+
+  const pressing = setInterval(() => process.kill(-script.pid, "SIGINT"), 100);
+  script.child.once("exit", () => clearInterval(pressing));
+  await script.ended;
+
+  expect(script.stderr).toContain("the old nodes are still running");
+  expect(await nodes()).toEqual(old);
+});
+
+it("leaves the nodes alone if another deploy has replaced them during its build", async () => {
+  const slow = startProgram("deploy/rolling-deploy.sh", options, env);
+  await slow.line("replacing");
+  slow.child.kill("SIGSTOP");
+  onTestFinished(() => void slow.child.kill("SIGKILL"));
+  const other = startProgram("deploy/rolling-deploy.sh", options, env);
+  expect((await other.ended).code, other.stderr).toBe(0);
+  const deployed = await nodes();
+
+  slow.child.kill("SIGCONT");
+
+  expect((await slow.ended).code).toBe(1);
+  expect(await nodes()).toEqual(deployed);
+  expect(slow.stderr).toContain("is another deploy running?");
+});
+
+it("changes the secret in three deploys", async () => {
+  const [oldSecret, newSecret] = [env.SIMURGH_SECRET, "the new secret of all nodes"];
+
+  for (const variables of [
+    { SIMURGH_SECRET: oldSecret, SIMURGH_ACCEPTED_SECRETS: newSecret },
+    { SIMURGH_SECRET: newSecret, SIMURGH_ACCEPTED_SECRETS: oldSecret },
+    { SIMURGH_SECRET: newSecret },
+  ]) {
+    const { code, stderr } = await deployUnderLoad(variables);
+    expect(code, stderr).toBe(0);
+  }
+  env.SIMURGH_SECRET = newSecret;
+
+  for (const node of await nodes()) {
+    expect(await docker("exec", node, "printenv", "SIMURGH_SECRET")).toBe(`${newSecret}\n`);
+  }
+});
+
 it("leaves a one-off container alone, such as that of a backup", async () => {
   let backup: Promise<string> | undefined;
 
