@@ -29,11 +29,13 @@ export function endWithNpm(): void {
   onStopSignals(() => clearInterval(timer));
 }
 
-/** Whether npm's script runs this command in the foreground. Otherwise, the command may be meant to outlive the script. */
+/** Whether npm's script runs `simurgh dev` in the foreground. Otherwise, the command may be meant to outlive the script. */
 export function isNpmWaiting(): boolean {
   const script = process.env.npm_lifecycle_script ?? "";
+  // For npx, the script is only the program's name, which some versions quote.
+  const runsDev = /^['"]?simurgh['"]?$|\bsimurgh dev\b/.test(script);
   const hasBackgroundJob = /(?<![&>])&(?!&)/.test(script);
-  return script.includes("simurgh") && !hasBackgroundJob;
+  return runsDev && !hasBackgroundJob;
 }
 
 /** The parent of a process, if that is npm. npx has the title `npm exec`. */

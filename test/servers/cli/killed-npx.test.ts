@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { ask, freePort } from "../../support/http.js";
 import { root } from "../../support/package/installed-package.js";
-import { descendants, isRunning, startProgram } from "../../support/program.js";
+import { descendants, isRunning, main, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 
 it.each([
@@ -31,12 +31,22 @@ it.each([
   await expect(ask(port)).rejects.toThrow("ECONNREFUSED");
 });
 
-it("simurgh dev outlives an npm script that started it in the background", async () => {
+it.each([
+  ["directly", '$BIN/simurgh dev "$APP" --port "$DEV_PORT" & read line'],
+  ["from a file", "sh $BIN/start-simurgh.sh"],
+])("simurgh dev outlives an npm script that started it in the background, %s", async (_, script) => {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-test-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const port = await freePort();
-  const script = `node_modules/simurgh/dist/cli/main.js dev examples/chat/dist/server.js --port ${port} & read line`;
-  const env = { ...process.env, SIMURGH_STORE_FOLDER: folder };
+  symlinkSync(main, join(folder, "simurgh"));
+  writeFileSync(join(folder, "start-simurgh.sh"), '$BIN/simurgh dev "$APP" --port "$DEV_PORT" & read line');
+  const env = {
+    ...process.env,
+    SIMURGH_STORE_FOLDER: join(folder, "store"),
+    BIN: folder,
+    APP: "examples/chat/dist/server.js",
+    DEV_PORT: String(port),
+  };
   const npm = spawn("npm", ["exec", "--call", script], {
     cwd: root,
     env,
