@@ -71,23 +71,28 @@ require_healthy() {
   are_ready "$@" || fail "a new node is no longer ready"
 }
 
+# Fails unless only the old nodes are running afterwards.
+remove_new_nodes() {
+  for node in $(new_nodes); do
+    docker logs --tail 20 "$node" >&2
+    # This drains the node, which may already have clients.
+    docker stop "$node" >/dev/null
+    docker rm "$node" >/dev/null
+  done
+
+  [[ $(compose ps --quiet node) == "$old" ]]
+}
+
 roll_back() {
   # Neither a second Ctrl-C nor a closed terminal may leave both releases running.
   trap '' INT TERM HUP PIPE TTOU
   set +e
   echo "rolling-deploy: rolling back" >&2
 
-  # docker handles Ctrl-C even if the shell ignores it, so the loop runs in a process group of its own.
+  # docker handles Ctrl-C even if the shell ignores it, so it runs in a process group of its own.
   set -m
-  for node in $(new_nodes); do
-    docker logs --tail 20 "$node" >&2
-    # This drains the node, which may already have clients.
-    docker stop "$node" >/dev/null
-    docker rm "$node" >/dev/null
-  done &
-  wait
-
-  [[ $(compose ps --quiet node) == "$old" ]] || fail "the rollback is incomplete: check docker compose ps"
+  remove_new_nodes &
+  wait $! || fail "the rollback is incomplete: check docker compose ps"
   echo "rolling-deploy: the deploy was canceled, and the old nodes are still running" >&2
 }
 
