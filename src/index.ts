@@ -155,6 +155,7 @@ export type {
   StoreHistoryHost,
 } from "./rooms/store.js";
 export type { Cancel, Clock } from "./shared/clock.js";
+export type { CallbackKind, ErrorContext, OnError } from "./shared/error-hook.js";
 export { type ErrorCode, SimurghError } from "./shared/errors.js";
 export type { HttpAnswer, SessionSource } from "./shared/http-answer.js";
 export type { Json, JsonObject } from "./shared/json.js";

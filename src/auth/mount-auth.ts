@@ -3,6 +3,7 @@ import { invalid, requireList, requireMethod } from "../options/option-checks.js
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { Clock } from "../shared/clock.js";
+import type { ReportError } from "../shared/error-hook.js";
 import { stackOf } from "../shared/errors.js";
 import { isRecord } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
@@ -50,6 +51,7 @@ interface AuthContext {
   readonly clock: Clock;
   readonly counters: Counters;
   readonly logger: Logger;
+  readonly reportError: ReportError;
 }
 
 /** Checks the tokens of one socket: expiry, revocation and permissions. */
@@ -60,7 +62,7 @@ export function mountAuth(
   path: string,
   settings: SocketAuth,
   { revocations, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
-  { clock, counters, logger }: AuthContext,
+  { clock, counters, logger, reportError }: AuthContext,
 ) {
   const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings, { logger });
   const { verifier, permissions } = settings;
@@ -90,6 +92,7 @@ export function mountAuth(
       logger.warn("permissions of a token are invalid", { path, fault });
     } catch (cause) {
       logger.error("permissions crashed", { path, error: stackOf(cause) });
+      reportError(cause, { kind: "auth", topic, user });
     }
     return [];
   };
@@ -136,12 +139,17 @@ export function mountAuth(
   const verify = async (text: string | undefined, socketId: string | undefined): Promise<TokenCheck> => {
     if (text !== undefined && text.length > tokenBytesMax) return { ok: false, reason: "too_large" };
 
+    let user: string | undefined;
     try {
       if (text === undefined) return await check(undefined, socketId);
 
       const verified = readVerification(await verifier.verify(text));
-      return verified.ok ? await check(verified.token, socketId) : verified;
+      if (!verified.ok) return verified;
+
+      user = verified.token.subject;
+      return await check(verified.token, socketId);
     } catch (cause) {
+      reportError(cause, { kind: "auth", user });
       return { ok: false, reason: "unavailable", cause };
     }
   };

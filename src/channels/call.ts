@@ -1,3 +1,4 @@
+import type { CallbackKind } from "../shared/error-hook.js";
 import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { Message, Ref } from "./protocol/message.js";
 
@@ -43,10 +44,20 @@ export class Call {
   pushKey: string | undefined = undefined;
   /** The actions that the handler has called, in order. Undefined before the first. */
   actions: readonly string[] | undefined = undefined;
+  /** What runs, and for which event. Only `onError` needs them. */
+  kind: CallbackKind = "handler";
+  event: string | undefined;
 
   constructor(message: Message | undefined) {
     this.message = message;
     this.pushId = message && pushIdOf(message.ref);
+    this.event = message?.event;
+  }
+
+  /** Says which callback runs next, if the call answers no push. */
+  runs(kind: CallbackKind, event?: string): void {
+    this.kind = kind;
+    this.event = event;
   }
 
   /** Whether the push may have been handled before, or was made long ago. */

@@ -30,6 +30,7 @@ interface Callee {
   readonly context: object;
   readonly session: {
     readonly mount: SessionHost;
+    readonly userId: string | undefined;
     pushRefusal(topic: string, event: string): Reply | undefined;
   };
 }
@@ -118,7 +119,10 @@ function checkAndHandle(channel: Callee, event: string, payload: Payload): Maybe
 export function callTerminate(channel: Callee, reason: TerminateReason): MaybePromise<void> {
   const { topic, route, context, session } = channel;
   const { terminate } = route.callbacks;
-  const report = (cause: unknown): void => reportCrash(session.mount, "terminate crashed", topic, cause);
+  const report = (cause: unknown): void => {
+    reportCrash(session.mount, "terminate crashed", topic, cause);
+    session.mount.reportError(cause, { kind: "terminate", topic, user: session.userId });
+  };
 
   try {
     const result = terminate?.(context, reason);

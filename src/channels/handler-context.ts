@@ -70,7 +70,10 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
   }
 
   afterJoin(callback: () => MaybePromise<HandlerResult>): void {
-    this.#channel.post(callback);
+    this.#channel.post(() => {
+      this.#channel.call?.runs("afterJoin");
+      return callback();
+    });
   }
 
   socketRef(): SocketRef | undefined {
@@ -93,13 +96,15 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
 
     const { topic, event } = broadcast;
     this.#channel.postBroadcast(broadcast, () =>
-      this.#callInfo({ topic, event, payload: broadcast.payload }),
+      this.#callInfo({ topic, event, payload: broadcast.payload }, event),
     );
   }
 
-  #callInfo(message: unknown): MaybePromise<HandlerResult> {
-    const { callbacks, session } = this.#channel;
+  #callInfo(message: unknown, event?: string): MaybePromise<HandlerResult> {
+    const { call, callbacks, session } = this.#channel;
     const { info } = callbacks;
+
+    call?.runs("info", event);
     if (info !== undefined) return info(this, message);
 
     session.mount.logger.warn("message for a channel without info callback", { topic: this.topic });

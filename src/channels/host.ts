@@ -4,6 +4,7 @@ import type { NodeMetrics } from "../metrics/node-metrics.js";
 import type { RouteMetrics } from "../metrics/route-metrics.js";
 import type { SocketLimits } from "../options/socket-limits.js";
 import type { Clock } from "../shared/clock.js";
+import type { ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import type { ChannelAttachment } from "./attachment.js";
@@ -51,5 +52,6 @@ export interface SessionHost {
   readonly counters: Counters;
   readonly metrics: NodeMetrics;
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly clock: Clock;
 }

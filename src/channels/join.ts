@@ -219,7 +219,11 @@ export class Join implements Subscriber {
   }
 
   #crashed(cause: unknown): JoinOutcome {
-    reportCrash(this.#session.mount, "join crashed", this.#message.topic, cause);
+    const { mount, userId } = this.#session;
+    const { topic } = this.#message;
+
+    reportCrash(mount, "join crashed", topic, cause);
+    mount.reportError(cause, { kind: "join", topic, user: userId });
     this.#channel?.crashJoin(cause);
     return this.#outcome(new Refusal("join crashed"), "crashed");
   }

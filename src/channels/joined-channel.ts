@@ -390,12 +390,13 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
    * Ends the channel after a callback has thrown. What the callback has sent before is not taken back: a broadcast that is on its way
    * into the history is stored and delivered. The error reply does not wait for that.
    */
-  #crash({ message, pushId }: Call, cause: unknown): void {
+  #crash({ message, pushId, kind, event }: Call, cause: unknown): void {
     // Without a reply the client would retry the push, and the handler would fail again.
     if (message !== undefined && pushId !== undefined && this.#state === "joined") {
       this.writer.reply(this, message.ref, new Refusal("channel crashed"));
     }
     reportCrash(this.session.mount, "channel crashed", this.topic, cause, message?.event);
+    this.session.mount.reportError(cause, { kind, topic: this.topic, event, user: this.session.userId });
 
     this.#call = undefined;
     this.#endBetweenCallbacks({ kind: "crashed", error: cause });
@@ -546,9 +547,10 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
 
       // The channel may end while the item waits. Its client could not receive the broadcast then.
       const handler = this.callbacks.intercepts.get(broadcast.event);
-      this.postBroadcast(broadcast, () =>
-        this.alive ? handler?.(this.context, broadcast.payload) : undefined,
-      );
+      this.postBroadcast(broadcast, () => {
+        this.#call?.runs("intercept", broadcast.event);
+        return this.alive ? handler?.(this.context, broadcast.payload) : undefined;
+      });
     });
   }
 

@@ -91,6 +91,8 @@ export class Dashboard {
       presences,
       guards,
       logger,
+      // Its channels are no code of the application.
+      reportError: () => {},
       counters,
       metrics,
       flusher,

@@ -19,6 +19,7 @@ import type { StoredRooms } from "../rooms/admin/stored-rooms-types.js";
 import { roomHandle } from "../rooms/room-handle.js";
 import type { RoomHandle } from "../rooms/room-types.js";
 import type { Store } from "../rooms/store.js";
+import { callAndReport } from "../shared/error-hook.js";
 import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pauseWhile } from "../shared/pause.js";
@@ -319,7 +320,9 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
   }
 
   watch(watcher: (event: PubSubEvent) => void): () => void {
-    return this.pubsub.watch(watcher);
+    const call = (event: PubSubEvent) =>
+      callAndReport(this.reportError, { kind: "watch" }, () => watcher(event));
+    return this.pubsub.watch(call, watcher);
   }
 
   nodes(): readonly string[] {

@@ -39,14 +39,14 @@ import type {
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { RoomOptions } from "../options/room-options.js";
-import { NodePresence } from "../presence/node-presence.js";
+import { NodePresence, type PresenceContext } from "../presence/node-presence.js";
 import { definitionOf, type PresenceDefinition } from "../presence/presence.js";
 import { presenceFor } from "../presence/published-presence.js";
-import type { TrackerContext } from "../presence/tracker.js";
 import { createRooms } from "../rooms/create-rooms.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import type { Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
+import { callAndReport, guardHook, type OnError, type ReportError } from "../shared/error-hook.js";
 import { SimurghError } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import type { Logger } from "../shared/logger.js";
@@ -98,6 +98,11 @@ export interface PassedOptions {
   readonly outbox?: OutboxRelay | undefined;
   /** Limits of channels with `.state(…)`. The same on all nodes. */
   readonly rooms?: Partial<RoomOptions> | undefined;
+  /**
+   * Receives each error that your callbacks throw or reject with, for an error tracker. The error is logged as well. Nothing waits for
+   * this function, and its own errors are only logged. Default: none.
+   */
+  readonly onError?: OnError | undefined;
 }
 
 /** What `createEndpoint` passes to `EndpointCore`. */
@@ -147,6 +152,7 @@ export class EndpointCore {
   readonly auth: EndpointAuth;
   /** Limits the rate of repeated lines, because clients can cause them. */
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly outbox: OutboxRelay | undefined;
   /** Undefined: no channel has state. */
   readonly rooms: NodeRooms | undefined;
@@ -191,7 +197,10 @@ export class EndpointCore {
 
     this.pubsub = new PubSub(options.adapter, { nodeName: name, clock, random, logger: options.logger });
     const { pubsub, counters, metrics } = this;
-    const context = { pubsub, clock, random, logger, counters, connections: () => this.#connections() };
+    const reportError = this.#reporterFor(options.onError);
+    this.reportError = reportError;
+    const connections = () => this.#connections();
+    const context = { pubsub, clock, random, logger, reportError, counters, connections };
 
     const readLimits = readOptions(optionTables.history, options.history, { logger });
     const historyLimits = fitToMemory(
@@ -222,6 +231,7 @@ export class EndpointCore {
       clusterClock,
       random,
       logger,
+      reportError,
       pacer,
       options: roomOptions,
       hasOwnStateLimit,
@@ -269,6 +279,7 @@ export class EndpointCore {
       metrics,
       guards,
       logger,
+      reportError,
       clock: clusterClock,
     };
     for (const [path, socket] of Object.entries(options.sockets)) {
@@ -304,6 +315,13 @@ export class EndpointCore {
     this.sizing = sizingPolicy(fleet?.signals ?? defaultSignals(guards.limits.socketsPerNodeMax));
 
     this.longPolls = this.mounts.flatMap((mount) => this.#longPollOf(mount, options) ?? []);
+  }
+
+  #reporterFor(onError: OnError | undefined): ReportError {
+    if (onError === undefined) return () => {};
+    if (typeof onError !== "function") throw invalid("onError must be a function: (error, context) => { … }");
+
+    return guardHook(onError.bind(this), this.logger);
   }
 
   #measure(processLoad: ProcessLoad): OwnStatus {
@@ -593,13 +611,16 @@ export class EndpointCore {
 
   subscribe(topic: string, listener: (event: BroadcastEvent) => void): () => void {
     this.pubsub.names.checkTopic(topic);
-    return this.pubsub.listen(topic, listener);
+    return this.pubsub.listen(topic, (message) => {
+      const context = { kind: "subscribe", topic, event: message.event } as const;
+      return callAndReport(this.reportError, context, () => listener(message));
+    });
   }
 }
 
 function presencesOf(
   definitions: readonly object[],
-  context: TrackerContext,
+  context: PresenceContext,
   guards: NodeGuards,
 ): EndpointCore["presences"] {
   const running = new Map<PresenceDefinition, NodePresence>();

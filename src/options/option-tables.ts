@@ -66,6 +66,7 @@ export const optionTables = {
       rooms: undefined,
       sendBatch: undefined,
       logger: undefined,
+      onError: undefined,
     },
   }),
   mount: table({

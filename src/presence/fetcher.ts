@@ -1,13 +1,14 @@
 import { shared } from "../channels/delivery/payload.js";
 import { presenceDiff, presenceState } from "../channels/protocol/presence.js";
 import type { Cancel } from "../shared/clock.js";
+import { callAndReport } from "../shared/error-hook.js";
 import { isRecord } from "../shared/json.js";
 import { andThen, isPromise, type MaybePromise } from "../shared/result.js";
 import { stateToEncode } from "./list-snapshot.js";
+import type { PresenceContext } from "./node-presence.js";
 import type { PresenceSettings } from "./settings.js";
 import type { KeyedEntries } from "./state/entry.js";
 import type { TopicDiff } from "./state/topic-index.js";
-import type { TrackerContext } from "./tracker.js";
 
 /** Maximum concurrent calls of `fetch`. Beyond it, presences are sent without added fields. */
 const FETCHES_MAX = 1_000;
@@ -22,12 +23,12 @@ export interface FetchedDiff {
 /** Calls the application's `fetch`. If that fails, the result has the metas without added fields. */
 export class Fetcher {
   readonly #settings: Pick<PresenceSettings, "fetch" | "fetchTimeoutMs">;
-  readonly #context: Pick<TrackerContext, "clock" | "logger">;
+  readonly #context: Pick<PresenceContext, "clock" | "logger" | "reportError">;
   readonly #timeouts = new Set<Cancel>();
   readonly #states = new WeakMap<KeyedEntries, object>();
   #stopped = false;
 
-  constructor(settings: PresenceSettings, context: TrackerContext) {
+  constructor(settings: PresenceSettings, context: PresenceContext) {
     this.#settings = settings;
     this.#context = context;
   }
@@ -75,7 +76,8 @@ export class Fetcher {
     if (this.pending >= FETCHES_MAX) return this.#failed(topic, plain, "too many pending calls");
 
     try {
-      const result = fetch(topic, plain);
+      const { reportError } = this.#context;
+      const result = callAndReport(reportError, { kind: "presence", topic }, () => fetch(topic, plain));
       return isPromise(result) ? this.#inTime(topic, plain, result) : this.#checked(topic, plain, result);
     } catch (cause) {
       return this.#failed(topic, plain, String(cause));

@@ -1,5 +1,6 @@
 import { presenceDiff, presenceEvents, presenceMeta } from "../channels/protocol/presence.js";
 import type { PresenceMemory } from "../limits/presence-memory.js";
+import type { ReportError } from "../shared/error-hook.js";
 import { stackOf } from "../shared/errors.js";
 import { randomText } from "../shared/random.js";
 import { andThen, isPromise, type MaybePromise, onRejection, requireSync } from "../shared/result.js";
@@ -62,6 +63,10 @@ export interface PresenceStats {
   readonly waiting: number;
 }
 
+export interface PresenceContext extends TrackerContext {
+  readonly reportError: ReportError;
+}
+
 /** One presence on one node: checks the calls of channels, and sends the changes of all nodes to the clients of this one. */
 export class NodePresence {
   readonly settings: PresenceSettings;
@@ -72,7 +77,7 @@ export class NodePresence {
   readonly replacements: Replacements | undefined;
   /** Undefined unless clients set the metas. */
   readonly #memory: PresenceMemory | undefined;
-  readonly #context: TrackerContext;
+  readonly #context: PresenceContext;
   readonly #tracker: Tracker;
   readonly #delivery: Delivery;
   readonly #throttle = new ChangeThrottle();
@@ -84,7 +89,7 @@ export class NodePresence {
   /** For each topic whose results wait for a promise: settles when the last of them is applied. */
   readonly #lastByTopic = new Map<string, Promise<void>>();
 
-  constructor(settings: PresenceSettings, context: TrackerContext, memory?: PresenceMemory) {
+  constructor(settings: PresenceSettings, context: PresenceContext, memory?: PresenceMemory) {
     this.#memory = settings.isSetByClients ? memory : undefined;
     this.settings = settings;
     this.#context = context;
@@ -363,7 +368,7 @@ export class NodePresence {
       pubsub.localBroadcast(topic, presenceEvents.diff, fetched);
     } catch (cause) {
       // `fetch` added a value that is not JSON. Clients need the diff to keep their lists correct.
-      this.reportCrash(cause);
+      this.reportCrash(cause, topic);
       pubsub.localBroadcast(topic, presenceEvents.diff, presenceDiff(diff));
     }
   }
@@ -377,9 +382,9 @@ export class NodePresence {
     const finish = (result: T): void => {
       this.#waiting -= 1;
       try {
-        onRejection(apply(result), (cause) => this.reportCrash(cause));
+        onRejection(apply(result), (cause) => this.reportCrash(cause, topic));
       } catch (cause) {
-        this.reportCrash(cause);
+        this.reportCrash(cause, topic);
       }
     };
 
@@ -412,8 +417,9 @@ export class NodePresence {
     };
   }
 
-  reportCrash(cause: unknown): void {
+  reportCrash(cause: unknown, topic: string, user?: string): void {
     const fields = { presence: this.settings.name, error: stackOf(cause) };
     this.#context.logger.error("presence callback crashed", fields);
+    this.#context.reportError(cause, { kind: "presence", topic, user });
   }
 }

@@ -143,9 +143,12 @@ export class PublishedPresence implements ChannelAttachment {
   }
 
   /** An exception only refuses the value. If it crashed the channel, the client would send the same value after each join. */
-  #readSafely({ context }: AttachedChannel, { payload }: Message): MaybePromise<Publication | Reply> {
+  #readSafely(
+    { context, topic, session }: AttachedChannel,
+    { payload }: Message,
+  ): MaybePromise<Publication | Reply> {
     const refuse = (cause: unknown): Publication => {
-      this.#node.reportCrash(cause);
+      this.#node.reportCrash(cause, topic, session.userId);
       return { meta: error({ reason: "presence crashed" }) };
     };
 

@@ -12,7 +12,15 @@ import type { Store } from "./store.js";
 
 type NodeParts = Pick<
   RoomContext,
-  "clusterClock" | "random" | "logger" | "pacer" | "options" | "hasOwnStateLimit" | "restMs" | "clusterId"
+  | "clusterClock"
+  | "random"
+  | "logger"
+  | "reportError"
+  | "pacer"
+  | "options"
+  | "hasOwnStateLimit"
+  | "restMs"
+  | "clusterId"
 >;
 
 /** The rooms of a node, if one of its channels has state. */

@@ -47,7 +47,8 @@ const STOP_MS = 2_000;
 const STEPS_WITHOUT_TIME = 500;
 
 /** An action, as a channel or the server calls it. */
-export interface ActionRequest extends Pick<ActionCall, "name" | "epoch" | "member" | "caller" | "only"> {
+export interface ActionRequest
+  extends Pick<ActionCall, "name" | "epoch" | "member" | "caller" | "user" | "only"> {
   /** Undefined: the call is never retried, so it needs no deduplication. */
   readonly id: string | undefined;
   readonly payload: unknown;
@@ -374,7 +375,17 @@ export class NodeRooms implements Watched, RequestListener {
   }
 
   /** Returns a refusal for a binary payload. Throws if the payload or the assigns are not JSON. */
-  encode({ id, name, payload, assigns, epoch, member, caller, only }: ActionRequest): EncodedAction | Reply {
+  encode({
+    id,
+    name,
+    payload,
+    assigns,
+    epoch,
+    member,
+    caller,
+    user,
+    only,
+  }: ActionRequest): EncodedAction | Reply {
     if (bytesOf(payload) !== undefined) return new Refusal("invalid payload", { issues: [] });
     this.context.binaryFields.check("call", name, payload);
 
@@ -388,6 +399,7 @@ export class NodeRooms implements Watched, RequestListener {
       epoch,
       member,
       caller,
+      user,
       only,
     };
   }
@@ -590,11 +602,11 @@ async function releaseProcessLease({ roomsWithMembers, context, leases }: RoomHo
 
 /** Copies field by field, and not with a spread, which V8 is slow to extend. */
 function withDeadline(
-  { kind, id, name, payload, assigns, epoch, member, caller, only }: EncodedAction,
+  { kind, id, name, payload, assigns, epoch, member, caller, user, only }: EncodedAction,
   deadlineMs: number,
 ): ActionCall {
   const from = epoch === undefined ? "server" : "channel";
-  return { kind, id, deadlineMs, name, payload, assigns, epoch, from, member, caller, only };
+  return { kind, id, deadlineMs, name, payload, assigns, epoch, from, member, caller, user, only };
 }
 
 function unreadable(topic: string, { response }: Reply): SimurghError {

@@ -41,6 +41,8 @@ export interface ActionCall extends Identified {
   readonly member?: string | undefined;
   /** Only in a room with a `secretField`. Undefined for calls of the server, and from nodes of 0.6. */
   readonly caller?: Caller | undefined;
+  /** The user of the client, for `onError`. Undefined for calls of the server, and from nodes of 0.6. */
+  readonly user?: string | undefined;
   readonly only?: CallOptions["only"];
 }
 

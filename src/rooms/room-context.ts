@@ -1,6 +1,7 @@
 import type { ClusterClock } from "../cluster/cluster-clock.js";
 import type { RoomOptions } from "../options/room-options.js";
 import type { BinaryFieldWarnings } from "../shared/binary-field-warnings.js";
+import type { ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import { type Random, randomText } from "../shared/random.js";
@@ -31,6 +32,7 @@ export interface RoomContext {
   readonly clusterClock: ClusterClock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly options: Required<RoomOptions>;
   readonly counters: RoomCounters;
   readonly ids: Ids;

@@ -118,6 +118,16 @@ function readSession(mount: Mount, handshake: Handshake, params: Params): unknow
   // The application may ignore this promise.
   onRejection(session, (cause) => {
     mount.logger.error("session reader crashed", { path: mount.path, error: stackOf(cause) });
+    mount.reportError(cause, { kind: "connect" });
+    sessionErrors.set(handshake, { cause });
   });
   return session;
+}
+
+const sessionErrors = new WeakMap<Handshake, { readonly cause: unknown }>();
+
+/** Whether `connect` has only passed on the rejection of the session reader, which is reported already. */
+export function isSessionError(handshake: Handshake, cause: unknown): boolean {
+  const rejection = sessionErrors.get(handshake);
+  return rejection !== undefined && rejection.cause === cause;
 }

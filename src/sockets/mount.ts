@@ -24,6 +24,7 @@ import { PublishedPresence, presenceFor } from "../presence/published-presence.j
 import { ChannelRoom } from "../rooms/channel/channel-room.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import type { Clock } from "../shared/clock.js";
+import type { ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import { compileOrigin } from "./check-origin.js";
@@ -46,6 +47,7 @@ export interface NodeParts {
   readonly metrics: NodeMetrics;
   readonly guards: NodeGuards;
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly clock: Clock;
 }
 
@@ -114,7 +116,7 @@ function routeOf(node: NodeParts, pattern: string, target: RouteTarget): Route {
   }
 
   const { latest } = target.callbacks;
-  const latestKeys = latest.size === 0 ? undefined : new LatestKeys(latest, node.logger);
+  const latestKeys = latest.size === 0 ? undefined : new LatestKeys(latest, node);
   const route = { ...target, pattern, latestKeys, metrics: node.metrics.route(pattern, target.callbacks) };
   return { ...route, attachments: channelAttachments(node, route) };
 }

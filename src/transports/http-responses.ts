@@ -3,17 +3,17 @@ import type { Socket } from "node:net";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { stackOf } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
-import type { Logger } from "../shared/logger.js";
 import { pathOf } from "../shared/request-path.js";
 import { onRejection } from "../shared/result.js";
 import { STATUS_CODES, validateHeaderName, validateHeaderValue } from "../system/node-http.js";
 import { FAILED, NODE_HEADER } from "./http-routes.js";
 
 /** Wraps the application's request listener. If it throws or rejects, the error is logged and the client gets a 500. */
-export function guardListener(app: RequestListener, logger: Logger): RequestListener {
+export function guardListener(app: RequestListener, { logger, reportError }: EndpointCore): RequestListener {
   return (request, response) => {
     const crashed = (cause: unknown): void => {
       logger.error("http listener crashed", { path: pathOf(request.url ?? "/"), error: stackOf(cause) });
+      reportError(cause, { kind: "http" });
       fail(response);
     };
     try {

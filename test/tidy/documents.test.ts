@@ -17,7 +17,8 @@ function section(page: string, heading: string): string {
 
 describe("the documentation", () => {
   it("lists every error code, and no other, in docs/errors.md", () => {
-    const documented = tableRows(readText("docs/errors.md")).map(([name]) => name);
+    const [codes = ""] = readText("docs/errors.md").split("\n## ");
+    const documented = tableRows(codes).map(([name]) => name);
     expect(documented.toSorted()).toEqual(errorCodes.toSorted());
   });
 

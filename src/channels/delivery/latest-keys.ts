@@ -1,3 +1,4 @@
+import type { ReportError } from "../../shared/error-hook.js";
 import { stackOf } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import type { Broadcast } from "./broadcast.js";
@@ -5,18 +6,23 @@ import type { Broadcast } from "./broadcast.js";
 /** The second argument of `latest`. */
 export type KeyFunction = (payload: unknown) => unknown;
 
+interface KeysHost {
+  readonly logger: Logger;
+  readonly reportError: ReportError;
+}
+
 /**
  * Finds the keys of the messages that one route declares with `latest`. Messages with the same key replace each other in a `Backlog`.
  * It is asked only for clients that are behind, so the others cost no call of the application, and no parsing.
  */
 export class LatestKeys {
   readonly #functions: ReadonlyMap<string, KeyFunction>;
-  readonly #logger: Logger;
+  readonly #host: KeysHost;
   readonly #known = new WeakMap<Broadcast, string | undefined>();
 
-  constructor(functions: ReadonlyMap<string, KeyFunction>, logger: Logger) {
+  constructor(functions: ReadonlyMap<string, KeyFunction>, host: KeysHost) {
     this.#functions = functions;
-    this.#logger = logger;
+    this.#host = host;
   }
 
   /** Like `of`, but once for all clients. */
@@ -38,7 +44,8 @@ export class LatestKeys {
       if (typeof key === "string" || typeof key === "number") return JSON.stringify([topic, event, key]);
       throw new TypeError(`the key must be a string or a number, but its type is ${typeof key}`);
     } catch (cause) {
-      this.#logger.error("key of latest crashed", { topic, event, error: stackOf(cause) });
+      this.#host.logger.error("key of latest crashed", { topic, event, error: stackOf(cause) });
+      this.#host.reportError(cause, { kind: "latest", topic, event });
       return undefined;
     }
   }

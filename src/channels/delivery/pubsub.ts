@@ -64,7 +64,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** For lines of this registry; the adapter has its own logger. */
   readonly #logger: Logger;
   readonly #topics = new Map<string, Interest>();
-  readonly #watchers = new Set<(event: PubSubEvent) => void>();
+  readonly #watchers = new Map<object, (event: PubSubEvent) => void>();
   /** Running dispatches. More than one only if a receiver breaks its contract. */
   #dispatching = 0;
   /** Calls to the application that dispatches have deferred. They run in order, never during a dispatch. */
@@ -99,7 +99,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   }
 
   #changed(event: PubSubEvent): void {
-    for (const watcher of [...this.#watchers]) this.#call("watcher", () => watcher(event));
+    for (const watcher of [...this.#watchers.values()]) this.#call("watcher", () => watcher(event));
   }
 
   /** Calls the application. Errors are logged. */
@@ -134,10 +134,10 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     return this.#adapter.stop();
   }
 
-  /** Calls `watcher` when a node or the engine connects or disconnects, until the returned function is called. */
-  watch(watcher: (event: PubSubEvent) => void): () => void {
-    this.#watchers.add(watcher);
-    return () => this.#watchers.delete(watcher);
+  /** Calls `watcher` when a node or the engine connects or disconnects, until the returned function is called. One for each `key`. */
+  watch(watcher: (event: PubSubEvent) => void, key: object = watcher): () => void {
+    this.#watchers.set(key, watcher);
+    return () => this.#watchers.delete(key);
   }
 
   get engine(): string {

@@ -36,6 +36,10 @@ export class ChannelClient implements Client {
     return this.#channel.context.assigns;
   }
 
+  get user(): string | undefined {
+    return this.#channel.session.userId;
+  }
+
   get isBehind(): boolean {
     return this.#channel.writer.isBehind;
   }
@@ -56,6 +60,7 @@ export class ChannelClient implements Client {
 
   crash(cause: unknown): void {
     this.#channel.post(() => {
+      this.#channel.call?.runs("view");
       throw cause;
     });
   }

@@ -280,6 +280,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       epoch: this.#epoch,
       member: isInRoom ? this.#entry.memberOf(channel) : undefined,
       caller: channel.callbacks.room?.secretField === undefined ? undefined : callerOf(channel.client),
+      user: channel.session.userId,
     };
   }
 

@@ -240,7 +240,7 @@ export class RoomEntry {
     const last = outcome.kind === "ended" ? outcome.ended.last : undefined;
     // A refused join gets no messages of the history.
     const recovered = channel.callbacks.history === undefined;
-    const client = { assigns: context.assigns, member: this.memberOf(channel) };
+    const client = { assigns: context.assigns, member: this.memberOf(channel), user: channel.session.userId };
     const lastState = last && (await room.clients.lastStateFor(client, last, recovered));
 
     const denial = channel.session.joinRefusal(topic);

@@ -25,6 +25,7 @@ export interface Client {
   readonly assigns: object;
   /** The id of its member. Undefined if the channel has no members. */
   readonly member: string | undefined;
+  readonly user: string | undefined;
   readonly takesDiffs: boolean;
   /** Whether the client has not read what it was sent before. */
   readonly isBehind: boolean;
@@ -102,7 +103,7 @@ export class Clients {
 
   /** The payload of `room_state` for a client that has missed the end of its room. Undefined if there is none for this client. */
   async lastStateFor(
-    client: Pick<Client, "assigns" | "member">,
+    client: Pick<Client, "assigns" | "member" | "user">,
     last: RoomRecord,
     recovered: boolean,
   ): Promise<object | undefined> {
@@ -116,6 +117,7 @@ export class Clients {
       return payloads.whole(viewOf(payloads, client), recovered);
     } catch (cause) {
       reportCrash(this.#context, { kind: "view", cause }, { topic: this.#topic });
+      this.#context.reportError(cause, { kind: "view", topic: this.#topic, user: client.user });
       return undefined;
     }
   }
@@ -247,7 +249,7 @@ export class Clients {
     }
   }
 
-  /** The channel logs and counts the error. */
+  /** The channel logs, counts and reports the error. */
   #crash(client: Client, cause: unknown): void {
     this.#context.crashes?.push(cause);
     client.crash(cause);
@@ -255,6 +257,7 @@ export class Clients {
 
   #refuse(client: Client, cause: unknown): void {
     reportCrash(this.#context, { kind: "view", cause, record: this.record }, { topic: this.#topic });
+    this.#context.reportError(cause, { kind: "view", topic: this.#topic, user: client.user });
     client.refuse(cause);
   }
 

@@ -1,25 +1,21 @@
+import type { CallbackKind, ErrorContext } from "../../shared/error-hook.js";
 import { stackOf } from "../../shared/errors.js";
 import type { LogFields } from "../../shared/logger.js";
 import type { RoomHead } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { isChangeOfFrozen, isTypeError } from "../state/state.js";
 
-export type CallbackKind =
-  | "state"
-  | "action"
-  | "timer"
-  | "task"
-  | "view"
-  | "enter"
-  | "leave"
-  | "idle"
-  | "givenUp";
-
 interface Crash {
   readonly kind: CallbackKind;
   readonly cause: unknown;
   /** The record whose state the callback has got. */
   readonly record?: RoomHead | undefined;
+}
+
+/** An error that waits for its commit before it goes to `onError`. */
+export interface PendingError {
+  readonly cause: unknown;
+  readonly context: ErrorContext;
 }
 
 const OLD_STATE = {
@@ -42,7 +38,7 @@ export function summaryOf(cause: unknown): string {
   return Buffer.from(message.slice(0, ERROR_LENGTH_MAX)).toString();
 }
 
-/** A callback of a room has thrown. */
+/** Logs and counts the error of a room's callback. */
 export function reportCrash(context: RoomContext, crash: Crash, fields: LogFields): void {
   const { counters, ids, logger } = context;
   const { kind, cause } = crash;

@@ -64,6 +64,7 @@ export class FirstState {
     };
     const fail = (cause: unknown): void => {
       reportCrash(this.#context, { kind: "state", cause }, { topic: this.#topic });
+      this.#context.reportError(cause, { kind: "state", topic: this.#topic });
       finish(failures.loadCrashed);
     };
 

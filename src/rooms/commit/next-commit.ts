@@ -28,6 +28,7 @@ import type { Change } from "../state/changes.js";
 import { diff } from "../state/diff.js";
 import { sizeOf } from "../state/state-size.js";
 import { endedTopicOf } from "../storage/system-keys.js";
+import type { PendingError } from "./crashes.js";
 import { JobChanges, type JobWriter } from "./job-changes.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
@@ -73,6 +74,8 @@ export interface Proposal {
   readonly commit: Commit;
   /** From the state of the record before. */
   readonly changes: readonly Change[];
+  /** What the callbacks have thrown. */
+  readonly errors: readonly PendingError[];
   readonly lateTimers: number;
   /** Timers and tasks that fail for good in this commit. */
   readonly failedJobs: number;
@@ -256,6 +259,7 @@ export class NextCommit {
       record: this.#record(storeEpoch, state, changes.length > 0 || this.#haveMembersChanged),
       commit,
       changes,
+      errors: this.#room.errors,
       lateTimers: this.#lateTimers,
       failedJobs: this.#jobs.failedJobs,
       newTasks: this.#jobs.newTasks,
@@ -322,23 +326,26 @@ export class NextCommit {
     try {
       return this.#runAction(call);
     } catch (cause) {
-      return this.#room.crash({ kind: "action", name: call.name }, cause);
+      return this.#room.crash({ kind: "action", name: call.name, user: call.user }, cause);
     }
   }
 
   /** Throws what the schema throws. */
-  #runAction({ name, payload, assigns, member: memberId, caller }: ActionCall): MaybePromise<Reply> {
+  #runAction({ name, payload, assigns, member: memberId, caller, user }: ActionCall): MaybePromise<Reply> {
     const action = this.#writer.definition.actions.get(name);
     if (action === undefined) return failures.unknownAction;
 
     // Checked here, and not where the push arrived: the output of a schema need not be JSON, and that node may run another release.
     const checked = check(action.schema, JSON.parse(payload));
     if (isPromise(checked)) {
-      // The error below says what is wrong. A rejection would add nothing to it.
-      onRejection(checked, () => {});
-      throw new TypeError(
+      const error = new TypeError(
         "an action's schema must be synchronous: check the rest in a handler, and use ch.call",
       );
+      // Zod also returns a promise if a synchronous refinement throws. `onError` gets that error as the cause.
+      onRejection(checked, (cause) => {
+        error.cause = cause;
+      });
+      throw error;
     }
 
     if ("refusal" in checked) {
@@ -366,7 +373,7 @@ export class NextCommit {
     };
 
     const change = () =>
-      this.#change({ kind: "action", name, input: [payload], assigns, member, caller }, callback);
+      this.#change({ kind: "action", name, input: [payload], assigns, member, caller, user }, callback);
 
     // A room that begins must not pause here: the caller of `run` has to see whether its first state is being loaded.
     const needsPause =

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Caller } from "../../channels/client-identity.js";
 import { bytesOf, toJson } from "../../channels/delivery/payload.js";
 import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
+import type { CallbackKind } from "../../shared/error-hook.js";
 import type { Json } from "../../shared/json.js";
 import { Reply, requireSync, Stop, toReply } from "../../shared/result.js";
 import { failures } from "../failures.js";
@@ -16,7 +17,7 @@ import { namesOfUser } from "../state/inherited-names.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
-import { type CallbackKind, reportCrash, summaryOf } from "./crashes.js";
+import { type PendingError, reportCrash, summaryOf } from "./crashes.js";
 import { historyIdOf } from "./history-id.js";
 import { type Effects, hasEffects, RoomChange } from "./room-change.js";
 
@@ -78,6 +79,8 @@ export interface ChangeOptions {
   /** `room.member`. */
   readonly member?: Member | undefined;
   readonly caller?: Caller | undefined;
+  /** See `ActionCall.user`. Default: the user of `member`. */
+  readonly user?: string | undefined;
   /** Gives the callback a plain copy, even of a large state. Default: false. */
   readonly needsCopy?: boolean | undefined;
   /** Added to the delay of each timer that the callback sets. Default: `clock.lagMsMax`. */
@@ -106,6 +109,7 @@ export class WorkingCopy {
   /** The tasks that the ending callback has started. */
   finalTasks: readonly Job[] = [];
   readonly broadcasts: RoomBroadcast[] = [];
+  readonly errors: PendingError[] = [];
   readonly outbox: HistoryBroadcast[];
   /** Bytes of all broadcasts and replies. */
   outputBytes = 0;
@@ -170,8 +174,15 @@ export class WorkingCopy {
     }
   }
 
-  crash({ kind, name }: ChangeOptions, cause: unknown): Reply {
-    reportCrash(this.#context, { kind, cause, record: this.#base }, { topic: this.#next.topic, name });
+  crash({ kind, name, member, user = member?.user }: ChangeOptions, cause: unknown): Reply {
+    const { topic } = this.#next;
+    reportCrash(this.#context, { kind, cause, record: this.#base }, { topic, name });
+
+    const context = { kind, topic, event: name, user };
+    // A join that cannot begin the room is refused without a commit.
+    if (kind === "state") this.#context.reportError(cause, context);
+    else this.errors.push({ cause, context });
+
     this.#lastThrown = cause;
     return failures.crashed;
   }

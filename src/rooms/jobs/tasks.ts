@@ -7,6 +7,7 @@ import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomRecord, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
+import { endedTopicOf } from "../storage/system-keys.js";
 import { HeldStates } from "./held-states.js";
 import { TaskState } from "./task-state.js";
 import { UpdateBatcher } from "./update-batcher.js";
@@ -244,7 +245,9 @@ class Attempt {
     if (this.#isOver) return;
 
     const { name, attempts } = this.#job;
-    reportCrash(this.#context, { kind: "task", cause }, { topic: this.#host.topic, name, attempt: attempts });
+    const { topic } = this.#host;
+    reportCrash(this.#context, { kind: "task", cause }, { topic, name, attempt: attempts });
+    this.#context.reportError(cause, { kind: "task", topic: endedTopicOf(topic) ?? topic, event: name });
 
     this.abort("the attempt has failed");
     this.#submitEnd("failed", summaryOf(cause));

@@ -47,7 +47,7 @@ export class BunServer implements HttpServer {
     this.#core = core;
     this.#routes = new HttpRoutes(core, app !== undefined, true);
     this.#refused = new RefusedSockets(core);
-    this.#app = app === undefined ? undefined : new AppServer(guardListener(app, core.logger));
+    this.#app = app === undefined ? undefined : new AppServer(guardListener(app, core));
   }
 
   get pendingRequests(): number {

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { webSocketDefaults } from "../../options/option-groups.js";
+import { callAndReport } from "../../shared/error-hook.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
 import { admitHandshake, countRefusal, refuseIfFull } from "../../sockets/connect.js";
@@ -64,7 +65,8 @@ export class LongPoll {
 
   /** Rejects if `checkOrigin` throws or the PubSub engine refuses a topic. */
   async answer(request: Handshake, body: AsyncIterable<Uint8Array>): Promise<HttpAnswer> {
-    if (!originPasses(this.mount, request)) return FORBIDDEN;
+    const checkOrigin = () => originPasses(this.mount, request);
+    if (!callAndReport(this.mount.reportError, { kind: "connect" }, checkOrigin)) return FORBIDDEN;
 
     switch (request.method) {
       case "OPTIONS":

@@ -52,7 +52,7 @@ export class NodeHttp {
     this.#refused = new RefusedConnections(core);
     this.#routes = new HttpRoutes(core, app !== undefined, isOwner);
 
-    const listener = app && guardListener(app, core.logger);
+    const listener = app && guardListener(app, core);
     this.#app = isOwner ? undefined : listener;
     // Tools such as OpenTelemetry see only the requests that reach the listeners of a server.
     if (isOwner && listener !== undefined) server.on("request", listener);

@@ -1,6 +1,5 @@
-import { NodePresence } from "../../../src/presence/node-presence.js";
+import { NodePresence, type PresenceContext } from "../../../src/presence/node-presence.js";
 import type { PresenceSettings } from "../../../src/presence/settings.js";
-import type { TrackerContext } from "../../../src/presence/tracker.js";
 import { Prng } from "../../support/prng.js";
 import type { FaultHistory } from "../fault-history.js";
 import type { Incarnation } from "../incarnation.js";
@@ -23,7 +22,7 @@ import { fetchedField } from "./view.js";
 const checkEveryUs = 250_000;
 
 /** Creates the presence of a node. Tests use it to inject faults. */
-export type CreatePresence = (settings: PresenceSettings, context: TrackerContext) => NodePresence;
+export type CreatePresence = (settings: PresenceSettings, context: PresenceContext) => NodePresence;
 
 /** Options of a {@link PresenceSimulation}. */
 export interface PresenceSimulationOptions {
@@ -92,6 +91,7 @@ export class PresenceSimulation {
       clock,
       random,
       logger: incarnation.logger,
+      reportError: () => {},
     });
     incarnation.instance = new PresenceInstance({
       scheduler,

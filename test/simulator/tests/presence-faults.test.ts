@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { NodePresence } from "../../../src/presence/node-presence.js";
+import { NodePresence, type PresenceContext } from "../../../src/presence/node-presence.js";
 import type { PresenceSettings } from "../../../src/presence/settings.js";
-import type { TrackerContext } from "../../../src/presence/tracker.js";
 import { oneIn } from "../../support/engines/faulty-adapter.js";
 import { isThorough, slowTest } from "../../support/rounds.js";
 import type { PresencePlan } from "../presence/plan.js";
@@ -54,7 +53,7 @@ function faultyTracker(tracker: Partial<PresenceSettings["tracker"]>): CreatePre
 }
 
 function faultyNode(change: (node: NodePresence) => Partial<NodePresence>): CreatePresence {
-  return (settings: PresenceSettings, context: TrackerContext) => {
+  return (settings: PresenceSettings, context: PresenceContext) => {
     const node = new NodePresence(settings, context);
     return replacing(node, change(node));
   };
