@@ -136,17 +136,22 @@ export function mountAuth(
   };
 
   /** Verifies and checks a token, or a client without one. Never rejects. */
-  const verify = async (text: string | undefined, socketId: string | undefined): Promise<TokenCheck> => {
+  const verify = async (
+    text: string | undefined,
+    socketId: string | undefined,
+    knownUser?: string,
+  ): Promise<TokenCheck> => {
     if (text !== undefined && text.length > tokenBytesMax) return { ok: false, reason: "too_large" };
 
-    let user: string | undefined;
+    let user = knownUser;
     try {
       if (text === undefined) return await check(undefined, socketId);
 
       const verified = readVerification(await verifier.verify(text));
       if (!verified.ok) return verified;
 
-      user = verified.token.subject;
+      // A verifier in plain JavaScript can leave out the token.
+      user = verified.token?.subject ?? user;
       return await check(verified.token, socketId);
     } catch (cause) {
       reportError(cause, { kind: "auth", user });

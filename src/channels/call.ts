@@ -55,7 +55,7 @@ export class Call {
   }
 
   /** Says which callback runs next, if the call answers no push. */
-  runs(kind: CallbackKind, event?: string): void {
+  begin(kind: CallbackKind, event?: string): void {
     this.kind = kind;
     this.event = event;
   }

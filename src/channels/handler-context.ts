@@ -71,7 +71,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
 
   afterJoin(callback: () => MaybePromise<HandlerResult>): void {
     this.#channel.post(() => {
-      this.#channel.call?.runs("afterJoin");
+      this.#channel.call?.begin("afterJoin");
       return callback();
     });
   }
@@ -104,7 +104,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
     const { call, callbacks, session } = this.#channel;
     const { info } = callbacks;
 
-    call?.runs("info", event);
+    call?.begin("info", event);
     if (info !== undefined) return info(this, message);
 
     session.mount.logger.warn("message for a channel without info callback", { topic: this.topic });

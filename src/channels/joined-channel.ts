@@ -548,7 +548,7 @@ export class JoinedChannel implements AttachedChannel, BatchedChannel, MailboxOw
       // The channel may end while the item waits. Its client could not receive the broadcast then.
       const handler = this.callbacks.intercepts.get(broadcast.event);
       this.postBroadcast(broadcast, () => {
-        this.#call?.runs("intercept", broadcast.event);
+        this.#call?.begin("intercept", broadcast.event);
         return this.alive ? handler?.(this.context, broadcast.payload) : undefined;
       });
     });

@@ -100,7 +100,7 @@ export interface PassedOptions {
   readonly rooms?: Partial<RoomOptions> | undefined;
   /**
    * Receives each error that your callbacks throw or reject with, for an error tracker. The error is logged as well. Nothing waits for
-   * this function, and its own errors are only logged. Default: none.
+   * this function, and its own errors are only logged. In a method `onError() { … }`, `this` is the endpoint. Default: none.
    */
   readonly onError?: OnError | undefined;
 }

@@ -290,7 +290,7 @@ export class ChannelHistory extends HistoryAccess implements ChannelAttachment {
 
     // The application may push the event. Pushes have no position, so the client gets it afterwards.
     const { event, payload, position } = broadcast;
-    channel.call?.runs("intercept", event);
+    channel.call?.begin("intercept", event);
     return andThen(handler(context, payload), (result) => {
       // After a rejoin, the position would move the client past events that the next channel has yet to send.
       if (channel.alive && position !== undefined && format.hasPositions)

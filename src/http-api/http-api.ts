@@ -104,7 +104,6 @@ export function httpApi(
       if (cause instanceof ApiFailure) return cause.answer;
 
       core.logger.error("http api crashed", { path: pathOf(request.target), error: stackOf(cause) });
-      core.reportError(cause, { kind: "api" });
       return new ApiFailure(500, "failed", "the server has a fault").answer;
     });
 }

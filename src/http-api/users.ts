@@ -3,6 +3,7 @@ import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { requireList } from "../options/option-checks.js";
+import { callAndReport } from "../shared/error-hook.js";
 import { isTrue, type MaybePromise } from "../shared/result.js";
 import { type ApiAction, requireActions, type UserCaller } from "./caller.js";
 import { notReady } from "./failure.js";
@@ -39,7 +40,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
   const isUserEvent = (event: string, topic: string) => !isServerEvent(core.pubsub, topic, event);
 
   return async (secret) => {
-    const rights = await authorize(secret);
+    const rights = await callAndReport(core.reportError, { kind: "api" }, () => authorize(secret));
     if (!rights) return undefined;
     if (rights.token !== undefined && hasExpired(rights.token)) return undefined;
 
@@ -53,15 +54,23 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     }
 
     const user = token?.subject || secret;
+    const actions = requireActions("authorize.actions", rights.actions);
+    const allowsTopic = compileRule("authorize.topics", rights.topics, user);
+    const allowsEvent = compileRule("authorize.events", rights.events ?? isUserEvent, user);
+
+    // Not `user`, which can be the secret.
+    const ask = <Answer>(question: () => Answer, topic: string, event?: string): Answer =>
+      callAndReport(core.reportError, { kind: "api", topic, event, user: token?.subject }, question);
+
     return {
       kind: "user",
       secret,
       user,
       limiter: limiters.of(user),
-      actions: requireActions("authorize.actions", rights.actions),
-      allowsTopic: compileRule("authorize.topics", rights.topics, user),
-      allowsEvent: compileRule("authorize.events", rights.events ?? isUserEvent, user),
-      historyLimit: (topic) => rights.limitHistory?.(topic),
+      actions,
+      allowsTopic: (topic) => ask(() => allowsTopic(topic), topic),
+      allowsEvent: (event, topic) => ask(() => allowsEvent(event, topic), topic, event),
+      historyLimit: (topic) => ask(() => rights.limitHistory?.(topic), topic),
     };
   };
 }

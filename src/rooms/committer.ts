@@ -4,15 +4,15 @@ import type { Advance } from "./clients/commit-fanout.js";
 import type { HistorySender } from "./clients/history-sender.js";
 import { SECONDARY_POLL_MS } from "./cluster/secondary-writes.js";
 import type { CommitMessenger } from "./cluster/wire.js";
-import type { PendingError } from "./commit/crashes.js";
 import { FirstState } from "./commit/first-state.js";
 import { NextCommit, type Proposal, type Writer } from "./commit/next-commit.js";
 import { OperationQueue } from "./commit/operation-queue.js";
+import { PendingErrors } from "./commit/pending-errors.js";
 import { type LoggedReplies, RecentReplies, readReplies } from "./commit/recent-replies.js";
 import { isLastRecord } from "./instances.js";
 import { moveFinalTasks } from "./jobs/final-tasks.js";
 import { isRefusable, type Operation } from "./operations.js";
-import { type Commit, hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
+import { hasFinalTasks, type RoomRecord, type StoredReply } from "./record.js";
 import type { Replica } from "./replica.js";
 import type { RoomHost } from "./room-host.js";
 import { isNewerThanCode } from "./state/state.js";
@@ -62,15 +62,11 @@ export class Committer {
   readonly #room: CommittedRoom;
   readonly #parts: CommitterParts;
   readonly #host: RoomHost;
+  readonly #errors: PendingErrors;
   /** Whether timers, tasks or the outbox need a commit, even if no operation waits. */
   #hasDueWork = false;
   /** The tag of this node's last commit, once that has left no unused snapshots. */
   #cleanTag: string | undefined = undefined;
-  /**
-   * The errors of the latest attempt that had any. They go to `onError` only if the store has its commit: otherwise the callbacks run
-   * again, here or on another node.
-   */
-  #pending: { readonly tag: string; readonly errors: readonly PendingError[] } | undefined = undefined;
 
   constructor(room: CommittedRoom, host: RoomHost, parts: CommitterParts) {
     this.#room = room;
@@ -80,6 +76,7 @@ export class Committer {
     this.queue = new OperationQueue(host.context);
     this.firstState = new FirstState(room.topic, room.definition, host.context, parts.onLoaded);
     this.replies = new RecentReplies(host.context);
+    this.#errors = new PendingErrors(host.context.reportError);
   }
 
   /** Returns false, and takes none of the operations, if the node has no memory for them. */
@@ -115,9 +112,7 @@ export class Committer {
     const proposal = await this.#run(base);
     if (proposal === undefined) return;
 
-    const { commit, errors } = proposal;
-    if (errors.length > 0) this.#pending = { tag: commit.tag, errors };
-
+    this.#errors.add(proposal.commit, proposal.errors);
     try {
       const written = await this.#compareAndSwap(base, proposal);
       if (written === undefined) replica.markStale();
@@ -335,16 +330,8 @@ export class Committer {
       if (commit.erasesRoom) this.replies.forget();
       this.replies.add(commit, entry);
       for (const [id] of commit.replies) this.queue.delete(id);
-      this.#reportErrorsOf(commit);
+      this.#errors.settle(commit);
     }
-  }
-
-  #reportErrorsOf({ tag }: Commit): void {
-    if (this.#pending?.tag !== tag) return;
-
-    const { errors } = this.#pending;
-    this.#pending = undefined;
-    for (const { cause, context } of errors) this.#host.context.reportError(cause, context);
   }
 
   close(): void {

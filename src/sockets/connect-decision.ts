@@ -4,11 +4,12 @@ import { REASON_BYTES_MAX } from "../channels/protocol/close-codes.js";
 import { REFUSAL_PARAM } from "../channels/protocol/refused-connect.js";
 import { negotiateVsn, type Vsn } from "../channels/protocol/vsn.js";
 import { traced, traces } from "../metrics/tracing.js";
+import { callAndReport, type ReportError } from "../shared/error-hook.js";
 import { stackOf } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { andThen, type MaybePromise, meansNo, Refuse, Reply, requireSync } from "../shared/result.js";
 import { originPasses } from "./check-origin.js";
-import { ConnectArgument } from "./connect-info.js";
+import { ConnectArgument, isSessionError } from "./connect-info.js";
 import { type Handshake, type Params, queryOf } from "./connect-request.js";
 import { answerOf, offeredToken, verifyHandshake } from "./connect-token.js";
 import type { Mount } from "./mount.js";
@@ -95,15 +96,20 @@ export function decideConnect(mount: Mount, handshake: Handshake): MaybePromise<
   return andThen(checking, (checked) => {
     if (checked?.ok === false) return refuseToken(mount, handshake, checked);
 
-    const request = new ConnectArgument(mount, handshake, {
-      params,
-      authToken: offered.value,
-      token: checked?.token,
+    const token = checked?.token;
+    return callAndReport(reporterFor(mount, handshake), { kind: "connect", user: token?.subject }, () => {
+      const request = new ConnectArgument(mount, handshake, { params, authToken: offered.value, token });
+      return andThen(callConnect(mount, request, handshake), (assigns) =>
+        accept(mount, handshake, { vsn, subprotocol, credential: checked?.credential }, assigns),
+      );
     });
-    return andThen(callConnect(mount, request, handshake), (assigns) =>
-      accept(mount, handshake, { vsn, subprotocol, credential: checked?.credential }, assigns),
-    );
   });
+}
+
+function reporterFor({ reportError }: Mount, handshake: Handshake): ReportError {
+  return (cause, context) => {
+    if (!isSessionError(handshake, cause)) reportError(cause, context);
+  };
 }
 
 function chooseSubprotocol({ subprotocols = [] }: Mount, offered: readonly string[]): string | undefined {

@@ -12,7 +12,6 @@ import {
   decideConnect,
   type RefusedConnect,
 } from "./connect-decision.js";
-import { isSessionError } from "./connect-info.js";
 import type { Handshake } from "./connect-request.js";
 import type { Mount } from "./mount.js";
 
@@ -65,7 +64,7 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
     try {
       decision = decideConnect(mount, handshake);
     } catch (cause) {
-      decision = crashed(mount, handshake, cause);
+      decision = crashed(mount, cause);
     }
 
     if (isPromise(decision)) {
@@ -79,14 +78,8 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
   });
 }
 
-function crashed(
-  { logger, path, reportError }: Mount,
-  handshake: Handshake,
-  cause: unknown,
-): ConnectDecision {
+function crashed({ logger, path }: Mount, cause: unknown): ConnectDecision {
   logger.error("connect crashed", { path, error: stackOf(cause) });
-  if (!isSessionError(handshake, cause)) reportError(cause, { kind: "connect" });
-
   return { kind: "refused", answer: { status: 500 }, cause };
 }
 
@@ -151,7 +144,7 @@ function inTime(
       giveUp();
     });
 
-    decision.catch((cause: unknown) => crashed(mount, handshake, cause)).then(settle);
+    decision.catch((cause: unknown) => crashed(mount, cause)).then(settle);
 
     // Most decisions settle in this turn. Watching the client would cost more than they do.
     setImmediate(() => {

@@ -24,10 +24,10 @@ import { PublishedPresence, presenceFor } from "../presence/published-presence.j
 import { ChannelRoom } from "../rooms/channel/channel-room.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import type { Clock } from "../shared/clock.js";
-import type { ReportError } from "../shared/error-hook.js";
+import { callAndReport, type ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
-import { compileOrigin } from "./check-origin.js";
+import { type CheckOrigin, compileOrigin } from "./check-origin.js";
 import type { MountOptions } from "./mount-options.js";
 import { compilePath, type PathMatcher } from "./mount-path.js";
 import type { AnySocket } from "./socket-definition.js";
@@ -90,7 +90,7 @@ export function mountSocket(
     /** Undefined if they are off. */
     websocket: matched(path, webSocketSettings),
     longpoll: matched(path, longPollSettings),
-    origin: compileOrigin(checkOrigin, host),
+    origin: compileOrigin(reportingErrors(checkOrigin, node), host),
     /** Undefined: the socket verifies no tokens. */
     auth: socket.auth && mountAuth(path, socket.auth, endpointAuth, node),
     subprotocols: subprotocols && requireList(`subprotocols of ${path}`, subprotocols),
@@ -106,6 +106,11 @@ export function mountSocket(
     /** Keeps the errors of callbacks for a test. Undefined: they are only logged. */
     crashes: undefined as unknown[] | undefined, // A test may set it.
   };
+}
+
+function reportingErrors(checkOrigin: CheckOrigin, { reportError }: NodeParts): CheckOrigin {
+  if (typeof checkOrigin !== "function") return checkOrigin;
+  return (origin) => callAndReport(reportError, { kind: "connect" }, () => checkOrigin(origin));
 }
 
 function routeOf(node: NodeParts, pattern: string, target: RouteTarget): Route {

@@ -350,6 +350,42 @@ describe("onError for an action that runs more than once", () => {
     expectOnly(reports, context);
   });
 
+  it("reports it once if a write that has timed out arrives after the next attempt", async () => {
+    const { reports, runs, owner, ada } = await start();
+    owner.writeFault = async (_write, passOnFirst) => {
+      owner.writeFault = async (_next, passOnSecond) => {
+        owner.writeFault = undefined;
+        await passOnFirst();
+        return passOnSecond();
+      };
+      throw new Error("timeout");
+    };
+
+    await ada.ask("go");
+    await pass(2_000);
+
+    expect(runs.count).toBe(2);
+    expectOnly(reports, context);
+  });
+
+  it("gets a user that JSON can't encode as text, from another node", async () => {
+    const { reports, onError } = tracker();
+    const route = room()
+      .join()
+      .action("go", fail)
+      .action("add", () => {});
+    // @ts-expect-error Plain JavaScript can return anything.
+    const sockets = { "/socket": socket({ user: () => 42n }).channel("room:*", route) };
+    const [first] = await cluster().startThree(route, { onError, sockets });
+    const [, other] = await cluster().ownerAndOthers(() => settled(first.endpoint.room(topic).call("add")));
+
+    await (await other.join(topic)).ask("go");
+    await pass(1);
+
+    expectOnly(reports, { ...context, user: "42" });
+    expect(other.log).toEqual([]);
+  });
+
   it("reports it once if its client retries the push", async () => {
     const { reports, ada } = await start();
 
@@ -382,6 +418,7 @@ describe("onError outside of channels", () => {
 
   it.each<[string, EndpointOptions["sockets"][string], ErrorContext]>([
     ["connect", socket({ connect: reject }), { kind: "connect" }],
+    ["connect after a token", socket({ auth: { verifier }, connect: fail }), { kind: "connect", user }],
     ["id", socket({ id: fail }), { kind: "connect" }],
     ["checkOrigin", { socket: socket(), checkOrigin: fail }, { kind: "connect" }],
     [
@@ -405,6 +442,23 @@ describe("onError outside of channels", () => {
   it("gets the error of authorize", async () => {
     const reports = await request({ sockets: {}, api: { authorize: reject } }, "/api/history/chat");
     expectOnly(reports, { kind: "api" });
+  });
+
+  it("gets the error of a function that authorize returns, but never the secret as the user", async () => {
+    const token = { subject: "7", issuedAtS: Date.now() / 1_000, claims: {} };
+    const ask = (rights: object) => {
+      const authorize = () => ({ actions: ["history" as const], topics: fail, ...rights });
+      return request({ sockets: {}, api: { authorize } }, "/api/history/chat");
+    };
+
+    expectOnly(await ask({ token }), { kind: "api", topic: "chat", user: "7" });
+    expectOnly(await ask({}), { kind: "api", topic: "chat" });
+  });
+
+  it("gets nothing from a verifier that accepts a client without returning a token", async () => {
+    // @ts-expect-error Plain JavaScript can leave out the token.
+    const mount = socket({ auth: { verifier: { verify: () => ({ ok: true }) } } });
+    expect(await request(polled(mount), "/socket/longpoll?vsn=2.0.0")).toEqual([]);
   });
 
   it("has the endpoint as this", async () => {

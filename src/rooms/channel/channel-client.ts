@@ -60,7 +60,7 @@ export class ChannelClient implements Client {
 
   crash(cause: unknown): void {
     this.#channel.post(() => {
-      this.#channel.call?.runs("view");
+      this.#channel.call?.begin("view");
       throw cause;
     });
   }

@@ -280,7 +280,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       epoch: this.#epoch,
       member: isInRoom ? this.#entry.memberOf(channel) : undefined,
       caller: channel.callbacks.room?.secretField === undefined ? undefined : callerOf(channel.client),
-      user: channel.session.userId,
+      // In plain JavaScript, the socket's `user` can return a bigint, which JSON lacks.
+      user: channel.session.userId && String(channel.session.userId),
     };
   }
 

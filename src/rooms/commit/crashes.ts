@@ -1,4 +1,4 @@
-import type { CallbackKind, ErrorContext } from "../../shared/error-hook.js";
+import type { CallbackKind } from "../../shared/error-hook.js";
 import { stackOf } from "../../shared/errors.js";
 import type { LogFields } from "../../shared/logger.js";
 import type { RoomHead } from "../record.js";
@@ -10,12 +10,6 @@ interface Crash {
   readonly cause: unknown;
   /** The record whose state the callback has got. */
   readonly record?: RoomHead | undefined;
-}
-
-/** An error that waits for its commit before it goes to `onError`. */
-export interface PendingError {
-  readonly cause: unknown;
-  readonly context: ErrorContext;
 }
 
 const OLD_STATE = {

@@ -28,9 +28,9 @@ import type { Change } from "../state/changes.js";
 import { diff } from "../state/diff.js";
 import { sizeOf } from "../state/state-size.js";
 import { endedTopicOf } from "../storage/system-keys.js";
-import type { PendingError } from "./crashes.js";
 import { JobChanges, type JobWriter } from "./job-changes.js";
 import { MemberChanges, type MemberWriter } from "./member-changes.js";
+import type { PendingError } from "./pending-errors.js";
 import { ISSUE_LENGTH_MAX, shortened, toStored } from "./stored-reply.js";
 import {
   type ChangeOptions,
@@ -342,9 +342,7 @@ export class NextCommit {
         "an action's schema must be synchronous: check the rest in a handler, and use ch.call",
       );
       // Zod also returns a promise if a synchronous refinement throws. `onError` gets that error as the cause.
-      onRejection(checked, (cause) => {
-        error.cause = cause;
-      });
+      onRejection(checked, (value) => Object.defineProperty(error, "cause", { value }));
       throw error;
     }
 

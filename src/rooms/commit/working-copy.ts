@@ -17,8 +17,9 @@ import { namesOfUser } from "../state/inherited-names.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
-import { type PendingError, reportCrash, summaryOf } from "./crashes.js";
+import { reportCrash, summaryOf } from "./crashes.js";
 import { historyIdOf } from "./history-id.js";
+import type { PendingError } from "./pending-errors.js";
 import { type Effects, hasEffects, RoomChange } from "./room-change.js";
 
 /** The reply of a callback without a result. */

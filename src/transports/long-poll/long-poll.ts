@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
 import { webSocketDefaults } from "../../options/option-groups.js";
-import { callAndReport } from "../../shared/error-hook.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
 import { admitHandshake, countRefusal, refuseIfFull } from "../../sockets/connect.js";
@@ -65,8 +64,7 @@ export class LongPoll {
 
   /** Rejects if `checkOrigin` throws or the PubSub engine refuses a topic. */
   async answer(request: Handshake, body: AsyncIterable<Uint8Array>): Promise<HttpAnswer> {
-    const checkOrigin = () => originPasses(this.mount, request);
-    if (!callAndReport(this.mount.reportError, { kind: "connect" }, checkOrigin)) return FORBIDDEN;
+    if (!originPasses(this.mount, request)) return FORBIDDEN;
 
     switch (request.method) {
       case "OPTIONS":

@@ -21,6 +21,9 @@ const game = channel()
   .action("move", function move() {
     throw new RangeError("no such square", { cause: new Error("the board is empty") });
   })
+  .intercept("news", () => {
+    throw new Error("not for you");
+  })
   .action("finish", (room) => room.start("save"))
   .task("save", { retryMs: 0 }, async function save() {
     throw new Error("the database is down");
@@ -29,7 +32,15 @@ const game = channel()
 export const app = socket({ user: () => "42" }).channel("game:*", game);
 `;
 
-const LISTEN = `console.log("port", (await endpoint.listen({ port: 0, host: "127.0.0.1" })).port);`;
+const LISTEN = `
+const { createServer } = await import("node:http");
+const server = createServer((_request, response) => {
+  endpoint.broadcast("game:1", "news", {});
+  response.end();
+});
+await endpoint.attach(server);
+server.listen(0, "127.0.0.1", () => console.log("port", server.address().port));
+`;
 
 /** Takes the place of Sentry's servers. An envelope has a header, and then two lines for each item. */
 async function startSentry() {
@@ -59,7 +70,8 @@ it("the monitoring guide sends errors to Sentry, with their stacks, causes and c
   const server = startProgram(process.execPath, ["server.js"], { SENTRY_DSN: dsn }, folder);
   onTestFinished(() => void server.child.kill("SIGKILL"));
 
-  const client = await connectChannels(Number((await server.line("port ")).split(" ")[1]));
+  const port = Number((await server.line("port ")).split(" ")[1]);
+  const client = await connectChannels(port);
   await client.join("game:1");
   await client.send("1", "2", "game:1", "move", {});
   await until(() => events.length === 1, "the action's error has arrived");
@@ -87,4 +99,10 @@ it("the monitoring guide sends errors to Sentry, with their stacks, causes and c
   ]);
   expect(events[1]).not.toHaveProperty("user.id");
   expect(server.stderr).toContain("action crashed");
+
+  // The request of one user makes a callback fail for another.
+  await fetch(`http://127.0.0.1:${port}/publish`);
+  await until(() => events.length === 3, "the intercept's error has arrived");
+  expect(events[2]).toMatchObject({ tags: { kind: "intercept" }, user: { id: "42" } });
+  expect(events[2]).not.toHaveProperty("request.url");
 });
