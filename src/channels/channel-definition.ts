@@ -16,7 +16,7 @@ import type {
 import type { SimurghError } from "../shared/errors.js";
 import type { Json } from "../shared/json.js";
 import type { HandlerResult, MaybePromise, Reply, ReplyOf, Sendable } from "../shared/result.js";
-import type { ChannelContext, EventMap, TerminateReason } from "./channel-types.js";
+import type { ChannelContext, EventPayload, TerminateReason } from "./channel-types.js";
 import type { Payload } from "./delivery/broadcast.js";
 import type { KeyFunction } from "./delivery/latest-keys.js";
 import { type ClientPresence, definePresence, type FieldsFunction } from "./presence-definition.js";
@@ -130,6 +130,15 @@ type WithFields<Value, Fields> = Value extends unknown
   : never;
 
 type Nothing = Readonly<Record<never, never>>;
+
+// The next two repeat `HandlerResult` and `EventMap`, so that the compiler's error names the mistake. It would skip a plain alias.
+
+/** What a callback that changes a room may return. It can't be `async`. */
+// biome-ignore lint/suspicious/noConfusingVoidType: an action without a return statement is the usual case.
+type SynchronousResult = void | Sendable;
+
+/** Payload types by event name. The assigns are the second type argument of `channel`. */
+type EventsFirstThenAssigns<Events> = { readonly [Event in keyof Events]: EventPayload };
 
 /**
  * A channel: what clients can do in a topic. Each method returns a new channel with one more callback, so a channel can be
@@ -381,7 +390,7 @@ export interface Channel<
    * });
    * ```
    */
-  action<Name extends string, Schema extends StandardSchemaV1, Result extends HandlerResult>(
+  action<Name extends string, Schema extends StandardSchemaV1, Result extends SynchronousResult>(
     name: Name,
     schema: Schema,
     run: (
@@ -399,7 +408,7 @@ export interface Channel<
     WithAction<Stateful, Name, ActionTypes<StandardSchemaV1.InferInput<Schema>, Result, Assigns>>,
     Present
   >;
-  action<Name extends string, Result extends HandlerResult>(
+  action<Name extends string, Result extends SynchronousResult>(
     name: Name,
     run: (room: RoomOf<Stateful, Sends, Assigns>, payload: Json, assigns: Readonly<Assigns>) => Result,
   ): Channel<
@@ -423,7 +432,7 @@ export interface Channel<
    * });
    * ```
    */
-  internalAction<Name extends string, Schema extends StandardSchemaV1, Result extends HandlerResult>(
+  internalAction<Name extends string, Schema extends StandardSchemaV1, Result extends SynchronousResult>(
     name: Name,
     schema: Schema,
     run: (room: RoomOf<Stateful, Sends, Assigns>, payload: StandardSchemaV1.InferOutput<Schema>) => Result,
@@ -437,7 +446,7 @@ export interface Channel<
     WithAction<Stateful, Name, ActionTypes<StandardSchemaV1.InferInput<Schema>, Result, Nothing>>,
     Present
   >;
-  internalAction<Name extends string, Result extends HandlerResult>(
+  internalAction<Name extends string, Result extends SynchronousResult>(
     name: Name,
     run: (room: RoomOf<Stateful, Sends, Assigns>, payload: Json) => Result,
   ): Channel<
@@ -466,9 +475,9 @@ export interface Channel<
   timer(
     name: string,
     options: RetryOptions,
-    run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => HandlerResult,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => SynchronousResult,
   ): this;
-  timer(name: string, run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => HandlerResult): this;
+  timer(name: string, run: (room: RoomOf<Stateful, Sends, Assigns>, key: string) => SynchronousResult): this;
 
   /**
    * Defines asynchronous work that `room.start` starts, such as sending a mail. It runs at least once: if it throws or its node fails,
@@ -499,7 +508,7 @@ export interface Channel<
    * poll.givenUp((room, { name }) => room.broadcast("said", { body: `${name} has failed` }));
    * ```
    */
-  givenUp(run: (room: RoomOf<Stateful, Sends, Assigns>, job: GivenUp) => HandlerResult): this;
+  givenUp(run: (room: RoomOf<Stateful, Sends, Assigns>, job: GivenUp) => SynchronousResult): this;
 
   /**
    * Runs when the room expires after `idleMs`. Tasks that it starts outlive the room, with its last state. It can't refuse.
@@ -513,7 +522,7 @@ export interface Channel<
    *   .task("report", async ({ topic, state }) => console.log(topic, state.votes));
    * ```
    */
-  idle(run: (room: RoomOf<Stateful, Sends, Assigns>) => HandlerResult): this;
+  idle(run: (room: RoomOf<Stateful, Sends, Assigns>) => SynchronousResult): this;
 
   /**
    * Changes the room as an action does when a client joins that is no member yet. It runs after `join`, and before the client gets its
@@ -528,7 +537,7 @@ export interface Channel<
    * });
    * ```
    */
-  enter(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult): this;
+  enter(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => SynchronousResult): this;
 
   /**
    * Changes the room as an action does when a member has had no connection to it for `afterMs`, or is removed. It cannot refuse.
@@ -542,9 +551,9 @@ export interface Channel<
    */
   leave(
     options: LeaveOptions,
-    run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult,
+    run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => SynchronousResult,
   ): this;
-  leave(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => HandlerResult): this;
+  leave(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => SynchronousResult): this;
 
   /**
    * Decides what one client sees of the state. The rest never reaches a client. Default: the whole state.
@@ -585,7 +594,7 @@ const noCallbacks: ChannelCallbacks = {
  * ```
  */
 export function channel<
-  Sends extends EventMap<Sends> = Readonly<Record<never, never>>,
+  Sends extends EventsFirstThenAssigns<Sends> = Readonly<Record<never, never>>,
   Assigns extends object = Readonly<Record<never, never>>,
 >(): Channel<Sends, Assigns> {
   return channelWith(noCallbacks);

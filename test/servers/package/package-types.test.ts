@@ -2,6 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { createProject, install, root, runIn } from "../../support/package/installed-package.js";
+import { readText } from "../../tidy/repository.js";
 
 const tsc = join(root, "node_modules", ".bin", "tsc");
 
@@ -125,6 +126,48 @@ export const endpoint = createEndpoint({ sockets: { "/socket": app } });
     const misspelt = script.replace("ch.broadcast", "ch.braodcast");
     const output = await compile({ "server.js": script, "misspelt.js": misspelt }, options);
     expect(output.match(/^.*error.*$/gm)).toEqual([expect.stringMatching(/^misspelt.js.*braodcast/)]);
+  });
+
+  const room = "channel().state(() => ({}))";
+  const asyncError = "is not assignable to type 'SynchronousResult'";
+
+  it.each([
+    ["an async action", `${room}.action("save", async () => {})`, asyncError],
+    ["an async action with a schema", `${room}.action("save", z.object({}), async () => {})`, asyncError],
+    ["an async timer", `${room}.timer("save", async () => {})`, asyncError],
+    [
+      "an undeclared event",
+      'channel().on("say", (ch) => ch.broadcast("said", {}))',
+      "is not assignable to parameter of type 'never'",
+    ],
+    [
+      "assigns as the first type argument",
+      "channel<{ name: string }>()",
+      "does not satisfy the constraint 'EventsFirstThenAssigns",
+    ],
+    [
+      "assigns that look like events",
+      "channel<{ user: { id: string } }>().join((ch) => ch.assigns.user)",
+      "does not exist on type 'Readonly<Record<never, never>>'",
+    ],
+  ])("report %s with a message that Troubleshooting lists", async (_mistake, code, message) => {
+    const text = `import { channel } from "simurgh"; import { z } from "zod"; ${code};`;
+
+    expect(await compile({ "mistake.ts": text }, { ...node, skipLibCheck: true })).toContain(message);
+    expect(readText("docs/troubleshooting.md")).toContain(message);
+  });
+
+  it("compile in generic wrappers that are exported", async () => {
+    const wrappers = `
+import { type Channel, type ChannelContext, channel, type EventMap, type HandlerResult } from "simurgh";
+export const open = <Sends extends EventMap<Sends>>() => channel<Sends>().join();
+declare const traced: <Sends extends EventMap<Sends>, Assigns extends object>() => Channel<Sends, Assigns>;
+export const replacement: typeof channel = traced;
+export const withAction = <Result extends HandlerResult>(run: () => Result) => ${room}.action("run", run);
+export const { action } = ${room};
+export const recorder = <Sends>(sent: Set<keyof Sends>): ChannelContext<object, Sends>["broadcast"] => (event) => sent.add(event);
+`;
+    expect(await compile({ "wrappers.ts": wrappers }, node)).not.toContain("error");
   });
 
   it("need less than 350,000 type instantiations for 100 channels of 10 events", async () => {
