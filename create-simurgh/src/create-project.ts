@@ -46,14 +46,19 @@ export function createProject(path: string, react: boolean): string {
   return folder;
 }
 
-const isOfReact = (dependency: string) => /^(@types\/)?react(-dom)?$/.test(dependency);
+const isOfReact = (dependency: string) => /^(@types\/|@vitejs\/plugin-)?react(-dom)?$/.test(dependency);
 
 /** Copies the template with one of its two pages. */
 function copyTemplate(folder: string, react: boolean): void {
   const ofOtherPage = react ? /^(plain\.html|main\.ts)$/ : /^index\.html$|\.tsx$/;
   const filter = (path: string) => !ofOtherPage.test(basename(path));
   cpSync(template, folder, { recursive: true, force: false, filter });
-  if (!react) renameSync(join(folder, "plain.html"), join(folder, "index.html"));
+  if (react) return;
+
+  renameSync(join(folder, "plain.html"), join(folder, "index.html"));
+  edit(join(folder, "vite.config.ts"), (text) =>
+    text.replace(/import react .*\s+/, "").replace("react(), ", ""),
+  );
 }
 
 /** Packs the clone that this program is in. Returns the name of the file. Undefined: the program is not in a clone. */

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Server } from "node:http";
+import react from "@vitejs/plugin-react";
 import { fileStore } from "simurgh";
 import { defineConfig, type ViteDevServer } from "vite";
 import app from "./src/server.ts";
@@ -15,7 +16,7 @@ async function configureServer({ httpServer, middlewares }: ViteDevServer) {
 
 /** `npm run build` writes the page to `dist/web`, and the server to `dist/server.js`. */
 export default defineConfig({
-  plugins: [{ name: "server", configureServer }],
+  plugins: [react(), { name: "server", configureServer }],
   server: { watch: { ignored: ["**/.simurgh/**"] } },
   builder: {},
   environments: {

@@ -1,5 +1,5 @@
 /** Follows the quickstart and the tutorial in one project, with two tabs. Each test goes on where the one before has ended. */
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -130,6 +130,33 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
     for (const page of [ada, bob]) await untilVotes(page, "pizza 2");
     await untilVotes(ada, "sushi 1");
     await picture("quickstart");
+  });
+
+  test("editing a component updates the page, and keeps React's state", async () => {
+    function edit(file: string, before: string, after: string): void {
+      const path = join(folder, "src/web", file);
+      const text = readFileSync(path, "utf8");
+      // These run in reverse order, so the file ends up as it was.
+      onTestFinished(() => writeFileSync(path, text));
+      writeFileSync(path, text.replace(before, after));
+    }
+    edit("poll.tsx", "import", 'import { useState } from "react";\nimport');
+    edit("poll.tsx", "Poll() {", "Poll() { const [id] = useState(() => crypto.randomUUID());");
+    edit("poll.tsx", "<h2>", "<h2 id={id}>");
+
+    const port = await freePort();
+    await runDev(port);
+    const page = await openTab(port, "Ada");
+    const readState = () => page.locator("h2").getAttribute("id");
+    const state = await readState();
+    expect(state).not.toBeNull();
+
+    edit("poll.tsx", "for lunch?", "for dinner?");
+    await page.getByRole("heading", { name: "for dinner?" }).waitFor();
+    edit("layout.tsx", "Simurgh", "Canteen");
+    await page.getByRole("heading", { name: "Canteen" }).waitFor();
+
+    expect(await readState()).toBe(state);
   });
 
   test("the votes are still there on three nodes, after a tab's node is killed", async () => {

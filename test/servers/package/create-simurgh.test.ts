@@ -76,7 +76,7 @@ describe("create-simurgh", () => {
 
   test("creates a project that compiles, passes its tests, and serves its page and official clients", async () => {
     const folder = await createInstalled("lunch");
-    expect(pageFiles(folder)).toEqual(["client.ts", "main.tsx", "poll.tsx", "style.css"]);
+    expect(pageFiles(folder)).toEqual(["client.ts", "layout.tsx", "main.tsx", "poll.tsx", "style.css"]);
     await runScript(folder, "build");
     await runScript(folder, "test");
     const { program, port } = await startServer(folder);
