@@ -49,7 +49,7 @@ export interface PresenceTopicOptions {
 /** The node that runs `handleMetas`. */
 export interface PresenceNode {
   readonly name: string;
-  /** Broadcasts to the topic on all nodes. */
+  /** Broadcasts to the topic on all nodes. Every node runs `handleMetas`, so clients get one copy for each node. */
   broadcast(topic: string, event: string, payload: object): void;
   /** Broadcasts to the topic on this node only. */
   localBroadcast(topic: string, event: string, payload: object): void;
@@ -194,6 +194,7 @@ export interface Presence<Meta extends object = JsonObject, Listed = Presences<M
    *
    * @example
    * ```ts
+   * // Lasts until the client rejoins. For longer, save the choice and check it in `join`.
    * chat.on("hide_me", (ch) => people.untrack(ch, ch.assigns.name));
    * ```
    */
