@@ -148,6 +148,7 @@ export interface ChannelContext<Assigns extends object, Sends> {
    * ```ts
    * chat
    *   .on("remind_me", (ch) => {
+   *     // Lost if the client reconnects. A room's timer would survive that.
    *     setTimeout(() => ch.send("remind"), 60_000);
    *   })
    *   .info((ch, message) => {
@@ -175,6 +176,7 @@ export interface ChannelContext<Assigns extends object, Sends> {
    *
    * @example
    * ```ts
+   * // Lasts until the client rejoins. For longer, save the choice and check it in `join`.
    * chat.on("mute", (ch) => ch.unsubscribe("announcements"));
    * ```
    */
