@@ -26,7 +26,7 @@ const npmListing = "node_modules/.package-lock.json";
 /** The link through which the examples import this package. */
 export const ownLink = "node_modules/simurgh";
 
-const generated = new Set(["dist", "node_modules"]);
+const generated = new Set(["dist", "node_modules", ".simurgh"]);
 const buildScripts = ["build", "lib/bundle", "lib/compatible-entries", "lib/entries"].map(
   (name) => `scripts/${name}.mjs`,
 );
