@@ -1,0 +1,114 @@
+import { type ReactNode, useState } from "react";
+import { bodyLengthMax, type Chat, type Message } from "../shared.js";
+import { Form } from "./form.js";
+import { formatTime } from "./time.js";
+import { messagesOf } from "./timeline.js";
+import type { Inbox } from "./use-chats.js";
+import { useMarkRead } from "./use-mark-read.js";
+import type { Sending, Unsent } from "./use-sending.js";
+import { useTimeline } from "./use-timeline.js";
+
+type Props = { inbox: Inbox; chat: Chat; user: string; sending: Sending };
+
+export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
+  const { timeline, loadOlder } = useTimeline(inbox, chat);
+  useMarkRead(inbox, chat, timeline?.version ?? 0);
+
+  // A message can be stored although its reply was lost.
+  const unsent = sending.unsent.filter(
+    ({ chatId, id }) => chatId === chat.id && !timeline?.byId.has(id),
+  );
+
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <div className="messages" role="log" aria-label="Messages" tabIndex={0}>
+      <div>
+        {!timeline && <p className="hint">Loading…</p>}
+        {timeline && timeline.fromSeq > 0 && (
+          <Form onSubmit={loadOlder}>
+            <button type="submit">Show older messages</button>
+          </Form>
+        )}
+        {timeline &&
+          messagesOf(timeline).map((message) => (
+            <StoredMessage key={message.id} inbox={inbox} message={message} user={user} />
+          ))}
+        {unsent.map((message) => (
+          <UnsentMessage key={message.id} message={message} sending={sending} />
+        ))}
+      </div>
+    </div>
+  );
+}
+
+type StoredProps = { inbox: Inbox; message: Message; user: string };
+
+function StoredMessage({ inbox, message, user }: StoredProps): ReactNode {
+  const { chatId, id, author, body } = message;
+  const [isEditing, setIsEditing] = useState(false);
+  const isOwn = author === user;
+
+  async function change(body: string | null): Promise<void> {
+    await inbox.push("edit", { chatId, id, body });
+    setIsEditing(false);
+  }
+
+  if (body === null) return null;
+
+  return (
+    <article className={isOwn ? "own" : undefined}>
+      {!isOwn && <b>{author}</b>}
+      {isEditing ? (
+        <Form onSubmit={({ body = "" }) => change(body)}>
+          <input
+            name="body"
+            aria-label="New text"
+            defaultValue={body}
+            required
+            maxLength={bodyLengthMax}
+          />
+          <button type="submit">Save</button>
+        </Form>
+      ) : (
+        <p>{body}</p>
+      )}
+      <footer>
+        {isOwn && "Sent "}
+        {formatTime(message.sentAtMs)}
+        {message.version > message.seq && " (edited)"}
+        {isOwn && (
+          <Form onSubmit={() => change(null)}>
+            <button type="button" onClick={() => setIsEditing(!isEditing)}>
+              {isEditing ? "Cancel" : "Edit"}
+            </button>
+            <button type="submit">Delete</button>
+          </Form>
+        )}
+      </footer>
+    </article>
+  );
+}
+
+function UnsentMessage({
+  message,
+  sending,
+}: {
+  message: Unsent;
+  sending: Sending;
+}): ReactNode {
+  return (
+    <article className="own unsent">
+      <p>{message.body}</p>
+      {message.problem ? (
+        <footer>
+          <span role="alert">Failed. {message.problem}</span>
+          <button type="button" onClick={() => sending.send(message)}>
+            Retry
+          </button>
+        </footer>
+      ) : (
+        <footer>Sending…</footer>
+      )}
+    </article>
+  );
+}
