@@ -1,0 +1,231 @@
+import { randomUUID } from "node:crypto";
+import { describe, expect, onTestFinished, test } from "vitest";
+import type { Session } from "../../examples/team-chat/src/shared.js";
+import { connect } from "../../src/client-node.js";
+import { accessibilityViolations } from "../support/browser/accessibility.js";
+import { pictureOfTabs } from "../support/browser/tab-pictures.js";
+import { requireChromium, requireServer } from "../support/servers.js";
+import { type Cluster, newFolder, startCluster, startTeamChat } from "../support/team-chat/team-chat.js";
+import { password, TeamTab } from "../support/team-chat/team-tab.js";
+import { until } from "../support/wait.js";
+
+const chromium = requireChromium();
+const postgres = requireServer("pg_ctlcluster");
+
+const soon = { timeout: 15_000 };
+
+function postSignIn(port: number, name: string, password: string): Promise<Response> {
+  const body = new URLSearchParams({ name, password });
+  return fetch(`http://localhost:${port}/session`, { method: "POST", body });
+}
+
+/** A client without the page, which can push what the page never would. */
+async function connectAs(port: number, name: string) {
+  const { token }: Session = await (await postSignIn(port, name, password)).json();
+  const client = connect(`ws://localhost:${port}/socket`, { token: () => token });
+  onTestFinished(() => client.disconnect());
+
+  const inbox = client.channel(`inbox:${name}`);
+  await inbox.join();
+  return { client, inbox };
+}
+
+async function expectAccessible({ page }: TeamTab): Promise<void> {
+  expect(await accessibilityViolations(page)).toEqual([]);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(page.viewportSize()?.width);
+}
+
+/** Stores messages from Grace without broadcasting them. */
+async function appendMessages({ query }: Cluster, chatId: string, count: number): Promise<void> {
+  await query(
+    `with chat as (update chats set version = version + $2 where id = $1 returning version - $2 as last)
+     insert into messages (chat_id, id, seq, version, author, body)
+     select $1, gen_random_uuid(), last + n, last + n, 'grace', 'Message ' || n from chat, generate_series(1, $2) as n`,
+    [chatId, count],
+  );
+}
+
+/** How many rows of `messages` the example has read so far. A connection reports them when it closes. */
+async function countRowsRead({ query }: Cluster): Promise<number> {
+  const close = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'team-chat'";
+  await until(async () => (await query(close)).length === 0, "the example's connections have closed");
+
+  const [row] = await query<{ count: number }>(
+    `select (seq_tup_read + (select sum(idx_tup_read) from pg_stat_user_indexes where relid = tables.relid))::int as count
+     from pg_stat_user_tables as tables where relid = 'public.messages'::regclass`,
+  );
+  return Number(row?.count);
+}
+
+describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
+  test("delivers messages, and keeps them through a restart", async () => {
+    const folder = newFolder();
+    const first = await startTeamChat({ DATABASE_URL: "" }, folder);
+    const ada = await TeamTab.signIn(chromium.path, first.port, "ada");
+    const grace = await TeamTab.signIn(chromium.path, first.port, "grace");
+    const longest = "語".repeat(2_000);
+
+    await ada.createChat("Launch", ["grace"]);
+    await ada.say("Hello");
+    await expect.poll(() => grace.unread(), soon).toEqual({ Launch: "1" });
+    await grace.open("Launch");
+    await grace.say(longest);
+    await ada.message(longest).waitFor();
+
+    await ada.click("Remove grace");
+    await expect.poll(() => grace.unread(), soon).toEqual({});
+
+    await first.end();
+    const second = await startTeamChat({ DATABASE_URL: "" }, folder);
+    const adaAgain = await TeamTab.signIn(chromium.path, second.port, "ada");
+    await adaAgain.open("Launch");
+    expect(await adaAgain.messages()).toEqual(["ada: Hello", `grace: ${longest}`]);
+  }, 120_000);
+});
+
+describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreSQL", () => {
+  test("shows who is typing and online, and sends nothing to a removed member on another node", async () => {
+    const { fleet, query } = await startCluster();
+    const signIn = (user: string) => TeamTab.signIn(chromium.path, fleet.port, user);
+    const [ada, grace, linus] = [await signIn("ada"), await signIn("grace"), await signIn("linus")];
+    expect(grace.node).not.toBe(ada.node);
+
+    await ada.createChat("Lunch", ["grace", "linus"]);
+    await ada.createChat("Launch", ["grace", "linus"]);
+    await linus.open("Lunch");
+    for (const body of ["Soup?", "Salad?"]) await linus.say(body);
+    for (const tab of [grace, linus]) await tab.open("Launch");
+    await ada.say("Can we ship on Thursday?");
+    await linus.say("The migration is ready.");
+    await grace.say("The release notes need a week.");
+    await grace.edit("The release notes need a week.", "The release notes need one more day.");
+    await ada.say("Friday it is.");
+
+    await ada.member("linus").getByText("online").waitFor();
+    await query("update users set seen_at = '2020-06-15' where name = 'linus'");
+    await ada.page.reload();
+    await ada.open("Launch");
+    await linus.page.close();
+    await ada
+      .member("linus")
+      .getByText(/^last seen \d+:\d\d/)
+      .waitFor();
+
+    await ada.page.setViewportSize({ width: 870, height: 620 });
+    await grace.page.setViewportSize({ width: 360, height: 620 });
+    await grace.page.getByLabel("Message", { exact: true }).fill("Great, I'll tell");
+    await ada.page.getByText("grace is typing…").waitFor();
+    await pictureOfTabs("team-chat", [
+      [ada.page, "localhost:4000"],
+      [grace.page, "localhost:4000"],
+    ]);
+    await ada.page.getByText("is typing…").waitFor({ state: "detached" });
+    for (const tab of [ada, grace]) await expectAccessible(tab);
+
+    // This client stays in the typing topic unless the server ends that.
+    const [launch] = await query<{ id: string }>("select id from chats where title = 'Launch'");
+    const typing = (await connectAs(fleet.port, "grace")).client.channel(`typing:${launch?.id}`);
+    await typing.join();
+
+    await ada.click("Remove grace");
+    await ada.member("grace").waitFor({ state: "detached" });
+    await ada.say("A secret");
+    await expect.poll(() => typing.error?.reason, soon).toBe("unauthorized");
+
+    // An inbox is in order, so the secret would have come before this message.
+    await ada.open("Lunch");
+    await ada.say("Pizza?");
+    await expect.poll(() => grace.unread(), soon).toEqual({ Lunch: "3" });
+    await expect.poll(() => grace.frames.join(), soon).toContain("Pizza?");
+    expect(grace.frames.join()).not.toContain("A secret");
+    expect(await grace.messages()).toEqual([]);
+    await expectAccessible(grace);
+  }, 120_000);
+
+  test("refuses what a user may not do", async () => {
+    const { fleet, query } = await startCluster();
+    const ada = await connectAs(fleet.port, "ada");
+    const grace = await connectAs(fleet.port, "grace");
+    const linus = await connectAs(fleet.port, "linus");
+    const [chatId, id] = [randomUUID(), randomUUID()];
+
+    await ada.inbox.push("create_chat", { chatId, title: "Launch" });
+    await ada.inbox.push("add_member", { chatId, name: "grace" });
+    await ada.inbox.push("send", { chatId, id, body: "Hello" });
+    await linus.inbox.push("create_chat", { chatId, title: "The same id" });
+
+    const refusals = [
+      [linus, "read_before", { seq: 9 }, "aren't in this chat"],
+      [linus, "read_changes", { version: 0 }, "aren't in this chat"],
+      [linus, "send", { id, body: "Hi" }, "aren't in this chat"],
+      [grace, "edit", { id, body: null }, "your own messages"],
+      [grace, "add_member", { name: "linus" }, "Only the owner"],
+      [grace, "remove_member", { name: "grace" }, "Only the owner"],
+      [ada, "remove_member", { name: "ada" }, "can't be removed"],
+      [ada, "add_member", { name: "nobody" }, "Nobody has signed in"],
+      [ada, "send", { id: randomUUID(), body: "a\0b" }, "invalid payload"],
+    ] as const;
+    for (const [{ inbox }, event, payload, reason] of refusals)
+      await expect(inbox.push(event, { chatId, ...payload })).rejects.toThrow(reason);
+
+    for (const topic of ["inbox:ada", `typing:${chatId}`, "typing:nonsense"])
+      await expect(linus.client.channel(topic).join()).rejects.toThrow("unauthorized");
+    expect((await postSignIn(fleet.port, "ada", "another password")).status).toBe(401);
+
+    // A late edit doesn't bring a deleted message back, and neither does a late retry.
+    await ada.inbox.push("edit", { chatId, id, body: null });
+    await expect(ada.inbox.push("edit", { chatId, id, body: "Hi" })).rejects.toThrow("was deleted");
+    await ada.inbox.push("send", { chatId, id, body: "Hello" });
+    expect(await query("select body from messages")).toEqual([{ body: null }]);
+  }, 120_000);
+
+  test("opens a chat of 100,000 messages with as few rows and bytes as one of 100", async () => {
+    const cluster = await startCluster();
+    await postSignIn(cluster.fleet.port, "grace", password);
+    const ada = await TeamTab.signIn(chromium.path, cluster.fleet.port, "ada");
+
+    /** Loads the page, opens the only chat, and scrolls back by a page. */
+    async function measure(count: number): Promise<{ rows: number; bytes: number }> {
+      const chatId = randomUUID();
+      await cluster.query("delete from members");
+      await cluster.query("insert into chats values ($1, 'Archive', 'grace')", [chatId]);
+      await cluster.query("insert into members values ($1, 'ada')", [chatId]);
+      await appendMessages(cluster, chatId, count);
+      await cluster.query("analyze");
+      const rowsBefore = await countRowsRead(cluster);
+      ada.frames.length = 0;
+
+      await ada.page.reload();
+      await expect.poll(() => ada.unread(), soon).toEqual({ Archive: "99+" });
+      await ada.open("Archive");
+      await expect.poll(() => ada.unread(), soon).toEqual({ Archive: "0" });
+      await ada.click("Show older messages");
+
+      const latest = Array.from({ length: 100 }, (_, index) => `grace: Message ${count - 99 + index}`);
+      await expect.poll(() => ada.messages(), soon).toEqual(latest);
+      return { rows: (await countRowsRead(cluster)) - rowsBefore, bytes: ada.frames.join().length };
+    }
+
+    const small = await measure(100);
+    const large = await measure(100_000);
+
+    expect(large.rows).toBeGreaterThanOrEqual(100);
+    expect(large.rows).toBeLessThan(2 * small.rows);
+    expect(large.bytes).toBeLessThan(1.2 * small.bytes);
+  }, 120_000);
+
+  test("skips to the latest page after missing thousands of messages", async () => {
+    const cluster = await startCluster();
+    await postSignIn(cluster.fleet.port, "grace", password);
+    const ada = await TeamTab.signIn(chromium.path, cluster.fleet.port, "ada");
+    await ada.createChat("Launch", ["grace"]);
+    await ada.say("Hello");
+
+    const [launch] = await cluster.query<{ id: string }>("select id from chats");
+    await appendMessages(cluster, String(launch?.id), 5_000);
+    await ada.say("I'm back");
+
+    const latest = Array.from({ length: 49 }, (_, index) => `grace: Message ${4_952 + index}`);
+    await expect.poll(() => ada.messages(), soon).toEqual([...latest, "ada: I'm back"]);
+  }, 120_000);
+});
