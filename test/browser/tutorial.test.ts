@@ -141,18 +141,23 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
       writeFileSync(path, text.replace(before, after));
     }
     edit("poll.tsx", "import", 'import { useState } from "react";\nimport');
-    edit("poll.tsx", "Poll() {", "Poll() { const [id] = useState(() => crypto.randomUUID());");
-    edit("poll.tsx", "<h2>", "<h2 id={id}>");
+    // A child, which would lose its state if the room's state were missing for a moment.
+    const child =
+      "function Draft() { const [id] = useState(() => crypto.randomUUID()); return <output id={id} />; }";
+    edit("poll.tsx", "export function", `${child}\nexport function`);
+    edit("poll.tsx", "<h2>", "<Draft /><h2>");
 
     const port = await freePort();
     await runDev(port);
     const page = await openTab(port, "Ada");
-    const readState = () => page.locator("h2").getAttribute("id");
+    const readState = () => page.locator("output").getAttribute("id");
     const state = await readState();
     expect(state).not.toBeNull();
 
     edit("poll.tsx", "for lunch?", "for dinner?");
     await page.getByRole("heading", { name: "for dinner?" }).waitFor();
+    expect(await readState()).toBe(state);
+
     edit("layout.tsx", "Simurgh", "Canteen");
     await page.getByRole("heading", { name: "Canteen" }).waitFor();
 

@@ -59,6 +59,12 @@ function createPausedSocket(url: string, latest: { readonly current: ConnectOpti
   return socket;
 }
 
+interface HeldTopic {
+  readonly client: object;
+  readonly topic: unknown;
+  readonly binding: Binding<unknown>;
+}
+
 /**
  * Joins a topic while the component is mounted; with `null`, it waits for a topic. Components that use the same topic share one join,
  * with the params of the first one that has any. Changed params apply from the next join: call `rejoin` to join with them now.
@@ -69,19 +75,28 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   ...[params]: RejoinArguments<TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
   const latest = useLatest({ topic, params });
-  const binding = useMemo(
-    () =>
-      createChannelBinding(
-        client,
-        topic,
-        () => latest.current.params,
-        () => latest.current.topic,
-        (read) => read(), // React tracks no reads.
-      ),
-    [client, topic, latest],
-  );
+  const committed = useRef<HeldTopic | undefined>(undefined);
 
-  return useBinding(binding);
+  const held = useMemo((): HeldTopic => {
+    // Fast Refresh reruns this. A new binding has no state at first, so the component would unmount its children.
+    const before = committed.current;
+    if (before?.client === client && before.topic === topic) return before;
+
+    const binding = createChannelBinding(
+      client,
+      topic,
+      () => latest.current.params,
+      () => latest.current.topic,
+      (read) => read(), // React tracks no reads.
+    );
+    return { client, topic, binding };
+  }, [client, topic, latest]);
+
+  useInsertionEffect(() => {
+    committed.current = held;
+  }, [held]);
+
+  return useBinding(held.binding);
 }
 
 /** Calls `listener` for each event of a topic. */
