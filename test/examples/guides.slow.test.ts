@@ -193,8 +193,14 @@ describe("the examples of the guides, on three nodes", () => {
     const loaders: ((topic: string) => Promise<object>)[] = [];
     vi.stubGlobal("loaders", loaders);
     vi.stubGlobal("readMessages", async () => [...rows]);
+    // A handle that joins a joined topic gets no intercepted events, so the component must stay mounted.
+    const server = blockWith("history", "// server.ts")
+      .replace("app } }", "app }, history: { messages: 2 } }")
+      .replace('.history("said")', '$&.intercept("said", (ch, said) => ch.push("said", said))');
+    expect(server).toContain(".intercept(");
+
     const { cluster, relay, endpoint, connectAs } = await start("history", {
-      "server.ts": `${blockWith("history", "// server.ts").replace("app } }", "app }, history: { messages: 2 } }")}
+      "server.ts": `${server}
         ${blockWith("history", "function loadChat")}
         loaders.push(loadChat);`,
     });
@@ -236,6 +242,7 @@ describe("the examples of the guides, on three nodes", () => {
     await until(() => reads === 3, "the gap is noticed");
     expect(tab.text).toMatch(/^ab/);
     await say("g");
+    await eventually(() => tab.text).toContain("g");
     response.resolve();
     await eventually(() => tab.text).toBe("abcdefg");
   });
