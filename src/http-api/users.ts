@@ -54,19 +54,21 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     }
 
     const user = token?.subject || secret;
-    const actions = requireActions("authorize.actions", rights.actions);
-    const allowsTopic = compileRule("authorize.topics", rights.topics, user);
-    const allowsEvent = compileRule("authorize.events", rights.events ?? isUserEvent, user);
 
     // Not `user`, which can be the secret.
-    const ask = <Answer>(question: () => Answer, topic: string, event?: string): Answer =>
+    const ask = <Answer>(question: () => Answer, topic?: string, event?: string): Answer =>
       callAndReport(core.reportError, { kind: "api", topic, event, user: token?.subject }, question);
+
+    const limiter = limiters.of(user);
+    const actions = ask(() => requireActions("authorize.actions", rights.actions));
+    const allowsTopic = ask(() => compileRule("authorize.topics", rights.topics, user));
+    const allowsEvent = ask(() => compileRule("authorize.events", rights.events ?? isUserEvent, user));
 
     return {
       kind: "user",
       secret,
       user,
-      limiter: limiters.of(user),
+      limiter,
       actions,
       allowsTopic: (topic) => ask(() => allowsTopic(topic), topic),
       allowsEvent: (event, topic) => ask(() => allowsEvent(event, topic), topic, event),

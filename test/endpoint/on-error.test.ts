@@ -455,6 +455,12 @@ describe("onError outside of channels", () => {
     expectOnly(await ask({}), { kind: "api", topic: "chat" });
   });
 
+  it("gets the error about invalid rights", async () => {
+    // @ts-expect-error Plain JavaScript can return anything.
+    const reports = await request({ sockets: {}, api: { authorize: () => ({}) } }, "/api/history/chat");
+    expect(reports).toMatchObject([{ kind: "api", error: { code: "endpoint_config_invalid" } }]);
+  });
+
   it("gets nothing from a verifier that accepts a client without returning a token", async () => {
     // @ts-expect-error Plain JavaScript can leave out the token.
     const mount = socket({ auth: { verifier: { verify: () => ({ ok: true }) } } });

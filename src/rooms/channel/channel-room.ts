@@ -271,6 +271,7 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
   #requestOf(channel: AttachedChannel, name: string, payload: unknown): ActionRequest {
     // `join` comes before the enter, and `terminate` may come after the leave.
     const isInRoom = channel.call !== undefined || (this.#client !== undefined && channel.alive);
+    const { userId } = channel.session;
 
     return {
       id: this.#idOf(channel, name),
@@ -280,8 +281,8 @@ export class ChannelRoom extends ActionRunner implements ChannelAttachment {
       epoch: this.#epoch,
       member: isInRoom ? this.#entry.memberOf(channel) : undefined,
       caller: channel.callbacks.room?.secretField === undefined ? undefined : callerOf(channel.client),
-      // In plain JavaScript, the socket's `user` can return a bigint, which JSON lacks.
-      user: channel.session.userId && String(channel.session.userId),
+      // In plain JavaScript, the socket's `user` can return what JSON can't encode, such as a bigint.
+      user: typeof userId === "object" ? undefined : userId?.toString(),
     };
   }
 
