@@ -14,7 +14,7 @@ const soon = { timeout: 30_000 };
 
 async function storedMessages({ query }: Cluster, title: string): Promise<string[]> {
   const rows = await query<{ line: string }>(
-    `select author || ': ' || body as line from messages join chats on chats.id = chat_id
+    `select author || ': ' || body as line from chat_messages join chats on chats.id = chat_id
      where title = $1 and body is not null order by seq`,
     [title],
   );
@@ -33,7 +33,7 @@ async function killDuringSend(cluster: Cluster, sender: TeamTab, body: string): 
   await gate.query(`
     create function wait_at_gate() returns trigger language plpgsql
       as $$ begin perform pg_advisory_xact_lock_shared(1); return null; end $$;
-    create constraint trigger gate after insert on messages initially deferred
+    create constraint trigger gate after insert on chat_messages initially deferred
       for each row execute function wait_at_gate();
     select pg_advisory_lock(1)`);
   const isWaiting = async (statement: string) => {
@@ -151,6 +151,10 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on three no
     expect(stored.slice(0, 3)).toEqual(["ada: Hello", "ada: No typo", "grace: Through a kill"]);
     expect(new Set(stored).size).toBe(3 + 4 * 3 + 1 + 55 + 1);
     expect(stored).toHaveLength(new Set(stored).size);
+
+    // Ada has scrolled up, so she hasn't read the last message yet.
+    await expect.poll(() => ada.unread(), soon).toEqual({ Launch: "1", Lunch: "0" });
+    for (const tab of tabs) await tab.scrollToEnd();
 
     for (const tab of tabs) {
       const expected = { Launch: "0", Lunch: tab === ada ? "0" : "3" };

@@ -1,9 +1,11 @@
 import { randomUUID } from "node:crypto";
+import pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Session } from "../../examples/team-chat/src/shared.js";
 import { connect } from "../../src/client-node.js";
 import { accessibilityViolations } from "../support/browser/accessibility.js";
 import { pictureOfTabs } from "../support/browser/tab-pictures.js";
+import { startPostgres, urlOf } from "../support/postgres/postgres.js";
 import { requireChromium, requireServer } from "../support/servers.js";
 import { type Cluster, newFolder, startCluster, startTeamChat } from "../support/team-chat/team-chat.js";
 import { password, TeamTab } from "../support/team-chat/team-tab.js";
@@ -39,20 +41,20 @@ async function expectAccessible({ page }: TeamTab): Promise<void> {
 async function appendMessages({ query }: Cluster, chatId: string, count: number): Promise<void> {
   await query(
     `with chat as (update chats set version = version + $2 where id = $1 returning version - $2 as last)
-     insert into messages (chat_id, id, seq, version, author, body)
+     insert into chat_messages (chat_id, id, seq, version, author, body)
      select $1, gen_random_uuid(), last + n, last + n, 'grace', 'Message ' || n from chat, generate_series(1, $2) as n`,
     [chatId, count],
   );
 }
 
-/** How many rows of `messages` the example has read so far. A connection reports them when it closes. */
+/** How many rows of `chat_messages` the example has read so far. A connection reports them when it closes. */
 async function countRowsRead({ query }: Cluster): Promise<number> {
   const close = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'team-chat'";
   await until(async () => (await query(close)).length === 0, "the example's connections have closed");
 
   const [row] = await query<{ count: number }>(
     `select (seq_tup_read + (select sum(idx_tup_read) from pg_stat_user_indexes where relid = tables.relid))::int as count
-     from pg_stat_user_tables as tables where relid = 'public.messages'::regclass`,
+     from pg_stat_user_tables as tables where relid = 'public.chat_messages'::regclass`,
   );
   return Number(row?.count);
 }
@@ -66,7 +68,7 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
     const longest = "語".repeat(2_000);
 
     await ada.createChat("Launch", ["grace"]);
-    await ada.say("Hello");
+    await ada.say("Hello\tthere");
     await expect.poll(() => grace.unread(), soon).toEqual({ Launch: "1" });
     await grace.open("Launch");
     await grace.say(longest);
@@ -75,11 +77,22 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
     await ada.click("Remove grace");
     await expect.poll(() => grace.unread(), soon).toEqual({});
 
+    const { inbox } = await connectAs(first.port, "ada");
+    const emoji = { chatId: randomUUID(), id: randomUUID(), body: "😀".repeat(2_000) };
+    await expect(inbox.push("send", emoji)).rejects.toThrow("invalid payload");
+
+    // A second process would corrupt the database, and a killed one must not keep it locked.
+    await expect(startTeamChat({ DATABASE_URL: "" }, folder)).rejects.toThrow("uses .simurgh/pglite");
+    const [node] = await first.nodes();
+    process.kill(Number(node?.pid), "SIGKILL");
+    const isBack = async () => (await first.nodes()).some(({ ready, pid }) => ready && pid !== node?.pid);
+    await until(isBack, "the killed node is back", 60_000);
+
     await first.end();
     const second = await startTeamChat({ DATABASE_URL: "" }, folder);
     const adaAgain = await TeamTab.signIn(chromium.path, second.port, "ada");
     await adaAgain.open("Launch");
-    expect(await adaAgain.messages()).toEqual(["ada: Hello", `grace: ${longest}`]);
+    expect(await adaAgain.messages()).toEqual(["ada: Hello\tthere", `grace: ${longest}`]);
   }, 120_000);
 });
 
@@ -176,7 +189,7 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await ada.inbox.push("edit", { chatId, id, body: null });
     await expect(ada.inbox.push("edit", { chatId, id, body: "Hi" })).rejects.toThrow("was deleted");
     await ada.inbox.push("send", { chatId, id, body: "Hello" });
-    expect(await query("select body from messages")).toEqual([{ body: null }]);
+    expect(await query("select body from chat_messages")).toEqual([{ body: null }]);
   }, 120_000);
 
   test("opens a chat of 100,000 messages with as few rows and bytes as one of 100", async () => {
@@ -227,5 +240,55 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
 
     const latest = Array.from({ length: 49 }, (_, index) => `grace: Message ${4_952 + index}`);
     await expect.poll(() => ada.messages(), soon).toEqual([...latest, "ada: I'm back"]);
+
+    // Older messages don't move the one that she is reading, and her own brings her back to the end.
+    await ada.page.getByRole("log").evaluate((list) => list.scrollTo({ top: -list.scrollHeight }));
+    await ada.click("Show older messages");
+    await ada.message("Message 4902").waitFor();
+    expect(await ada.isInView("Message 4952")).toBe(true);
+
+    await ada.say("Down here");
+    expect(await ada.isInView("Down here")).toBe(true);
+  }, 120_000);
+
+  test("forgets a failed message that turns out to be stored", async () => {
+    const cluster = await startCluster();
+    await postSignIn(cluster.fleet.port, "grace", password);
+    const ada = await TeamTab.signIn(chromium.path, cluster.fleet.port, "ada");
+    await ada.createChat("Launch", ["grace"]);
+    const [launch] = await cluster.query<{ id: string }>("select id from chats");
+
+    const lock = await cluster.connect();
+    await lock.query("begin; select from chats for update");
+    await ada.submit("Message", "Ghost");
+    const waiting = "select from pg_stat_activity where wait_event_type = 'Lock'";
+    await until(async () => (await cluster.query(waiting)).length > 0, "the send waits for the lock");
+    await ada.goOffline();
+    await lock.query("commit");
+
+    await ada.page.getByRole("navigation").getByText("not sent").waitFor();
+    ada.goOnline();
+    await ada.message("Ghost").getByText("Sent ").waitFor();
+
+    await appendMessages(cluster, String(launch?.id), 60);
+    await ada.say("Last");
+    await ada.click("Close");
+    await ada.open("Launch");
+    expect((await ada.messages()).at(-1)).toBe("ada: Last");
+  }, 120_000);
+
+  test("creates its tables under a role named simurgh", async () => {
+    const server = await startPostgres();
+    onTestFinished(() => server.end());
+
+    const admin = new pg.Client(urlOf(server.folder, "postgres"));
+    await admin.connect();
+    onTestFinished(() => admin.end());
+    await admin.query("create role simurgh login superuser");
+
+    const { port } = await startTeamChat({ DATABASE_URL: urlOf(server.folder, "postgres", "simurgh") });
+
+    expect((await postSignIn(port, "ada", password)).status).toBe(200);
+    expect((await admin.query("select name from public.users")).rows).toEqual([{ name: "ada" }]);
   }, 120_000);
 });

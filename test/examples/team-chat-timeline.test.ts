@@ -20,9 +20,17 @@ describe("the team chat's timeline", () => {
     const withGap = addLive(startTimeline(1, [message(1)]), message(3));
     expect(withGap.version).toBe(1);
 
-    const whole = addChanges(withGap, [message(2), message(3)]);
+    const whole = addChanges(withGap, 3, [message(2), message(3)]);
     expect(messagesOf(whole)).toEqual([message(1), message(2), message(3)]);
     expect(addLive(whole, message(4)).version).toBe(4);
+  });
+
+  it("reaches the chat's version with the last page, even if that change has no row", () => {
+    const fullPage = pageBefore(52).toReversed();
+    const timeline = addChanges(startTimeline(1, [message(1)]), 60, fullPage);
+    expect(timeline.version).toBe(51);
+
+    expect(addChanges(timeline, 60, []).version).toBe(60);
   });
 
   it("ignores a repeated event after the message has changed", () => {

@@ -1,14 +1,14 @@
 /** A user's list of chats, with the unread counts. */
 import { broadcast } from "simurgh/postgres";
 import { db } from "./database.js";
-import { type Actor, tellMembers } from "./members.js";
+import type { Actor } from "./members.js";
 import { type Chat, unreadMax } from "./shared.js";
 
 // With the filter in the inner query, PostgreSQL may read a whole chat to count to 100.
 const unreadSql = `
   select count(*)::integer from (
     select from (
-      select author, body from messages
+      select author, body from chat_messages
       where chat_id = chats.id and seq > me.read_seq order by seq desc limit 1000
     ) as latest
     where author <> me.name and body is not null limit ${unreadMax}
@@ -42,7 +42,7 @@ export function createChat({ chatId, user }: Actor, title: string): Promise<void
        insert into members (chat_id, name) select id, owner from created`,
       [chatId, title, user],
     );
-    await tellMembers(tx, chatId, "chats_changed", {});
+    await broadcast(tx, `inbox:${user}`, "chats_changed", {});
   });
 }
 

@@ -7,12 +7,13 @@ import { editMessage, readBefore, readChanges, sendMessage } from "./messages.js
 import { bodyLengthMax } from "./shared.js";
 import { userName } from "./sign-in.js";
 
-// PostgreSQL can't store every control character.
+// PostgreSQL can't store every control character, so only tabs are allowed.
 const text = z
   .string()
   .trim()
-  .regex(/^\P{Cc}+$/u);
-const body = text.max(bodyLengthMax);
+  .regex(/^[\t\P{Cc}]+$/u);
+// Like the input's `maxLength`, this counts an emoji twice, which `max` doesn't.
+const body = text.refine(({ length }) => length <= bodyLengthMax);
 
 const inChat = z.object({ chatId: z.uuid() });
 const newChat = inChat.extend({ title: text.max(60) });

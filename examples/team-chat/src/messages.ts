@@ -28,7 +28,7 @@ export function sendMessage(
 
     return writeMessage(
       tx,
-      `insert into messages (chat_id, id, seq, version, author, body)
+      `insert into chat_messages (chat_id, id, seq, version, author, body)
        select $1, $2, version, version, $3, $4 from next`,
       [chatId, id, user, body],
     );
@@ -51,7 +51,7 @@ export function editMessage(
 
     return writeMessage(
       tx,
-      `update messages set body = $3, version = (select version from next)
+      `update chat_messages set body = $3, version = (select version from next)
        where chat_id = $1 and id = $2`,
       [chatId, id, body],
     );
@@ -70,7 +70,7 @@ export function readChanges(actor: Actor, version: number): Promise<Page | Refus
 
 async function readPage(actor: Actor, range: string, bound: number): Promise<Page | Refusal> {
   const { rows } = await db.query<Message>(
-    `select ${columns} from messages where chat_id = $1 and ${range} limit ${pageSize}`,
+    `select ${columns} from chat_messages where chat_id = $1 and ${range} limit ${pageSize}`,
     [actor.chatId, bound],
   );
 
@@ -85,7 +85,7 @@ async function findMessage(
   chatId: string,
   id: string,
 ): Promise<Message | undefined> {
-  const sql = `select ${columns} from messages where chat_id = $1 and id = $2`;
+  const sql = `select ${columns} from chat_messages where chat_id = $1 and id = $2`;
   const { rows } = await tx.query<Message>(sql, [chatId, id]);
   return rows[0];
 }

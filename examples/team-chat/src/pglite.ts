@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { PGlite } from "@electric-sql/pglite";
 import type { Database } from "./database.js";
+import { lockFolder } from "./lock-folder.js";
 
 // Simurgh's outbox needs a connection of its own, which PGlite doesn't offer. With a single
 // node, NOTIFY does the same job: it also fires on commit, with up to 8,000 bytes.
@@ -14,6 +15,8 @@ const broadcastSql = `
 
 export async function openPglite(folder: string): Promise<Database> {
   await mkdir(folder, { recursive: true });
+  lockFolder(folder);
+
   const pglite = await PGlite.create(folder);
   await pglite.exec(broadcastSql);
 

@@ -7,6 +7,8 @@ export async function openPostgres(url: string): Promise<Database> {
     connectionString: url,
     application_name: "team-chat",
     connectionTimeoutMillis: 5_000,
+    // A dead connection must not hold up the pushes behind its query.
+    query_timeout: 15_000,
     // A frozen node must not keep a chat locked.
     idle_in_transaction_session_timeout: 10_000,
   });

@@ -2,7 +2,9 @@
 do $$ begin
 
 perform pg_advisory_xact_lock(hashtext('team chat'));
-if to_regclass('messages') is not null then return; end if;
+-- A role named `simurgh` would otherwise create them in Simurgh's schema.
+set local search_path = public;
+if to_regclass('chat_messages') is not null then return; end if;
 
 create table users (
   name text primary key,
@@ -28,7 +30,7 @@ create table members (
 );
 create index on members (name);
 
-create table messages (
+create table chat_messages (
   chat_id uuid references chats,
   -- The browser chooses the id, so a retry finds its message.
   id uuid,

@@ -33,7 +33,7 @@ function createSocket(verifier: TokenVerifier) {
 export type App = ReturnType<typeof createSocket>;
 
 /** Creates one node. */
-export default function app({ secretKeyBase, logger }: NodeContext): Endpoint {
+export default function app({ secretKeyBase }: NodeContext): Endpoint {
   const tokens = phoenixToken({ secret: secretKeyBase, salt: "team chat" });
 
   async function serveSignIn(
@@ -62,10 +62,8 @@ export default function app({ secretKeyBase, logger }: NodeContext): Endpoint {
       if (request.method !== "POST" || request.url !== "/session")
         return servePage(request, response, () => response.writeHead(404).end());
 
-      serveSignIn(request, response).catch((cause) => {
-        logger.error("sign-in failed", { reason: String(cause) });
-        response.writeHead(503).end();
-      });
+      // If this rejects, Simurgh responds with 500, logs the error and calls `onError`.
+      return serveSignIn(request, response);
     },
   });
 }

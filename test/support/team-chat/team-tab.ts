@@ -110,6 +110,15 @@ export class TeamTab {
     await this.message(body).waitFor({ state: "detached" });
   }
 
+  scrollToEnd(): Promise<void> {
+    return this.page.getByRole("log").evaluate((list) => list.scrollTo({ top: 0 }));
+  }
+
+  async isInView(body: string): Promise<boolean> {
+    const box = await this.message(body).boundingBox();
+    return box !== null && box.y >= 0 && box.y < Number(this.page.viewportSize()?.height);
+  }
+
   message(body: string): Locator {
     return this.page.locator("article", { has: this.page.getByText(body, { exact: true }) });
   }

@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import { bodyLengthMax, type Chat, type Message } from "../shared.js";
 import { Form } from "./form.js";
 import { formatTime } from "./time.js";
@@ -12,16 +12,34 @@ type Props = { inbox: Inbox; chat: Chat; user: string; sending: Sending };
 
 export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
   const { timeline, loadOlder } = useTimeline(inbox, chat);
-  useMarkRead(inbox, chat, timeline?.version ?? 0);
+
+  // The list is a reversed column, so `scrollTop` is 0 at its end, and negative above.
+  const list = useRef<HTMLDivElement>(null);
+  const [isAtEnd, setIsAtEnd] = useState(true);
+  useMarkRead(inbox, chat, isAtEnd ? (timeline?.version ?? 0) : 0);
 
   // A message can be stored although its reply was lost.
-  const unsent = sending.unsent.filter(
-    ({ chatId, id }) => chatId === chat.id && !timeline?.byId.has(id),
-  );
+  const isStored = ({ id }: Unsent) => timeline?.byId.has(id);
+  const unsent = sending.unsent.filter((one) => one.chatId === chat.id && !isStored(one));
+  useEffect(() => {
+    for (const { id } of sending.unsent.filter(isStored)) sending.forget(id);
+  });
+
+  const lastUnsentId = unsent.at(-1)?.id;
+  useEffect(() => {
+    if (lastUnsentId) list.current?.scrollTo({ top: 0 });
+  }, [lastUnsentId]);
 
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-    <div className="messages" role="log" aria-label="Messages" tabIndex={0}>
+    <div
+      ref={list}
+      className="messages"
+      role="log"
+      aria-label="Messages"
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+      tabIndex={0}
+      onScroll={({ currentTarget }) => setIsAtEnd(currentTarget.scrollTop > -20)}
+    >
       <div>
         {!timeline && <p className="hint">Loading…</p>}
         {timeline && timeline.fromSeq > 0 && (
@@ -104,6 +122,9 @@ function UnsentMessage({
           <span role="alert">Failed. {message.problem}</span>
           <button type="button" onClick={() => sending.send(message)}>
             Retry
+          </button>
+          <button type="button" onClick={() => sending.forget(message.id)}>
+            Discard
           </button>
         </footer>
       ) : (

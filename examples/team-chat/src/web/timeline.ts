@@ -23,16 +23,20 @@ export function addOlder(timeline: Timeline, beforeSeq: number, page: Message[])
   return { ...merge(timeline, page), fromSeq };
 }
 
-/** Adds the database's changes after the copy's version. */
-export function addChanges(timeline: Timeline, changes: Message[]): Timeline {
-  const version = Math.max(timeline.version, ...changes.map((message) => message.version));
-  return { ...merge(timeline, changes), version };
+/** Adds a page of changes, which was requested when the chat had `version`. */
+export function addChanges(timeline: Timeline, version: number, page: Message[]): Timeline {
+  // After the last page, the copy has `version` even if that row was removed from the table.
+  const reached = page[pageSize - 1]?.version ?? Math.max(version, page.at(-1)?.version ?? 0);
+  return { ...merge(timeline, page), version: Math.max(timeline.version, reached) };
 }
 
 /** Adds a live change. If an earlier one is missing, the version stays, and a catch-up follows. */
 export function addLive(timeline: Timeline, message: Message): Timeline {
   const isNext = message.version === timeline.version + 1;
-  return isNext ? addChanges(timeline, [message]) : merge(timeline, [message]);
+  return {
+    ...merge(timeline, [message]),
+    version: isNext ? message.version : timeline.version,
+  };
 }
 
 export function messagesOf({ byId, fromSeq }: Timeline): Message[] {

@@ -12,24 +12,28 @@ export type Sending = {
   unsent: Unsent[];
   /** To retry a message, pass it again. Its id keeps it from being stored twice. */
   send(message: Unsent): Promise<void>;
+  /** Removes a message from `unsent`. */
+  forget(id: string): void;
 };
 
 export function useSending(inbox: Inbox): Sending {
   const [unsent, setUnsent] = useState<Unsent[]>([]);
 
+  const forget = (id: string) => setUnsent((list) => list.filter((other) => other.id !== id));
+
   async function send({ chatId, id, body }: Unsent): Promise<void> {
     const message = { chatId, id, body };
-    const others = (list: Unsent[]) => list.filter((other) => other.id !== id);
-    setUnsent((list) => [...others(list), message]);
+    forget(id);
+    setUnsent((list) => [...list, message]);
 
     try {
       await inbox.push("send", message, { timeoutMs: sendTimeoutMs });
-      setUnsent(others);
+      forget(id);
     } catch (cause) {
       const failed = { ...message, problem: explain(cause) };
       setUnsent((list) => list.map((other) => (other.id === id ? failed : other)));
     }
   }
 
-  return { unsent, send };
+  return { unsent, send, forget };
 }

@@ -28,7 +28,7 @@ export function useTimeline(
     } else {
       const since = { chatId, version: timeline.version };
       const { messages } = await inbox.push("read_changes", since);
-      update((current) => addChanges(current, messages));
+      update((current) => addChanges(current, version, messages));
     }
   }
   useSync((!timeline || timeline.version < version) && catchUp);

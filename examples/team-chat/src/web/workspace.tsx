@@ -52,6 +52,9 @@ export function Workspace({ session: { user, token }, onSignOut }: Props): React
             onClick={() => setOpenId(id)}
           >
             <span>{title}</span>
+            {sending.unsent.some((one) => one.chatId === id && one.problem) && (
+              <small>not sent</small>
+            )}
             {unread > 0 && <b>{unread < unreadMax ? unread : `${unreadMax - 1}+`}</b>}
           </button>
         ))}
