@@ -266,8 +266,12 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await ada.goOffline();
     await lock.query("commit");
 
-    await ada.page.getByRole("navigation").getByText("not sent").waitFor();
+    const notSent = ada.page.getByRole("navigation").getByText("not sent");
+    await notSent.waitFor();
+    await ada.click("Close");
     ada.goOnline();
+    await notSent.waitFor({ state: "detached" });
+    await ada.open("Launch");
     await ada.message("Ghost").getByText("Sent ").waitFor();
 
     await appendMessages(cluster, String(launch?.id), 60);

@@ -3,7 +3,7 @@ do $$ begin
 
 perform pg_advisory_xact_lock(hashtext('team chat'));
 -- A role named `simurgh` would otherwise create them in Simurgh's schema.
-set local search_path = public;
+if current_schema() = 'simurgh' then set local search_path = public; end if;
 if to_regclass('chat_messages') is not null then return; end if;
 
 create table users (

@@ -18,7 +18,7 @@ export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
   const [isAtEnd, setIsAtEnd] = useState(true);
   useMarkRead(inbox, chat, isAtEnd ? (timeline?.version ?? 0) : 0);
 
-  // A message can be stored although its reply was lost.
+  // After a long outage, a catch-up is the first to show that a message was stored.
   const isStored = ({ id }: Unsent) => timeline?.byId.has(id);
   const unsent = sending.unsent.filter((one) => one.chatId === chat.id && !isStored(one));
   useEffect(() => {
@@ -38,7 +38,7 @@ export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
       aria-label="Messages"
       // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
       tabIndex={0}
-      onScroll={({ currentTarget }) => setIsAtEnd(currentTarget.scrollTop > -20)}
+      onScroll={({ currentTarget }) => setIsAtEnd(currentTarget.scrollTop > -2)}
     >
       <div>
         {!timeline && <p className="hint">Loading…</p>}

@@ -1,4 +1,5 @@
 import { useState } from "react";
+import { useEvent } from "simurgh/react";
 import { explain } from "./form.js";
 import type { Inbox } from "./use-chats.js";
 
@@ -20,6 +21,9 @@ export function useSending(inbox: Inbox): Sending {
   const [unsent, setUnsent] = useState<Unsent[]>([]);
 
   const forget = (id: string) => setUnsent((list) => list.filter((other) => other.id !== id));
+
+  // A message can be stored although its reply was lost, even after its chat is closed.
+  useEvent(inbox, "message", ({ id }) => forget(id));
 
   async function send({ chatId, id, body }: Unsent): Promise<void> {
     const message = { chatId, id, body };
