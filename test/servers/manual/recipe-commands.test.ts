@@ -9,7 +9,12 @@ import { root } from "../../support/package/installed-package.js";
 import { UserProject } from "../../support/package/user-project.js";
 import { descendants, startProgram } from "../../support/program.js";
 
-const pages = readdirSync(join(root, "docs/recipes")).map((name) => `docs/recipes/${name}`);
+/** This recipe prints no server. It explains `examples/team-chat`, which `test/browser/team-chat.test.ts` starts. */
+const teamChat = "chat.md";
+
+const pages = readdirSync(join(root, "docs/recipes"))
+  .filter((name) => name !== teamChat)
+  .map((name) => `docs/recipes/${name}`);
 
 /** The files of a page, in a project as `docs/install.md` creates it. The packages of this repository stand in for `npm install`. */
 function createProject(page: string): UserProject {
