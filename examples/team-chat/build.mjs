@@ -4,15 +4,12 @@ import { build } from "esbuild";
 
 await build({
   absWorkingDir: fileURLToPath(new URL(".", import.meta.url)),
-  entryPoints: [
-    "src/web/page.tsx",
-    "src/web/style.css",
-    "src/web/index.html",
-    "../../src/dashboard/web/icon.svg",
-  ],
+  entryPoints: ["page.tsx", "style.css", "index.html"].map(
+    (file) => `src/web/components/${file}`,
+  ),
   outdir: "dist/public",
   entryNames: "[name]",
-  loader: { ".html": "copy", ".svg": "copy" },
+  loader: { ".html": "copy" },
   bundle: true,
   format: "esm",
   minify: true,

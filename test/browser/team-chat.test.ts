@@ -74,6 +74,16 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
     await grace.say(longest);
     await ada.message(longest).waitFor();
 
+    // A tab in the background receives messages, but doesn't read them.
+    await grace.setHidden(true);
+    for (const body of ["One", "Two"]) {
+      await ada.say(body);
+      await grace.message(body).waitFor();
+    }
+    await expect.poll(() => grace.unread(), soon).toEqual({ Launch: "2" });
+    await grace.setHidden(false);
+    await expect.poll(() => grace.unread(), soon).toEqual({ Launch: "0" });
+
     await ada.click("Remove grace");
     await expect.poll(() => grace.unread(), soon).toEqual({});
 
@@ -92,7 +102,12 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
     const second = await startTeamChat({ DATABASE_URL: "" }, folder);
     const adaAgain = await TeamTab.signIn(chromium.path, second.port, "ada");
     await adaAgain.open("Launch");
-    expect(await adaAgain.messages()).toEqual(["ada: Hello\tthere", `grace: ${longest}`]);
+    expect(await adaAgain.messages()).toEqual([
+      "ada: Hello\tthere",
+      `grace: ${longest}`,
+      "ada: One",
+      "ada: Two",
+    ]);
   }, 120_000);
 });
 

@@ -22,7 +22,7 @@ export function newFolder(): string {
 export async function startTeamChat(env: NodeJS.ProcessEnv, folder = newFolder()): Promise<Fleet> {
   const port = await freePort();
   const args = [
-    join(root, "examples/team-chat/dist/start.js"),
+    join(root, "examples/team-chat/dist/setup/start.js"),
     "--port",
     String(port),
     "--balancer",

@@ -63,6 +63,14 @@ export class TeamTab {
     this.#relay.heal();
   }
 
+  /** Playwright keeps every tab visible, so this tells the page what a browser would. */
+  setHidden(value: boolean): Promise<void> {
+    return this.page.evaluate((value) => {
+      Object.defineProperty(document, "hidden", { value, configurable: true });
+      document.dispatchEvent(new Event("visibilitychange"));
+    }, value);
+  }
+
   async submit(label: string, text: string): Promise<void> {
     const input = this.page.getByLabel(label, { exact: true });
     await input.fill(text);

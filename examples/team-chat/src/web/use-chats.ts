@@ -1,6 +1,6 @@
 import { useCallback, useState } from "react";
 import { type useChannel, useEvent, useHistoryNotice } from "simurgh/react";
-import type { App } from "../server.js";
+import type { App } from "../setup/server.js";
 import type { Chat } from "../shared.js";
 import { useSync } from "./use-sync.js";
 

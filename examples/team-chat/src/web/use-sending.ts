@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { useEvent } from "simurgh/react";
-import { explain } from "./form.js";
+import { explain } from "./explain.js";
 import type { Inbox } from "./use-chats.js";
 
 /** Until then, the client retries by itself after a reconnect. */

@@ -1,8 +1,8 @@
 /** Who may read and write a chat, and who hears about it. */
 import { error } from "simurgh";
 import { broadcast } from "simurgh/postgres";
-import { db, type Queryable } from "./database.js";
-import type { Message } from "./shared.js";
+import { db, type Queryable } from "../setup/database.js";
+import type { Message } from "../shared.js";
 
 export type Events = { message: Message; chats_changed: Record<string, never> };
 

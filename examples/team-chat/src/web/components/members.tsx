@@ -1,8 +1,8 @@
 import { type ReactNode, useEffect } from "react";
-import type { Chat } from "../shared.js";
+import type { Chat } from "../../shared.js";
+import type { Inbox } from "../use-chats.js";
 import { Form } from "./form.js";
 import { formatTime } from "./time.js";
-import type { Inbox } from "./use-chats.js";
 
 type Props = { inbox: Inbox; chat: Chat; user: string; online: string[]; reload(): void };
 

@@ -10,13 +10,13 @@ import {
   socket,
   type TokenVerifier,
 } from "simurgh";
+import { inbox } from "../server/inbox.js";
+import { online, people, typing } from "../server/presence.js";
+import type { Session } from "../shared.js";
 import { db } from "./database.js";
-import { inbox } from "./inbox.js";
-import { online, people, typing } from "./presence.js";
-import type { Session } from "./shared.js";
 import { signIn } from "./sign-in.js";
 
-const servePage = serveStatic(fileURLToPath(new URL("../dist/public", import.meta.url)));
+const servePage = serveStatic(fileURLToPath(new URL("../public", import.meta.url)));
 
 function createSocket(verifier: TokenVerifier) {
   return socket({

@@ -1,6 +1,6 @@
 import { type ReactNode, StrictMode, useState } from "react";
 import { createRoot } from "react-dom/client";
-import type { Session } from "../shared.js";
+import type { Session } from "../../shared.js";
 import { SignIn } from "./sign-in.js";
 import { Workspace } from "./workspace.js";
 

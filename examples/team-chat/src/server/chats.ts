@@ -1,8 +1,8 @@
 /** A user's list of chats, with the unread counts. */
 import { broadcast } from "simurgh/postgres";
-import { db } from "./database.js";
+import { db } from "../setup/database.js";
+import { type Chat, unreadMax } from "../shared.js";
 import type { Actor } from "./members.js";
-import { type Chat, unreadMax } from "./shared.js";
 
 // With the filter in the inner query, PostgreSQL may read a whole chat to count to 100.
 const unreadSql = `

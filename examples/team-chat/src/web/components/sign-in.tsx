@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { Session } from "../shared.js";
+import type { Session } from "../../shared.js";
 import { Form } from "./form.js";
 
 export function SignIn({ onSignIn }: { onSignIn(session: Session): void }): ReactNode {

@@ -1,13 +1,13 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { useChannel, useClient, useConnectionError, usePresence } from "simurgh/react";
-import type { App } from "../server.js";
-import { type Session, unreadMax } from "../shared.js";
+import type { App } from "../../setup/server.js";
+import { type Session, unreadMax } from "../../shared.js";
+import { useChats } from "../use-chats.js";
+import { useSending } from "../use-sending.js";
 import { Composer } from "./composer.js";
 import { Form } from "./form.js";
 import { Members } from "./members.js";
 import { Messages } from "./messages.js";
-import { useChats } from "./use-chats.js";
-import { useSending } from "./use-sending.js";
 
 type Props = { session: Session; onSignOut(): void };
 

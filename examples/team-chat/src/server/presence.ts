@@ -1,7 +1,7 @@
 /** Who is online, when they were last seen, and who is typing. */
 import { channel, error, presence } from "simurgh";
 import { z } from "zod";
-import { db } from "./database.js";
+import { db } from "../setup/database.js";
 import { isMember } from "./members.js";
 
 const seenEveryMs = 60_000;

@@ -1,12 +1,12 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { bodyLengthMax, type Chat, type Message } from "../shared.js";
+import { bodyLengthMax, type Chat, type Message } from "../../shared.js";
+import { messagesOf } from "../timeline.js";
+import type { Inbox } from "../use-chats.js";
+import { useMarkRead } from "../use-mark-read.js";
+import type { Sending, Unsent } from "../use-sending.js";
+import { useTimeline } from "../use-timeline.js";
 import { Form } from "./form.js";
 import { formatTime } from "./time.js";
-import { messagesOf } from "./timeline.js";
-import type { Inbox } from "./use-chats.js";
-import { useMarkRead } from "./use-mark-read.js";
-import type { Sending, Unsent } from "./use-sending.js";
-import { useTimeline } from "./use-timeline.js";
 
 type Props = { inbox: Inbox; chat: Chat; user: string; sending: Sending };
 

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
-const simurgh = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
+const simurgh = fileURLToPath(new URL("../../../../dist/cli/main.js", import.meta.url));
 const server = fileURLToPath(new URL("server.js", import.meta.url));
 
 const options = process.env.DATABASE_URL

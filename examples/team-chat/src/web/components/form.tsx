@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { ChannelError } from "simurgh/client";
+import { explain } from "../explain.js";
 
 type Props = {
   /** Gets the values by the names of their inputs. */
@@ -38,14 +38,4 @@ export function Form({ onSubmit, children }: Props): ReactNode {
       {problem && <p role="alert">{problem}</p>}
     </form>
   );
-}
-
-export function explain(cause: unknown): string {
-  if (!(cause instanceof ChannelError))
-    return cause instanceof Error ? cause.message : String(cause);
-  if (cause.issues.length > 0) return "That input isn't valid.";
-
-  // Only Simurgh's own errors have a code.
-  const isRefusal = cause.status === "error" && cause.code === undefined;
-  return (isRefusal && cause.reason) || "The server isn't available.";
 }

@@ -1,10 +1,10 @@
 import { type ReactNode, useRef } from "react";
 import type { Client } from "simurgh/client";
 import { useChannel, useOthers, useSetPresence } from "simurgh/react";
-import type { App } from "../server.js";
-import { bodyLengthMax } from "../shared.js";
+import type { App } from "../../setup/server.js";
+import { bodyLengthMax } from "../../shared.js";
+import type { Sending } from "../use-sending.js";
 import { Form } from "./form.js";
-import type { Sending } from "./use-sending.js";
 
 /** How long someone counts as typing after their last key. */
 const typingMs = 4_000;

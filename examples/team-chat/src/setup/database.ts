@@ -22,4 +22,5 @@ async function open(url: string | undefined): Promise<Database> {
 
 export const db: Database = await open(process.env.DATABASE_URL);
 
-await db.query(await readFile(new URL("../src/schema.sql", import.meta.url), "utf8"));
+const schema = new URL("../../src/server/schema.sql", import.meta.url);
+await db.query(await readFile(schema, "utf8"));

@@ -1,4 +1,5 @@
-import { db, type Queryable } from "./database.js";
+import { db, type Queryable } from "../setup/database.js";
+import { type Message, pageSize } from "../shared.js";
 import {
   type Actor,
   changeChat,
@@ -7,7 +8,6 @@ import {
   refuse,
   tellMembers,
 } from "./members.js";
-import { type Message, pageSize } from "./shared.js";
 
 const columns = `chat_id as "chatId", id, seq, version, author, body,
   date_part('epoch', sent_at) * 1000 as "sentAtMs"`;
