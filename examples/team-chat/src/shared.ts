@@ -7,7 +7,7 @@ export const bodyLengthMax = 2_000;
 export type Message = {
   chatId: string;
   id: string;
-  /** Its place in the chat. */
+  /** Its place in the chat: the chat's version when it was sent. */
   seq: number;
   /** The chat's version when this message last changed. */
   version: number;

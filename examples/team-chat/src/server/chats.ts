@@ -4,7 +4,7 @@ import { db } from "../setup/database.js";
 import { type Chat, unreadMax } from "../shared.js";
 import type { Actor } from "./members.js";
 
-// With the filter in the inner query, PostgreSQL may read a whole chat to count to 100.
+// The filter is outside the inner query, or PostgreSQL might read a whole chat to count to 100.
 const unreadSql = `
   select count(*)::integer from (
     select from (

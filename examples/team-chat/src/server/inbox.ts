@@ -7,7 +7,7 @@ import { createChat, listChats, markRead } from "./chats.js";
 import { type Actor, addMember, type Events, removeMember } from "./members.js";
 import { editMessage, readBefore, readChanges, sendMessage } from "./messages.js";
 
-// PostgreSQL can't store every control character, so only tabs are allowed.
+// PostgreSQL can't store every control character, so this refuses all except `\t`.
 const text = z
   .string()
   .trim()
@@ -42,7 +42,8 @@ export const inbox = channel<Events, { user: string }>()
   .on("edit", edit, (ch, input) => editMessage(actor(ch, input), input.id, input.body))
   .on("send", newMessage, async (ch, input) => {
     const sent = await sendMessage(actor(ch, input), input.id, input.body);
-    if (!("seq" in sent)) return sent;
+    const isRefused = !("seq" in sent);
+    if (isRefused) return sent;
 
     // The broadcast comes after the reply, and the sender's message must not blink meanwhile.
     ch.push("message", sent);

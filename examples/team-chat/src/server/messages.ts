@@ -14,6 +14,24 @@ const columns = `chat_id as "chatId", id, seq, version, author, body,
 
 type Page = { messages: Message[] };
 
+/** Runs a statement that writes one message with the chat's `next` version, and announces it. */
+async function writeMessage(
+  tx: Queryable,
+  write: string,
+  values: unknown[],
+): Promise<Message> {
+  const { rows } = await tx.query<Message>(
+    `with next as (update chats set version = version + 1 where id = $1 returning version)
+     ${write} returning ${columns}`,
+    values,
+  );
+  const [message] = rows;
+  if (!message) throw new Error("no message was written");
+
+  await tellMembers(tx, message.chatId, "message", message);
+  return message;
+}
+
 /** Stores a message once, however often it's sent. */
 export function sendMessage(
   actor: Actor,
@@ -74,7 +92,7 @@ async function readPage(actor: Actor, range: string, bound: number): Promise<Pag
     [actor.chatId, bound],
   );
 
-  // With the check first, the read could return a message from after the user's removal.
+  // The check follows the read, so a removed user never gets a message from after the removal.
   return (await isMember(db, actor))
     ? { messages: rows }
     : refuse("You aren't in this chat.");
@@ -88,22 +106,4 @@ async function findMessage(
   const sql = `select ${columns} from chat_messages where chat_id = $1 and id = $2`;
   const { rows } = await tx.query<Message>(sql, [chatId, id]);
   return rows[0];
-}
-
-/** Runs a statement that writes one message with the chat's `next` version, and announces it. */
-async function writeMessage(
-  tx: Queryable,
-  write: string,
-  values: unknown[],
-): Promise<Message> {
-  const { rows } = await tx.query<Message>(
-    `with next as (update chats set version = version + 1 where id = $1 returning version)
-     ${write} returning ${columns}`,
-    values,
-  );
-  const [message] = rows;
-  if (!message) throw new Error("no message was written");
-
-  await tellMembers(tx, message.chatId, "message", message);
-  return message;
 }

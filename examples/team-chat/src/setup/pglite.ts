@@ -21,7 +21,8 @@ async function lockFolder(folder: string): Promise<void> {
   const lock = createServer((connection) => connection.destroy()).unref();
 
   await once(lock.listen(port, "127.0.0.1"), "listening").catch((cause) => {
-    throw new Error(`another process uses ${folder}, or its lock, port ${port}`, { cause });
+    const fix = "stop it, or set DATABASE_URL to run several nodes";
+    throw new Error(`another process uses ${folder} (or port ${port}): ${fix}`, { cause });
   });
 }
 

@@ -5,9 +5,10 @@ import { fileURLToPath } from "node:url";
 const simurgh = fileURLToPath(new URL("../../../../dist/cli/main.js", import.meta.url));
 const server = fileURLToPath(new URL("server.js", import.meta.url));
 
+// At the first start, PGlite creates its database, which is slow on a busy machine.
 const options = process.env.DATABASE_URL
   ? ["--nodes", "3", "--engine", "postgres", "--store", "postgres"]
-  : ["--nodes", "1", "--store", "memory"];
+  : ["--nodes", "1", "--store", "memory", "--ready-timeout", "120"];
 
 const args = [
   simurgh,

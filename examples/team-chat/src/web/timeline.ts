@@ -19,14 +19,14 @@ export function addOlder(timeline: Timeline, beforeSeq: number, page: Message[])
   // The copy has started over since the request, so this page would leave a hole.
   if (beforeSeq !== timeline.fromSeq) return timeline;
 
-  const fromSeq = page[pageSize - 1]?.seq ?? 0;
+  const fromSeq = lastOfFull(page)?.seq ?? 0;
   return { ...merge(timeline, page), fromSeq };
 }
 
 /** Adds a page of changes, which was requested when the chat had `version`. */
 export function addChanges(timeline: Timeline, version: number, page: Message[]): Timeline {
-  // After the last page, the copy has `version` even if that row was removed from the table.
-  const reached = page[pageSize - 1]?.version ?? Math.max(version, page.at(-1)?.version ?? 0);
+  // After the last page, the copy has `version` even if someone deleted that row by hand.
+  const reached = lastOfFull(page)?.version ?? Math.max(version, page.at(-1)?.version ?? 0);
   return { ...merge(timeline, page), version: Math.max(timeline.version, reached) };
 }
 
@@ -41,6 +41,11 @@ export function addLive(timeline: Timeline, message: Message): Timeline {
 
 export function messagesOf({ byId, fromSeq }: Timeline): Message[] {
   return [...byId.values()].filter(({ seq }) => seq >= fromSeq).sort((a, b) => a.seq - b.seq);
+}
+
+/** A page's last message, if the page is full, so that more may follow. */
+function lastOfFull(page: Message[]): Message | undefined {
+  return page[pageSize - 1];
 }
 
 function merge(timeline: Timeline, messages: Message[]): Timeline {
