@@ -5,11 +5,18 @@ import type { RoomHandle } from "./room-types.js";
 /** Maximum characters of the id of a call, because the store keeps it with the reply. */
 const ID_LENGTH_MAX = 200;
 
+const topics = new WeakMap<object, string>();
+
+/** Undefined for an object that `endpoint.room` didn't return, such as a wrapper. */
+export function topicOfRoom(handle: object): string | undefined {
+  return topics.get(handle);
+}
+
 /** What `endpoint.room` returns. Throws `room_unknown` if no channel with state has the topic. */
 export function roomHandle(rooms: NodeRooms | undefined, topic: string): RoomHandle {
   if (rooms?.routes.find(topic) === undefined) throw unknownRoom(topic);
 
-  return {
+  const handle: RoomHandle = {
     async call(name, payload, { id, assigns = {}, only } = {}) {
       if (id !== undefined && (typeof id !== "string" || id.length > ID_LENGTH_MAX)) {
         throw new TypeError(`the id of a call must be a string of up to ${ID_LENGTH_MAX} characters`);
@@ -24,4 +31,7 @@ export function roomHandle(rooms: NodeRooms | undefined, topic: string): RoomHan
 
     state: () => rooms.state(topic),
   };
+
+  topics.set(handle, topic);
+  return handle;
 }

@@ -2,12 +2,14 @@
 
 import * as Y from "yjs";
 import { failures } from "../rooms/failures.js";
+import { topicOfRoom } from "../rooms/room-handle.js";
 import type { RoomHandle } from "../rooms/room-types.js";
 import { SimurghError } from "../shared/errors.js";
 import { pause } from "../shared/pause.js";
 import { type Reply, requireSync } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { checkUpdate } from "./check-update.js";
+import { newClientId, returnClientId, takeClientId } from "./client-ids.js";
 import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
 import { actions, storeUpdate } from "./updates.js";
 
@@ -58,16 +60,27 @@ export async function editDocument<Result>(
   const doc = await readDocument(room);
   if (doc === undefined) throw failure(failures.notFound);
 
+  const topic = topicOfRoom(room);
+  const id = takeClientId(topic, doc);
+  doc.clientID = id;
   const { result, update } = record(doc, change);
+
+  // The application may keep the copy, and edit it again.
+  doc.clientID = newClientId();
+  const clock = Y.getState(doc.store, id);
+
+  await store(handle, update);
+  returnClientId(topic, id, clock);
+  return result;
+}
+
+async function store(room: RoomHandle, update: Uint8Array): Promise<void> {
   const checked = checkUpdate(toBase64(update));
-  if (checked === undefined) return result;
+  if (checked === undefined) return;
 
   // Another room in this topic may have other content, on which the update could not build.
   const only = "existing";
-  requireOk(
-    await storeUpdate(checked, (edit) => retrying(() => handle.call(actions.append, edit, { only }))),
-  );
-  return result;
+  requireOk(await storeUpdate(checked, (edit) => retrying(() => room.call(actions.append, edit, { only }))));
 }
 
 /** Throws for a change that its update would not contain. */

@@ -3,30 +3,15 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Awareness } from "y-protocols/awareness";
 import * as Y from "yjs";
 import { connect } from "../../src/client-node.js";
-import { channel, createEndpoint, error, memoryStore, type Store, socket } from "../../src/index.js";
+import { channel, createEndpoint, error, memoryStore, socket } from "../../src/index.js";
 import { toBase64 } from "../../src/yjs/protocol.js";
 import { readDocument, withDocument } from "../../src/yjs.js";
 import { documentProvider } from "../../src/yjs-client.js";
 import { speedUpTime } from "../support/fast-time.js";
 import { Prng } from "../support/prng.js";
 import { isThorough, slowTest } from "../support/rounds.js";
-import { openRooms } from "../support/stores/room-stores.js";
 import { until } from "../support/wait.js";
-import { docWith, eventually, saved, start, statesOf } from "./site.js";
-
-/** Resolves with a function that puts the room's present record back into the store, and tells no node. */
-async function backUp(store: Store, room: string): Promise<() => Promise<void>> {
-  const rooms = await openRooms(store);
-  const { record } = await rooms.read(room);
-  const { version, tag } = JSON.parse(record ?? "");
-
-  return async () => {
-    const [expectedTag] = await rooms.tags([room]);
-    const write = { room, expectedTag, tag, version, record: record ?? "", dueAtMs: undefined };
-    const [entry = ""] = await rooms.log(room, version - 1);
-    expect(await rooms.write({ ...write, entry })).toBe(true);
-  };
-}
+import { backUp, docWith, eventually, saved, start, statesOf } from "./site.js";
 
 describe("a provider", () => {
   it("reports an edit as unsaved until the room has it", async () => {

@@ -2,9 +2,10 @@
 import { expect, onTestFinished, vi } from "vitest";
 import * as Y from "yjs";
 import { connect } from "../../src/client-node.js";
-import { channel, createEndpoint, error, memoryStore, socket } from "../../src/index.js";
+import { channel, createEndpoint, error, memoryStore, type Store, socket } from "../../src/index.js";
 import { type DocumentOptions, readDocument, withDocument } from "../../src/yjs.js";
 import { type DocumentProvider, documentProvider } from "../../src/yjs-client.js";
+import { openRooms } from "../support/stores/room-stores.js";
 import { deferred, until } from "../support/wait.js";
 
 export const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000, interval: 10 });
@@ -102,4 +103,18 @@ export function catchWarnings(): string[] {
   const spy = vi.spyOn(console, "warn").mockImplementation((text) => void warnings.push(text));
   onTestFinished(() => spy.mockRestore());
   return warnings;
+}
+
+/** Resolves with a function that puts the room's present record back into the store, and tells no node. */
+export async function backUp(store: Store, room: string): Promise<() => Promise<void>> {
+  const rooms = await openRooms(store);
+  const { record } = await rooms.read(room);
+  const { version, tag } = JSON.parse(record ?? "");
+
+  return async () => {
+    const [expectedTag] = await rooms.tags([room]);
+    const write = { room, expectedTag, tag, version, record: record ?? "", dueAtMs: undefined };
+    const [entry = ""] = await rooms.log(room, version - 1);
+    expect(await rooms.write({ ...write, entry })).toBe(true);
+  };
 }

@@ -1,0 +1,117 @@
+/** `editDocument` reuses its Yjs client ids, and never gives two edits the same id and clock. */
+import { describe, expect, it } from "vitest";
+import * as Y from "yjs";
+import { channel, memoryStore } from "../../src/index.js";
+import { editDocument, readDocument, withDocument } from "../../src/yjs.js";
+import { settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { rounds } from "../support/rounds.js";
+import { backUp, eventually, saved, start } from "./site.js";
+
+type Room = Parameters<typeof editDocument>[0];
+
+/** Resolves with the call's client id. */
+function append(room: Room, item: string): Promise<number> {
+  return editDocument(room, (doc) => {
+    doc.getArray("items").push([item]);
+    return doc.clientID;
+  });
+}
+
+const itemsOf = async (room: Room) => (await readDocument(room))?.getArray("items").toArray();
+
+it("setting one field again and again doesn't grow the document", async () => {
+  const { endpoint } = await start();
+
+  for (let percent = 1; percent <= rounds(200); percent++)
+    await editDocument(endpoint.room("doc:1"), (doc) => doc.getMap().set("progress", percent));
+
+  const doc = (await readDocument(endpoint.room("doc:1"))) ?? new Y.Doc();
+  expect(doc.getMap().get("progress")).toBe(rounds(200));
+  expect(Y.encodeStateAsUpdate(doc).length).toBeLessThan(100);
+});
+
+describe("calls at the same time", () => {
+  const cluster = useRoomCluster();
+  const notes = withDocument(channel().join(() => ({ canWrite: true })));
+
+  /** Each round has two calls for each room. */
+  async function expectAllItems(rooms: Room[]) {
+    const items: string[] = [];
+    const ids = new Set<number>();
+
+    for (let round = 0; round < 5; round++) {
+      const calls = [...rooms, ...rooms].map((room, index) => {
+        items.push(`${round}.${index}`);
+        return append(room, `${round}.${index}`);
+      });
+      for (const id of await settled(Promise.all(calls))) ids.add(id);
+    }
+
+    for (const room of rooms) expect((await settled(itemsOf(room)))?.sort()).toEqual(items.sort());
+    expect(ids.size).toBeLessThanOrEqual(2 * rooms.length);
+  }
+
+  it("are all stored, with one id each", async () => {
+    const { endpoint } = await cluster().start(notes);
+    await expectAllItems([endpoint.room("room:1")]);
+  });
+
+  it("are all stored from two nodes", async () => {
+    const [first, second] = await cluster().startThree(notes);
+    const rooms = [first, second].map(({ endpoint }) => endpoint.room("room:1"));
+    await expectAllItems(rooms);
+  });
+});
+
+describe("an id isn't reused", () => {
+  it("after a restore, when an open tab brings the lost edit back", async () => {
+    const store = memoryStore();
+    const site = await start({}, { store });
+    const id = await append(site.room, "in the backup");
+    const restore = await backUp(store, "doc:1");
+
+    const tab = await site.synced("ada");
+    await append(site.room, "after the backup");
+    await eventually(() => tab.provider.doc.getArray("items").length).toBe(2);
+    tab.provider.disconnect();
+
+    await restore();
+    await eventually(() => itemsOf(site.room)).toEqual(["in the backup"]);
+    expect(await append(site.room, "after the restore")).not.toBe(id);
+
+    tab.provider.connect();
+    await saved(tab.provider);
+    await eventually(async () => (await itemsOf(site.room))?.length).toBe(3);
+    expect(tab.provider.doc.getArray("items").toArray()).toEqual(await itemsOf(site.room));
+  });
+
+  it("after a call that has failed", async () => {
+    const { room } = await start({}, { bytesMax: 20_000 });
+    const id = await append(room, "first");
+
+    await expect(append(room, "x".repeat(30_000))).rejects.toThrow("document too large");
+    expect(await append(room, "second")).not.toBe(id);
+  });
+
+  it("in a copy of its document under another topic", async () => {
+    const site = await start({ load: (topic) => (topic === "doc:2" ? readDocument(site.room) : undefined) });
+    const id = await append(site.room, "first");
+
+    expect(await append(site.endpoint.room("doc:2"), "second")).not.toBe(id);
+    expect(await append(site.room, "second")).toBe(id);
+  });
+
+  it("by a copy that the application keeps", async () => {
+    const { room } = await start();
+    const kept = await editDocument(room, (doc) => {
+      doc.getArray("items").push(["first"]);
+      return doc;
+    });
+
+    await append(room, "second");
+    kept.getArray("items").push(["third"]);
+    await editDocument(room, (doc) => Y.applyUpdate(doc, Y.encodeStateAsUpdate(kept)));
+
+    expect((await itemsOf(room))?.sort()).toEqual(["first", "second", "third"]);
+  });
+});
