@@ -6,6 +6,9 @@ import type { StoredUpdates } from "./document-state.js";
 /** The events that the provider pushes. */
 export const events = { update: "doc_update", awareness: "doc_awareness" } as const;
 
+/** The reason with which the server refuses the edits of a reader. */
+export const READ_ONLY = "read only";
+
 /** The presence of one provider. `client` is the id that the provider claims, and `clock` rises with each change of `state`. */
 export interface AwarenessMeta {
   readonly client: number;

@@ -12,7 +12,7 @@ import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/re
 import { awareness } from "./awareness.js";
 import { checkUpdate } from "./check-update.js";
 import { type DocumentState, hasDeletedContent, type StoredUpdates, stateOf } from "./document-state.js";
-import { docOf, events } from "./protocol.js";
+import { docOf, events, READ_ONLY } from "./protocol.js";
 import { noteEdit, schedulePurge, withPurges } from "./purges.js";
 import { scheduleSave, withSaves } from "./saves.js";
 import { actions, appendEdit, type Edit, storeUpdate } from "./updates.js";
@@ -124,7 +124,7 @@ function admitting(join: AnyHandler): AnyHandler {
 }
 
 async function receiveUpdate(ch: Caller, payload: unknown): Promise<HandlerResult> {
-  if (!writers.has(ch)) return error({ reason: "read only" });
+  if (!writers.has(ch)) return error({ reason: READ_ONLY });
 
   const checked = checkUpdate(Object(payload).update);
   if (checked === undefined) return error({ reason: "invalid update" });

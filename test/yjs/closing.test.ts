@@ -78,6 +78,45 @@ describe("a job that closes at once", () => {
   });
 });
 
+describe("a destroyed provider", () => {
+  it.each([
+    ["clears the document", (text: Y.Text) => text.delete(0, text.length)],
+    ["types on", (text: Y.Text) => text.insert(0, "never ")],
+  ])("sends its earlier edits only, if it was offline and the page %s", async (_what, change) => {
+    const site = await start({ load: () => docWith("text") });
+    const { provider, text } = await site.synced("ada");
+    const comeBack = await site.takeOffline("ada", provider);
+
+    text.insert(0, "my ");
+    provider.destroy();
+    change(text);
+    comeBack();
+
+    await provider.whenSaved();
+    expect(await site.storedText()).toBe("my text");
+  });
+
+  it("doesn't store a reader's refused edits when the reader returns as a writer", async () => {
+    catchWarnings();
+    const site = await start({ load: () => docWith("text") });
+    const { provider, text, client } = await site.synced("guest");
+    text.delete(0, 2);
+    await expect(provider.whenSaved()).rejects.toMatchObject({ reason: "read only" });
+
+    const comeBack = await site.takeOffline("guest", provider);
+    text.delete(0, 2);
+    provider.destroy();
+    const next = site.open("guest", undefined, client);
+    site.roles.delete("guest");
+    comeBack();
+
+    await saved(next.provider);
+    next.text.insert(0, "my ");
+    await next.provider.whenSaved();
+    expect(await site.storedText()).toBe("my text");
+  });
+});
+
 describe("whenSaved", () => {
   it("waits for the first join, and resolves when the room has the edit", async () => {
     const warnings = catchWarnings();

@@ -1,6 +1,9 @@
 /** What editors and their extensions expect of a provider. */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { removeAwarenessStates } from "y-protocols/awareness";
 import * as Y from "yjs";
+import { OwnPresence } from "../../src/client/own-presence.js";
+import { editDocument } from "../../src/yjs.js";
 import { documentProvider } from "../../src/yjs-client.js";
 import { loadReleasedProvider } from "../support/releases/releases.js";
 import { until } from "../support/wait.js";
@@ -56,6 +59,55 @@ describe("a provider", () => {
       expect(provider).toMatchObject({ hasUnsavedChanges: false, error: undefined });
     },
   );
+
+  it("sends an awareness state that was changed in place, as Lexical does for the focus", async () => {
+    const site = await start();
+    const [ada, bob] = [await site.synced("ada"), await site.synced("bob")];
+    const state = { focusing: true };
+    ada.provider.awareness.setLocalState(state);
+    await eventually(() => statesOf(bob.provider)).toEqual([{}, { focusing: true }]);
+
+    state.focusing = false;
+    ada.provider.awareness.setLocalState(state);
+    await eventually(() => statesOf(bob.provider)).toEqual([{}, { focusing: false }]);
+  });
+
+  it("removes its caret, whichever origin the removal has", async () => {
+    const site = await start();
+    const [ada, bob] = [await site.synced("ada"), await site.synced("bob")];
+    await eventually(() => statesOf(bob.provider)).toHaveLength(2);
+
+    removeAwarenessStates(ada.provider.awareness, [ada.provider.doc.clientID], "window unload");
+    await eventually(() => statesOf(bob.provider)).toHaveLength(1);
+  });
+
+  it("doesn't send the state that Awareness repeats", async () => {
+    const { provider } = await (await start()).synced("ada");
+    const set = vi.spyOn(OwnPresence.prototype, "set");
+    onTestFinished(() => set.mockRestore());
+
+    for (const at of [1, 1, 2]) provider.awareness.setLocalState({ at });
+    expect(set).toHaveBeenCalledTimes(2);
+  });
+
+  it("keeps doc.isSynced and doc.whenSynced up to date", async () => {
+    const site = await start({ load: () => docWith("text") });
+    const { provider, text } = site.open("ada");
+    const { doc } = provider;
+
+    await saved(provider);
+    expect(doc.isSynced).toBe(true);
+    await Promise.all([doc.whenSynced, doc.whenLoaded]);
+
+    const comeBack = await site.takeOffline("ada", provider);
+    await editDocument(site.room, (copy) => copy.getText().insert(0, "new "));
+    const textAtSync = doc.whenSynced.then(() => text.toString());
+    comeBack();
+    expect(await textAtSync).toBe("new text");
+
+    provider.destroy();
+    expect(doc.isSynced).toBe(false);
+  });
 
   it("cannot write once a rejoin is refused", async () => {
     const site = await start();

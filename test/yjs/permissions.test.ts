@@ -1,11 +1,13 @@
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/client-node.js";
 import { channel, socket, type TokenVerifier } from "../../src/index.js";
 import { readDocument, withDocument } from "../../src/yjs.js";
 import { documentProvider } from "../../src/yjs-client.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { speedUpTime } from "../support/fast-time.js";
-import { catchWarnings, saved } from "./site.js";
+import { Relay } from "../support/relay.js";
+import { until } from "../support/wait.js";
+import { catchWarnings, docWith, saved } from "./site.js";
 
 const start = useEndpoints();
 
@@ -37,4 +39,69 @@ it("an edit that the token does not allow is saved once a new token does, withou
   await client.renewToken();
   await saved(provider);
   expect((await readDocument(endpoint.room("doc:1")))?.getText().toString()).toBe("text");
+});
+
+describe("a deletion that the token has refused", () => {
+  async function refuseDeletion() {
+    speedUpTime(5);
+    const warnings = catchWarnings();
+    const notes = withDocument(
+      channel().join(() => ({ canWrite: true })),
+      { load: () => docWith("text") },
+    );
+    const app = socket({ auth: { verifier, permissions: "topics" } }).channel("doc:*", notes);
+    const { endpoint, port } = await start({ sockets: { "/socket": app } });
+
+    const relay = await Relay.start(`127.0.0.1:${port}`);
+    const user = { role: "reader" };
+    const client = connect(`ws://${relay.address}/socket`, { token: () => user.role });
+    onTestFinished(() => client.disconnect());
+    const provider = documentProvider(client, "doc:1");
+    await saved(provider);
+
+    provider.doc.getText().delete(0, 4);
+    await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
+
+    function openAnew() {
+      const next = documentProvider(client, "doc:1");
+      onTestFinished(() => next.destroy());
+      return next;
+    }
+
+    /** A topic's pushes are stored in order, so a deletion that was sent is stored by then. */
+    async function textAfterEdit(next: typeof provider) {
+      await saved(next);
+      next.doc.getText().insert(0, "my ");
+      await next.whenSaved();
+      return (await readDocument(endpoint.room("doc:1")))?.getText().toString();
+    }
+    return { endpoint, relay, client, user, provider, warnings, openAnew, textAfterEdit };
+  }
+
+  it("is discarded with its provider, which leaves the topic", async () => {
+    const { endpoint, client, user, provider, warnings, openAnew, textAfterEdit } = await refuseDeletion();
+
+    provider.destroy();
+    expect(warnings).toContainEqual(expect.stringMatching(/may be lost.*unauthorized/));
+    await until(() => endpoint.stats().channels === 0, "the topic is left");
+
+    user.role = "writer";
+    await client.renewToken();
+    expect(await textAfterEdit(openAnew())).toBe("my text");
+  });
+
+  it("is discarded even if a retry was under way when the connection was lost", async () => {
+    const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    const next = openAnew();
+
+    relay.silence();
+    const clientSocket = Object(client.channel("doc:1")).socket();
+    await until(() => clientSocket.hasPendingPushes(), "the provider retries");
+    provider.destroy();
+
+    user.role = "writer";
+    relay.cut();
+    relay.heal();
+    expect(await textAfterEdit(next)).toBe("my text");
+  });
 });

@@ -9,12 +9,17 @@ import type { Topic } from "../../client/topic.js";
 import { type AwarenessMeta, events, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 
+/** The client ids whose awareness states have changed. */
+type Changes = Record<"added" | "updated" | "removed", number[]>;
+
 /** Sends the page's own awareness state. */
 export class OwnCaret {
   readonly #awareness: Awareness;
   readonly #presence: OwnPresence;
   /** Only with this can a client change the page's presence. */
   readonly #secret = toBase64(crypto.getRandomValues(new Uint8Array(15)));
+  /** The state that the presence has, as JSON. */
+  #sentState: string | undefined = undefined;
 
   constructor(awareness: Awareness, channel: DocumentChannel) {
     this.#awareness = awareness;
@@ -28,23 +33,32 @@ export class OwnCaret {
   }
 
   start(): void {
-    this.#awareness.on("change", this.#onChange);
+    // `change` doesn't fire for a state that was changed in place, as Lexical does.
+    this.#awareness.on("update", this.#onUpdate);
+    this.#sentState = undefined;
     this.#setState();
     this.#presence.start();
   }
 
   stop(): void {
-    this.#awareness.off("change", this.#onChange);
+    this.#awareness.off("update", this.#onUpdate);
     this.#presence.stop();
   }
 
-  readonly #onChange = (_changes: unknown, origin: unknown): void => {
-    if (origin === "local") this.#setState();
+  readonly #onUpdate = ({ added, updated, removed }: Changes): void => {
+    const { clientID } = this.#awareness;
+    if ([added, updated, removed].some((ids) => ids.includes(clientID))) this.#setState();
   };
 
   #setState(): void {
     try {
-      this.#presence.set(this.#payloadOf(this.#awareness.getLocalState()));
+      const state = this.#awareness.getLocalState();
+      const json = JSON.stringify(state);
+
+      // `Awareness` repeats its state every 15 s, which presence doesn't need.
+      if (json === this.#sentState) return;
+      this.#sentState = json;
+      this.#presence.set(this.#payloadOf(state));
     } catch (cause) {
       // Not thrown, because the editor is in the middle of a transaction.
       console.warn(`simurgh: the awareness state was not sent: ${cause}`);
@@ -105,7 +119,7 @@ export class OtherCarets {
 
   #show(present: ReadonlyMap<string, AwarenessMeta>): void {
     const { states, meta } = this.#awareness;
-    const changes = { added: [] as number[], updated: [] as number[], removed: [] as number[] };
+    const changes: Changes = { added: [], updated: [], removed: [] };
 
     for (const [key, id] of this.#ids) {
       if (present.has(key)) continue;

@@ -14,7 +14,7 @@ export interface DocumentChannel {
   socket(): Socket;
   join(params: unknown): Promise<unknown>;
   leave(): void;
-  push(event: string, payload: object): Promise<unknown>;
+  push(event: string, payload: object, options: { signal: AbortSignal }): Promise<unknown>;
   on(event: string, listener: () => void): () => void;
   onState(listener: (state: StoredUpdates) => void): () => void;
   onStatus(listener: () => void): () => void;

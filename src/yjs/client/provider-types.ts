@@ -30,7 +30,7 @@ export interface DocumentProvider {
   readonly error: Error | undefined;
   /** Calls `listener` after each change of `isSynced`, `hasUnsavedChanges`, `canWrite` or `error`. Returns a function that removes it. */
   onStatus(listener: () => void): () => void;
-  /** Removes the page's caret, and stops following `doc`. The topic is left once the edits so far are saved or refused. */
+  /** Removes the page's caret, and leaves the topic once the edits so far are saved or refused. Later changes of `doc` are never sent. */
   destroy(): void;
 }
 
@@ -65,7 +65,7 @@ export interface YjsProvider extends DocumentProvider {
   whenSaved(): Promise<void>;
   /** Joins the topic, after `disconnect` or a refusal, or with the option `connect: false`. */
   connect(): void;
-  /** Removes the page's caret, and leaves the topic once the edits so far are saved or refused. Later edits wait for `connect`. */
+  /** Removes the page's caret, and leaves the topic once the edits so far are saved or refused. From then on, edits wait for `connect`. */
   disconnect(): void;
 }
 

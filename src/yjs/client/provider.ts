@@ -3,10 +3,10 @@ import * as Y from "yjs";
 import type { TypesAt } from "../../client/bindings/channel-binding.js";
 import type { Client } from "../../client/connect.js";
 import { ChannelError } from "../../client/errors.js";
-import { Listeners } from "../../client/listeners.js";
+import { Listeners, safely } from "../../client/listeners.js";
 import type { ChannelsOf, RejoinArguments, TopicOf } from "../../client/types.js";
 import type { StoredUpdates } from "../document-state.js";
-import { applyUpdates, isStoredDocument } from "../protocol.js";
+import { applyUpdates, isStoredDocument, READ_ONLY } from "../protocol.js";
 import { OtherCarets, OwnCaret } from "./carets.js";
 import { Closing } from "./closing.js";
 import type { DocumentChannel } from "./document-channel.js";
@@ -127,7 +127,7 @@ class Provider implements YjsProvider {
 
   readonly whenSaved = (): Promise<void> =>
     this.#hasSkippedEdit && !this.canWrite
-      ? Promise.reject(new ChannelError("document", "error", { reason: "read only" }))
+      ? Promise.reject(new ChannelError("document", "error", { reason: READ_ONLY }))
       : this.#closing.whenSaved();
 
   readonly connect = (): void => {
@@ -153,16 +153,18 @@ class Provider implements YjsProvider {
 
     if (this.#membership === "left") this.#closing.warnOfLoss();
     else this.#disconnect();
+    if (this.#membership === "leaving") this.#edits.freeze();
 
     this.#otherCarets.stop();
     if (this.#ownsAwareness) this.awareness.destroy();
+    if (this.#announced.isSynced) this.#tellDoc(false);
   };
 
   #disconnect(): void {
     if (this.#membership !== "joined") return;
     this.#membership = "leaving";
 
-    this.#edits.flush();
+    if (!this.#edits.isForbidden) this.#edits.flush();
     this.#ownCaret.stop();
     this.#changed();
   }
@@ -214,7 +216,8 @@ class Provider implements YjsProvider {
 
   #changed(): void {
     const isClosed = this.#channel.status === "closed" || this.#closing.isClientClosed;
-    const isFinished = this.#edits.isEmpty || !this.#edits.isPending || isClosed;
+    const { isEmpty, isPending, isForbidden } = this.#edits;
+    const isFinished = isEmpty || !isPending || isForbidden || isClosed;
     if (this.#membership === "leaving" && isFinished) this.#leave();
 
     // An edit arrives in the middle of the editor's update, during which a listener must not change the editor.
@@ -234,6 +237,9 @@ class Provider implements YjsProvider {
 
     this.#closing.warnOfLoss();
     this.#closing.unwatch();
+
+    // The application may be discarding these edits, so they must not be stored when the user's permissions return.
+    if (this.#edits.isForbidden) this.#edits.withdraw();
     this.#channel.leave();
   }
 
@@ -250,9 +256,15 @@ class Provider implements YjsProvider {
     if (isSynced === before.isSynced) return;
 
     this.#during("emitting", () => {
+      this.#tellDoc(isSynced);
       this.#events.emit("sync", isSynced);
       if (isSynced) this.#events.emit("synced", { state: true });
     });
+  }
+
+  /** Yjs leaves `doc.isSynced` and `doc.whenSynced` to the provider. */
+  #tellDoc(isSynced: boolean): void {
+    safely(() => this.doc.emit("sync", [isSynced, this.doc]));
   }
 }
 

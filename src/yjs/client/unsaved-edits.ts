@@ -2,7 +2,7 @@ import * as Y from "yjs";
 import { Backoff } from "../../client/backoff.js";
 import { ChannelError } from "../../client/errors.js";
 import { isFromServer, isTemporary } from "../../client/refusals.js";
-import { docOf, events, toBase64 } from "../protocol.js";
+import { docOf, events, READ_ONLY, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 
 /** The least pause after a failure. Without it, each key would send a refused paste again. */
@@ -23,6 +23,9 @@ export class UnsavedEdits {
   readonly #owner: Owner;
   readonly #channel: DocumentChannel;
   readonly #changed: () => void;
+  /** Encodes the edits that a document with this state vector lacks. It may include others. */
+  #encodeEdits = (stateVector: Uint8Array): Uint8Array => Y.encodeStateAsUpdate(this.#owner.doc, stateVector);
+  #withdrawal = new AbortController();
   /** The updates that no push has. */
   #waiting: Uint8Array[] = [];
   #pushesUnderWay = 0;
@@ -49,9 +52,13 @@ export class UnsavedEdits {
 
   /** Whether waiting alone will not store the edits. They may still be retried, in case the user gets a token that allows them. */
   get isRefused(): boolean {
+    return isLasting(this.error) || !this.isPending;
+  }
+
+  /** Whether the latest push has failed for a reason that no edit can change, such as the user's permissions. */
+  get isForbidden(): boolean {
     const { error } = this;
-    const lasts = error instanceof ChannelError && isFromServer(error) && !isTemporary(error);
-    return lasts || !this.isPending;
+    return isLasting(error) || (error instanceof ChannelError && error.reason === READ_ONLY);
   }
 
   add(update: Uint8Array): void {
@@ -75,6 +82,18 @@ export class UnsavedEdits {
     if (this.#isDue && this.#owner.isSynced) void this.#saveOnce();
   }
 
+  /** Keeps the document's later changes out of all pushes. */
+  freeze(): void {
+    const content = Y.encodeStateAsUpdate(this.#owner.doc);
+    this.#encodeEdits = () => content;
+  }
+
+  /** Cancels the pushes that the client would still send, as after a reconnect or a token renewal. Their edits stay unsaved. */
+  withdraw(): void {
+    this.#withdrawal.abort();
+    this.#withdrawal = new AbortController();
+  }
+
   async #saveAll(): Promise<void> {
     const backoff = new Backoff(1_000, 10_000);
     this.#isSaving = true;
@@ -95,7 +114,7 @@ export class UnsavedEdits {
 
     try {
       const { state } = this.#channel;
-      if (this.#mustCompare && state !== undefined) this.#waiting = missingIn(docOf(state), this.#owner.doc);
+      if (this.#mustCompare && state !== undefined) this.#waiting = this.#missingIn(docOf(state));
       this.#mustCompare = false;
 
       if (this.#waiting.length > 0) await this.#push(mergeAll(this.#waiting));
@@ -110,12 +129,22 @@ export class UnsavedEdits {
     }
   }
 
+  /** The edits that `stored` lacks. They pass through `stored`, which drops old deletions, and text that is kept only for undo. */
+  #missingIn(stored: Y.Doc): Uint8Array[] {
+    const updates: Uint8Array[] = [];
+    stored.on("update", (update: Uint8Array) => updates.push(update));
+    Y.applyUpdate(stored, this.#encodeEdits(Y.encodeStateVector(stored)));
+
+    return updates;
+  }
+
   async #push(update: Uint8Array): Promise<void> {
+    const { signal } = this.#withdrawal;
     this.#waiting = [];
     this.#pushesUnderWay++;
 
     try {
-      await this.#channel.push(events.update, { update: toBase64(update) });
+      await this.#channel.push(events.update, { update: toBase64(update) }, { signal });
     } catch (cause) {
       this.#waiting.unshift(update);
       // The push of a `flush` builds on this one. Together they may be acceptable, if the user has deleted what was too large.
@@ -142,13 +171,8 @@ function mergeAll(updates: Uint8Array[]): Uint8Array {
   return Y.mergeUpdates([mergeAll(updates.slice(0, half)), mergeAll(updates.slice(half))]);
 }
 
-/** The changes of `doc` that `stored` lacks. They pass through `stored`, which drops old deletions, and text that is kept only for undo. */
-function missingIn(stored: Y.Doc, doc: Y.Doc): Uint8Array[] {
-  const updates: Uint8Array[] = [];
-  stored.on("update", (update: Uint8Array) => updates.push(update));
-  Y.applyUpdate(stored, Y.encodeStateAsUpdate(doc, Y.encodeStateVector(stored)));
-
-  return updates;
+function isLasting(error: Error | undefined): boolean {
+  return error instanceof ChannelError && isFromServer(error) && !isTemporary(error);
 }
 
 /** Edits must not be lost, so only a refusal by the application waits for another edit or join. It is about the update or the user. */
