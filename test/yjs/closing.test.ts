@@ -110,10 +110,9 @@ describe("a destroyed provider", () => {
     site.roles.delete("guest");
     comeBack();
 
+    await expect(provider.whenSaved()).rejects.toMatchObject({ reason: "read only" });
     await saved(next.provider);
-    next.text.insert(0, "my ");
-    await next.provider.whenSaved();
-    expect(await site.storedText()).toBe("my text");
+    expect(await site.storedText()).toBe("text");
   });
 });
 
