@@ -53,8 +53,8 @@ export interface AnswerOptions<
   /** Checks the `metadata` of a question, which stays in the message for all clients to see. Default: it is dropped. */
   readonly messageMetadataSchema?: StandardSchemaV1 | undefined;
   /**
-   * Whether a question may have this file. The SDK or the provider will fetch the URL, so accept only those of your own storage. Default:
-   * files are refused.
+   * Whether a question may have this file. The SDK or the provider will fetch the URL, so accept only those of your own storage. Accept
+   * only media types that the model reads, because a file that it rejects also fails all later answers. Default: files are refused.
    */
   readonly acceptFile?: ((file: Attachment, topic: string) => boolean) | undefined;
   /** The names of the tools without `execute` whose output a browser may give, with `addToolOutput`. Default: none. */

@@ -10,9 +10,12 @@ import {
   useState,
 } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { chatTransport } from "../../src/ai-client.js";
 import { phoenixToken } from "../../src/index.js";
 import { openReactPage } from "../support/browser/react-page.js";
 import { modelCalls, nextModelCall, nextRefund, refunds } from "../support/manual/ai-services.js";
+import { codeBlocks } from "../support/manual/code-blocks.js";
+import { connect } from "../support/manual/recipe-client.js";
 import { RecipeCluster } from "../support/manual/recipe-cluster.js";
 import { root } from "../support/package/installed-package.js";
 import { until } from "../support/wait.js";
@@ -40,8 +43,8 @@ function Router({ ChatPage }: { ChatPage: FunctionComponent<{ id: string }> }) {
 }
 
 /** Starts the nodes, and opens Ada's chat in two tabs. A tab is a section of one document, with its own client. */
-async function start() {
-  const cluster = await RecipeCluster.start("ai-chat", "server.ts", { "services.ts": services });
+async function start(files: Readonly<Record<string, string>> = {}) {
+  const cluster = await RecipeCluster.start("ai-chat", "server.ts", { "services.ts": services, ...files });
   const { chatPage } = await cluster.load<Page>("page.tsx");
   const page = await openReactPage();
   onTestFinished(() => page.close());
@@ -79,6 +82,12 @@ async function start() {
         for (const input of section.querySelectorAll("input")) input.value = question;
         await click("Ask");
       },
+      async edit(question: string, edited: string) {
+        const inputs = () => [...section.querySelectorAll("input")];
+        const input = await until(() => inputs().find(({ value }) => value === question), question);
+        input.value = edited;
+        input.form?.querySelector("button")?.click();
+      },
       close() {
         sections[index] = null;
         return render();
@@ -106,6 +115,35 @@ async function askForRefund(tab: Tab): Promise<void> {
   await tab.ask("Refund");
   (await nextModelCall()).callRefund("17").finish();
   await expectShown([tab], ["Refund", "Refund order 17?", "[Approve]", "[Deny]"]);
+}
+
+function printed(code: string): string {
+  const block = codeBlocks("docs/recipes/ai-chat.md").find(({ text }) => text.includes(code));
+  return block?.text ?? expect.fail(`the recipe has no block with ${code}`);
+}
+
+/** `assistant.ts` with the recipe's `acceptFile`. While ACCEPTS_ALL_FILES is set, it stands for an earlier, careless version. */
+function assistantWithFiles(): string {
+  const start = printed("// assistant.ts").replace(
+    "export const assistant = withAnswers(chat, ",
+    "const { answer } = (",
+  );
+  return start + printed("acceptFile:").replace("topic) =>", "topic) => process.env.ACCEPTS_ALL_FILES ||");
+}
+
+function chatWithEdits(): string {
+  const chat = printed("// chat.tsx").replace("</article>", `${printed("<EditQuestion")}</article>`);
+  return `import { EditQuestion } from "./edit-question.tsx";\n${chat}`;
+}
+
+/** Asks as `chat.sendMessage({ text, files })` does. Resolves once the room has the question. */
+async function askWithFile({ url }: RecipeCluster, text: string, mediaType: string, folder = "ada") {
+  const client = connect(url, { token: async () => tokens.sign("ada") });
+  const transport = chatTransport(client, "assistant:ada:1");
+  const file = { type: "file", mediaType, url: `https://files.example.com/${folder}/1` };
+  const messages = [{ id: text, role: "user", parts: [file, { type: "text", text }] }];
+
+  await (await transport.sendMessages({ messages })).cancel();
 }
 
 it.each(["assistant.ts", "chat.tsx"])("the recipe and the example have the same %s", (file) => {
@@ -335,6 +373,76 @@ describe("the AI chat, on three nodes", () => {
     expect(await upload(file)).toEqual({ type: "file", url, mediaType: "image/png", filename: "a.png" });
     expect(route).toHaveBeenCalledWith("/api/files", { method: "POST", body: file });
     await expect(upload(file)).rejects.toThrow("413");
+  });
+
+  it("refuses files that the model cannot read, and those of other users", async () => {
+    const { cluster, first } = await start({ "assistant.ts": assistantWithFiles() });
+    const word = "application/vnd.openxmlformats-officedocument.wordprocessingml.document";
+
+    for (const mediaType of ["text/csv", word, ""])
+      await expect(askWithFile(cluster, "Sum", mediaType)).rejects.toThrow("file not allowed");
+    await expect(askWithFile(cluster, "Look", "image/png", "bob")).rejects.toThrow("file not allowed");
+
+    await askWithFile(cluster, "Look", "image/png");
+    const call = await nextModelCall();
+    expect(call.contents).toEqual(["image/png", "Look"]);
+    call.say("A cat").finish();
+    await expectShown([first], ["Look", "A cat"]);
+  });
+
+  describe("with a question that the model rejects", () => {
+    const restart = "[Restart here]";
+    const restartWithoutFiles = "[Restart here without files]";
+
+    async function startAfterOneAnswer() {
+      vi.spyOn(console, "error").mockImplementation(() => {});
+      const started = await start({ "assistant.ts": assistantWithFiles(), "chat.tsx": chatWithEdits() });
+
+      await started.first.ask("Hi");
+      (await nextModelCall()).say("Hello").finish();
+      await expectShown([started.first, started.second], ["Hi", "Hello"]);
+      return started;
+    }
+
+    async function reject(contents: string[]): Promise<void> {
+      const call = await nextModelCall();
+      expect(call.contents).toEqual(contents);
+      call.fail(new Error("rejected"));
+    }
+
+    async function expectAnswered(tabs: Tab[], question: string): Promise<void> {
+      const call = await nextModelCall();
+      expect(call.contents).toEqual(["Hi", "Hello", question]);
+      call.say("Fine").finish();
+      await expectShown(tabs, ["Hi", "Hello", question, "Fine"]);
+    }
+
+    it("goes on after the user edits it, even if later questions have failed", async () => {
+      const { open, first, second } = await startAfterOneAnswer();
+      await first.ask("Rude");
+      await reject(["Hi", "Hello", "Rude"]);
+      await expectShown([first], ["Hi", "Hello", "Rude", "answer failed", restart, restart, "[Try again]"]);
+
+      await first.ask("Well?");
+      await reject(["Hi", "Hello", "Rude", "Well?"]);
+      const reloaded = await open();
+      await reloaded.edit("Rude", "Polite");
+      await expectAnswered([first, second, reloaded], "Polite");
+    });
+
+    it("removes a file that the chat has from before its type was refused", async () => {
+      const { cluster, first, second } = await startAfterOneAnswer();
+      vi.stubEnv("ACCEPTS_ALL_FILES", "1");
+      await askWithFile(cluster, "Sum", "text/csv");
+      await reject(["Hi", "Hello", "text/csv", "Sum"]);
+      vi.stubEnv("ACCEPTS_ALL_FILES", undefined);
+
+      await first.click("Try again");
+      await expectShown([first], ["Hi", "Hello", "Sum", "file not allowed", restart, restartWithoutFiles]);
+
+      await first.click("Restart here without files");
+      await expectAnswered([first, second], "Sum");
+    });
   });
 
   it("lets no other user read or push", async () => {

@@ -27,6 +27,18 @@ class ModelCall {
     return this.request.prompt.map(({ role }) => role);
   }
 
+  /** The texts of the conversation, and the media types of its files. */
+  get contents(): string[] {
+    return this.request.prompt.flatMap(({ content }) => {
+      if (typeof content === "string") return content;
+
+      return content.map((part) => {
+        if (part.type === "file") return part.mediaType;
+        return part.type === "text" ? part.text : part.type;
+      });
+    });
+  }
+
   say(delta: string): this {
     if (!this.#hasText) this.#output.enqueue({ type: "text-start", id: "text" });
     this.#hasText = true;
@@ -58,6 +70,8 @@ export const modelCalls: ModelCall[] = [];
 export const nextModelCall = () => until(() => modelCalls.shift(), "the model is asked");
 
 export const model = new MockLanguageModelV3({
+  // Otherwise the SDK would download attached files.
+  supportedUrls: { "*/*": [/.*/] },
   doStream: async (request) => ({
     stream: new ReadableStream({ start: (output) => void modelCalls.push(new ModelCall(request, output)) }),
   }),
