@@ -1,5 +1,5 @@
 /** An answer ends after each of its chunks. The next question must then give a request that the provider accepts. */
-import type { UIMessage, UIMessageChunk } from "ai7";
+import type { ProviderMetadata, UIMessage, UIMessageChunk } from "ai7";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { withAnswers } from "../../src/ai.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
@@ -10,6 +10,17 @@ import { sdks } from "./sdks.js";
 import { approval, call, providerStreams, result } from "./streams.js";
 
 const question = (id: string) => ({ id, parts: [{ type: "text", text: id }] });
+
+/** Gemini's signature, as `@openrouter/ai-sdk-provider` puts it on the first call of a step. */
+const encryptedReasoning = {
+  type: "reasoning.encrypted",
+  id: "a",
+  data: "signed",
+  format: "google-gemini-v1",
+};
+
+/** Anthropic puts this on each call. */
+const directCaller = { anthropic: { caller: { type: "direct" } } };
 
 /** `npm test` ends an answer only after every seventh chunk. */
 const isTried = (length: number) => isThorough || length % 7 === 0;
@@ -23,18 +34,8 @@ describe.each(sdks)("version $version", (sdk) => {
     return () => void vi.unstubAllGlobals();
   });
 
-  it.each([
-    ["is running", []],
-    ["waits for approval", [approval("a")]],
-  ])("gives Gemini its signature back if a node dies while the signed call %s", async (_what, further) => {
-    const providerMetadata = { google: { thoughtSignature: "signed" } };
-    const chunks = [
-      { type: "start-step" },
-      ...call("a", { providerMetadata }),
-      ...further,
-      ...call("b"),
-      result("b"),
-    ];
+  /** What the model is asked after its node has died behind these chunks. */
+  async function promptAfterKill(chunks: readonly { type: string }[]): Promise<UIMessage[]> {
     let prompt: UIMessage[] = [];
 
     const assistant = withAnswers(chatChannel, {
@@ -53,8 +54,54 @@ describe.each(sdks)("version $version", (sdk) => {
     first.kill();
     await (await cluster().start(assistant)).join("room:1");
     await pass(20_000);
+    return prompt;
+  }
 
-    expect(await geminiCalls(sdk, prompt)).toEqual({ signatures: ["signed", undefined], results: 2 });
+  /** The calls and results that a provider's package gets. */
+  async function toolPartsOf(prompt: UIMessage[]) {
+    const [, calls, results] = await sdk.ai.convertToModelMessages(prompt);
+    return { calls: calls?.content, results: results?.content };
+  }
+
+  describe.each([
+    ["is running", []],
+    ["waits for approval", [approval("a")]],
+  ])("if a node dies while the first of two calls %s", (_what, further) => {
+    const twoCalls = (first: ProviderMetadata, second?: ProviderMetadata) => [
+      { type: "start-step" },
+      ...call("a", { providerMetadata: first }),
+      ...further,
+      ...call("b", second && { providerMetadata: second }),
+      result("b"),
+    ];
+
+    it("gives Gemini its signature back", async () => {
+      const prompt = await promptAfterKill(twoCalls({ google: { thoughtSignature: "signed" } }));
+
+      expect(await geminiCalls(sdk, prompt)).toEqual({ signatures: ["signed", undefined], results: 2 });
+    });
+
+    it.each<[string, ProviderMetadata, ProviderMetadata?]>([
+      ["OpenRouter's reasoning details", { openrouter: { reasoning_details: [encryptedReasoning] } }],
+      ["a field of an unknown provider", { lab: { kind: "call", seal: "s" } }, { lab: { kind: "call" } }],
+      ["one of two signatures", { google: { thoughtSignature: "a" } }, { google: { thoughtSignature: "b" } }],
+    ])("keeps the call that has %s", async (_name, first, second) => {
+      expect(await toolPartsOf(await promptAfterKill(twoCalls(first, second)))).toMatchObject({
+        calls: [{ toolCallId: "a", providerOptions: first }, { toolCallId: "b" }],
+        results: [{ toolCallId: "a", output: { type: "error-text" } }, { toolCallId: "b" }],
+      });
+    });
+
+    it.each<[string, ProviderMetadata, ProviderMetadata?]>([
+      ["its id", { openai: { itemId: "fc_a" } }, { openai: { itemId: "fc_b" } }],
+      ["what the other has too", directCaller, directCaller],
+      ["an empty list", { openrouter: { reasoning_details: [] } }],
+    ])("drops a call that has only %s", async (_name, first, second) => {
+      expect(await toolPartsOf(await promptAfterKill(twoCalls(first, second)))).toMatchObject({
+        calls: [{ toolCallId: "b" }],
+        results: [{ toolCallId: "b" }],
+      });
+    });
   });
 
   describe.each(["openai", "anthropic"] as const)("%s", (provider) => {
