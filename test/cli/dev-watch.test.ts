@@ -1,13 +1,13 @@
 import { randomUUID } from "node:crypto";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join, relative } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { watchFolder } from "../../src/cli/dev/watch.js";
 import { newStoreFolder } from "../support/stores/room-stores.js";
 import { until } from "../support/wait.js";
 
-async function watchProject() {
-  const root = newStoreFolder();
+async function watchProject(root = newStoreFolder()) {
   for (const folder of ["web", "data"]) mkdirSync(join(root, folder));
   for (const file of ["server.ts", "web/page.ts"]) writeFileSync(join(root, file), "");
 
@@ -50,6 +50,51 @@ describe("the watcher of simurgh dev", () => {
     writeFileSync(join(root, "web/notes.txt"), "no source");
 
     expect(await takeReports()).toEqual([]);
+  });
+
+  // A link stands in for a short name of Windows: both are another path to the same folder.
+  it("watches the real folders, and reports files by the path that it was given", async () => {
+    const real = realpathSync.native(newStoreFolder());
+    const link = join(newStoreFolder(), "LINK~1");
+    symlinkSync(real, link, "junction");
+
+    const watch = vi.spyOn(fs, "watch");
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      watch.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const { takeReports } = await watchProject(link);
+
+    writeFileSync(join(real, "web/page.ts"), "changed");
+
+    expect(await takeReports()).toEqual(["web/page.ts"]);
+    expect(watch.mock.calls.map(([path]) => path).sort()).toEqual([
+      real,
+      join(real, "data"),
+      join(real, "web"),
+    ]);
+  });
+
+  it("watches a drive whose paths cannot be resolved", async () => {
+    const resolve = vi.spyOn(realpathSync, "native").mockImplementation(() => {
+      throw Object.assign(new Error("illegal operation on a directory"), { code: "EISDIR" });
+    });
+    onTestFinished(() => resolve.mockRestore());
+    const { root, takeReports } = await watchProject();
+
+    writeFileSync(join(root, "web/page.ts"), "changed");
+
+    expect(await takeReports()).toEqual(["web/page.ts"]);
+  });
+
+  it("reports a folder that is gone before it is watched", () => {
+    const missing = join(newStoreFolder(), "missing");
+    const onChange = vi.fn();
+
+    watchFolder(missing, new AbortController().signal, onChange);
+
+    expect(onChange.mock.calls).toEqual([[missing]]);
   });
 
   it("keeps running when a folder is deleted", async () => {

@@ -4,6 +4,7 @@ import { setMaxListeners } from "node:events";
 import {
   lstatSync,
   readdirSync,
+  realpathSync,
   type Stats,
   type WatchEventType,
   type WatchListener,
@@ -61,7 +62,7 @@ export function watchFolder(root: string, signal: AbortSignal, onChange: (path: 
 
 /** On Windows, the watcher of a deleted folder fails with EPERM, or keeps reporting the folder's absolute path. */
 function watchEntries(folder: string, signal: AbortSignal, listener: WatchListener<string>): void {
-  const watcher = watch(folder, { signal }, (event, name) => {
+  const watcher = watch(longPathOf(folder), { signal }, (event, name) => {
     if (name !== null && isAbsolute(name)) watcher.close();
     else listener(event, name);
   });
@@ -69,6 +70,19 @@ function watchEntries(folder: string, signal: AbortSignal, listener: WatchListen
   watcher.on("error", (error) => {
     if (Object(error).code !== "EPERM") throw error;
   });
+}
+
+/**
+ * On Windows, some releases of Node abort at the first event in a folder whose path has a short name, such as `RUNNER~1`. Only the native
+ * `realpath` expands those.
+ */
+function longPathOf(folder: string): string {
+  try {
+    return realpathSync.native(folder);
+  } catch {
+    // Some drives, such as RAM disks, can be watched but not resolved. If the folder is missing or closed, `watch` throws that error.
+    return folder;
+  }
 }
 
 function stampOf(path: string): string {
