@@ -7,17 +7,19 @@ import fs, {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { fileStore } from "simurgh";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
+import { list, removeIfEmpty } from "../../src/adapters/files/disk.js";
 import { onWindows } from "../support/skips.js";
-import { newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
+import { newStoreFolder, openRooms, replaceFlush, writeAfter } from "../support/stores/room-stores.js";
 
 function filesIn(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
   return paths.filter((path) => statSync(path).isFile());
 }
+
+const countOpenFiles = () => readdirSync("/dev/fd").length;
 
 describe("the file store", () => {
   it("returns no entry whose writer has died in the middle, and all entries around it", async () => {
@@ -37,7 +39,6 @@ describe("the file store", () => {
   it.skipIf(onWindows("Windows has no /dev/fd"))("leaves no file open", async () => {
     const folder = newStoreFolder();
     const store = await openRooms(fileStore({ folder }));
-    const countOpenFiles = () => readdirSync("/dev/fd").length;
     let write = writeAfter();
     await store.write(write);
     const before = countOpenFiles();
@@ -58,14 +59,9 @@ describe("the file store", () => {
       const synced = new Set<number>();
       const { fsync } = fs;
 
-      const spy = vi.spyOn(fs, "fsync").mockImplementation((file, done) => {
+      replaceFlush("fsync", (file, done) => {
         synced.add(fstatSync(file).ino);
         fsync(file, done);
-      });
-      syncBuiltinESMExports();
-      onTestFinished(() => {
-        spy.mockRestore();
-        syncBuiltinESMExports();
       });
 
       const store = await openRooms(fileStore({ folder: join(parent, "new", "store") }));
@@ -74,6 +70,65 @@ describe("the file store", () => {
       const paths = ["", ...readdirSync(parent, { recursive: true, encoding: "utf8" })];
       const folders = paths.filter((path) => statSync(join(parent, path)).isDirectory());
       expect(folders.filter((path) => !synced.has(statSync(join(parent, path)).ino))).toEqual([]);
+    },
+  );
+
+  it("syncs the record and the log entry of a commit", async () => {
+    const folder = newStoreFolder();
+    const store = await openRooms(fileStore({ folder }));
+    const synced: string[] = [];
+    const { fdatasync } = fs;
+
+    replaceFlush("fdatasync", (file, done) => {
+      const { ino } = fstatSync(file, { bigint: true });
+      synced.push(...filesIn(folder).filter((path) => statSync(path, { bigint: true }).ino === ino));
+      fdatasync(file, done);
+    });
+
+    const write = writeAfter();
+    await store.write(write);
+
+    const texts = synced.map((path) => readFileSync(path, "utf8"));
+    expect(texts.sort()).toEqual([
+      expect.stringContaining(write.entry),
+      expect.stringContaining(write.record),
+    ]);
+  });
+
+  it.skipIf(onWindows("Windows cannot sync a folder"))(
+    "commits although another node removes empty folders during each sync",
+    async () => {
+      const folder = newStoreFolder();
+      const store = await openRooms(fileStore({ folder }));
+      const logs = join(folder, "logs");
+      const { fsync } = fs;
+
+      replaceFlush("fsync", (file, done) => {
+        const tidy = async () => {
+          for (const name of await list(logs)) await removeIfEmpty(join(logs, name));
+        };
+        tidy().then(() => fsync(file, done), done);
+      });
+      const write = writeAfter();
+
+      expect(await store.write(write)).toBe(true);
+      expect(await store.log("room:1", 0)).toEqual([write.entry]);
+    },
+  );
+
+  it.skipIf(onWindows("Windows cannot sync a folder"))(
+    "refuses a commit, and leaves no file open, if it cannot sync a new folder",
+    async () => {
+      const store = await openRooms(fileStore({ folder: newStoreFolder() }));
+      const before = countOpenFiles();
+      replaceFlush("fsync", (_file, done) => done(new Error("the disk has failed")));
+
+      for (let count = 0; count < 10; count++)
+        await expect(store.write(writeAfter(undefined, { room: `room:${count}` }))).rejects.toThrow(
+          "the disk has failed",
+        );
+
+      expect(countOpenFiles()).toBeLessThan(before + 10);
     },
   );
 

@@ -21,7 +21,7 @@ import { retryWhileBusy } from "./windows-files.js";
 // Closing a file that is on the disk does not block. A `FileHandle` would still send that through the thread pool, four times a commit.
 const openFile = promisify(open);
 const writeText = promisify(write);
-const syncData = promisify(fdatasync);
+const syncData = promisify((file: number, done: NoParamCallback) => fdatasync(file, done));
 const syncAll = promisify((file: number, done: NoParamCallback) => fsync(file, done));
 
 /** Most first lines are shorter. */
@@ -73,28 +73,43 @@ export async function removeIfEmpty(folder: string): Promise<void> {
   await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], () => rmdir(folder));
 }
 
-/** Creates a folder and those above it, and waits until their names are on the disk. */
-async function createFolders(folder: string): Promise<void> {
+/** Creates a folder and those above it. Resolves with the folders that have got a new name. */
+async function createFolders(folder: string): Promise<string[]> {
   const topmost = await unlessMissing(() => mkdir(folder, { recursive: true }));
-  if (topmost === undefined) return;
+  if (topmost === undefined) return [];
 
   const parents: string[] = [];
   for (let created = folder; created.length >= topmost.length; created = dirname(created)) {
     parents.push(dirname(created));
   }
-  // A process may be allowed to create a name in a folder that it cannot open.
-  await Promise.all(parents.map((parent) => unless(["EACCES"], () => syncFolder(parent))));
+  return parents;
 }
 
-/** Creates a file, and its folder if necessary. Another process may remove that folder again while it is empty. */
-export async function inFolder<Result>(path: string, create: () => Promise<Result>): Promise<Result> {
+/**
+ * Creates a file, and its folder if necessary, and waits until the names of new folders are on the disk. If only that fails, `release`
+ * gets the result of `create`.
+ */
+export async function inFolder<Result>(
+  path: string,
+  create: () => Promise<Result>,
+  release?: (result: Result) => void,
+): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
-    try {
-      return await retryWhileBusy(create);
-    } catch (cause) {
-      if (Object(cause).code !== "ENOENT" || attempt === 5) throw cause;
-      await createFolders(dirname(path));
+    const parents = attempt === 1 ? [] : await createFolders(dirname(path));
+
+    // Another process may remove the folder again while it is empty, so the file must not wait for a slow disk.
+    const [created, synced] = await Promise.allSettled([
+      retryWhileBusy(create),
+      // A process may be allowed to create a name in a folder that it cannot open.
+      Promise.all(parents.map((parent) => unless(["EACCES"], () => syncFolder(parent)))),
+    ]);
+
+    if (synced.status === "rejected") {
+      if (created.status === "fulfilled") release?.(created.value);
+      throw synced.reason;
     }
+    if (created.status === "fulfilled") return created.value;
+    if (Object(created.reason).code !== "ENOENT" || attempt === 5) throw created.reason;
   }
 }
 
@@ -112,7 +127,7 @@ export async function appendSynced(path: string, text: string): Promise<void> {
 }
 
 async function createSynced(path: string, text: string, mode: "w" | "a"): Promise<void> {
-  const file = await inFolder(path, () => openFile(path, mode, 0o600));
+  const file = await inFolder(path, () => openFile(path, mode, 0o600), closeSync);
 
   await writeAndClose(file, path, text);
   await syncFolder(dirname(path));

@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import fs, { mkdtempSync, type NoParamCallback, rmSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RoomNames, RoomStore, RoomWrite, Store } from "simurgh";
 import type { OpenRoomStores } from "simurgh/testing";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
 import type { Clock } from "../../../src/shared/clock.js";
 import { systemParts } from "../engines/pubsub-engines.js";
 
@@ -20,6 +21,20 @@ export function newStoreFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "simurgh-store-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;
+}
+
+/** The file store flushes folders with `fsync`, and files with `fdatasync`. This replaces one of them until the test ends. */
+export function replaceFlush(
+  name: "fsync" | "fdatasync",
+  flush: (file: number, done: NoParamCallback) => void,
+): void {
+  const spy = vi.spyOn(fs, name).mockImplementation(flush);
+  syncBuiltinESMExports();
+
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
 }
 
 /** For `roomStoreCases`: each case gets a prefix of its own. */
