@@ -17,6 +17,7 @@ import {
   listAll,
   newStoreFolder,
   openRooms,
+  skipFlushes,
   writeAfter,
 } from "../support/stores/room-stores.js";
 
@@ -47,6 +48,7 @@ describe("the store in files", () => {
   });
 
   it("keeps an entry that is appended during an erasure", async () => {
+    skipFlushes();
     const rooms = await openRooms(fileStore({ folder: newStoreFolder() }));
 
     for (let write = writeAfter(); write.version < 30; write = writeAfter(write)) {

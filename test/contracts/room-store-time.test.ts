@@ -7,7 +7,13 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Clock } from "../../src/shared/clock.js";
 import { systemParts } from "../support/engines/pubsub-engines.js";
 import { FakeClock } from "../support/fake-clock.js";
-import { clockAheadBy, newStoreFolder, openRooms, writeAfter } from "../support/stores/room-stores.js";
+import {
+  clockAheadBy,
+  newStoreFolder,
+  openRooms,
+  skipFlushes,
+  writeAfter,
+} from "../support/stores/room-stores.js";
 
 const logMs = 150_000;
 
@@ -122,6 +128,7 @@ describe.each([
   });
 
   it("does not look at each room that is not due", async () => {
+    skipFlushes();
     const { use } = setUp();
     const laterRooms = 50;
     let comparisons = 0;

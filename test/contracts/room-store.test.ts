@@ -4,7 +4,7 @@ import { fileStore, memoryStore, type RoomStore, type Store } from "simurgh";
 import { type OpenRoomStores, roomStoreCases } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { systemParts } from "../support/engines/pubsub-engines.js";
-import { newStoreFolder } from "../support/stores/room-stores.js";
+import { newStoreFolder, skipFlushes } from "../support/stores/room-stores.js";
 import { until } from "../support/wait.js";
 
 function opener(createStore: () => Store): OpenRoomStores {
@@ -19,7 +19,10 @@ describe("the room store in memory", () => {
 });
 
 describe("the room store in files", () => {
-  it.each(roomStoreCases(opener(() => fileStore({ folder: newStoreFolder() }))))("$name", ({ run }) => run());
+  it.each(roomStoreCases(opener(() => fileStore({ folder: newStoreFolder() }))))("$name", ({ run }) => {
+    skipFlushes();
+    return run();
+  });
 
   it("leaves no file of a removed room", async () => {
     const folder = newStoreFolder();

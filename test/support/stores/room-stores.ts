@@ -7,6 +7,7 @@ import type { OpenRoomStores } from "simurgh/testing";
 import { onTestFinished, vi } from "vitest";
 import type { Clock } from "../../../src/shared/clock.js";
 import { systemParts } from "../engines/pubsub-engines.js";
+import { isThorough } from "../rounds.js";
 
 let lastId = 0;
 
@@ -35,6 +36,18 @@ export function replaceFlush(
     spy.mockRestore();
     syncBuiltinESMExports();
   });
+}
+
+/**
+ * Lets the file store commit without waiting for the disk, until the test ends. A commit flushes four to ten times, a laptop can take 20 ms
+ * for each, and only a power failure would show the difference. Use it in a test with more than ten rooms or twenty commits. `test:all`
+ * keeps the flushes.
+ */
+export function skipFlushes(): void {
+  if (isThorough) return;
+
+  for (const name of ["fsync", "fdatasync"] as const)
+    replaceFlush(name, (_file, done) => setImmediate(done, null));
 }
 
 /** For `roomStoreCases`: each case gets a prefix of its own. */
