@@ -61,13 +61,8 @@ export function partsToContinue(parts: readonly Part[]): Part[] {
   const lacksResult = (part: Part) => isOwnCall(part) && !isDecided(part) && !hasResult(part);
 
   const steps = nextStep < 0 ? parts : parts.slice(0, nextStep);
-  const lastCalls = steps.slice(steps.findLastIndex(isStepStart) + 1).filter(isOwnCall);
-  const settledData = new Set(lastCalls.filter((call) => !lacksResult(call)).flatMap(providerDataOf));
-  // A provider can put data of the whole step on one of its parallel calls, such as Gemini's signature, and expects it back.
-  const hasUniqueData = (call: Part) => providerDataOf(call).some((data) => !settledData.has(data));
-
   const kept = steps
-    .filter((part) => !isUnfinished(part) && (!lacksResult(part) || hasUniqueData(part)))
+    .filter((part) => !isUnfinished(part) && (!lacksResult(part) || hasSignature(part)))
     .map((part) => (lacksResult(part) ? asInterrupted(part) : part));
 
   // A node has died in the middle of the step.
@@ -99,14 +94,12 @@ function asInterrupted({ output: _output, preliminary: _preliminary, approval, .
   return { ...call, ...(approval?.approved && { approval }), state: "output-error", errorText };
 }
 
-/** Each field that a provider has put on a call, as JSON. Leaves out empty lists, and `itemId`, which only names the call. */
-function providerDataOf({ callProviderMetadata = {} }: Part): string[] {
-  const isEmptyList = (value: unknown) => Array.isArray(value) && value.length === 0;
-
-  return Object.values(callProviderMetadata)
-    .flatMap((fields) => Object.entries(fields))
-    .filter(([name, value]) => name !== "itemId" && !isEmptyList(value))
-    .map((field) => JSON.stringify(field));
+/** Gemini signs only the first of its parallel calls, and expects that one back with the others. OpenRouter has its own field for it. */
+function hasSignature({ callProviderMetadata = {} }: Part): boolean {
+  return Object.values(callProviderMetadata).some(
+    ({ thoughtSignature, reasoning_details: details }) =>
+      thoughtSignature !== undefined || (Array.isArray(details) && details.length > 0),
+  );
 }
 
 /** Removes from the last step what providers accept only as part of a complete response. */

@@ -83,7 +83,6 @@ describe.each(sdks)("version $version", (sdk) => {
 
     it.each<[string, ProviderMetadata, ProviderMetadata?]>([
       ["OpenRouter's reasoning details", { openrouter: { reasoning_details: [encryptedReasoning] } }],
-      ["a field of an unknown provider", { lab: { kind: "call", seal: "s" } }, { lab: { kind: "call" } }],
       ["one of two signatures", { google: { thoughtSignature: "a" } }, { google: { thoughtSignature: "b" } }],
     ])("keeps the call that has %s", async (_name, first, second) => {
       expect(await toolPartsOf(await promptAfterKill(twoCalls(first, second)))).toMatchObject({
@@ -95,6 +94,7 @@ describe.each(sdks)("version $version", (sdk) => {
     it.each<[string, ProviderMetadata, ProviderMetadata?]>([
       ["its id", { openai: { itemId: "fc_a" } }, { openai: { itemId: "fc_b" } }],
       ["what the other has too", directCaller, directCaller],
+      ["its namespace", { openai: { namespace: "orders" } }, { openai: { namespace: "users" } }],
       ["an empty list", { openrouter: { reasoning_details: [] } }],
     ])("drops a call that has only %s", async (_name, first, second) => {
       expect(await toolPartsOf(await promptAfterKill(twoCalls(first, second)))).toMatchObject({
