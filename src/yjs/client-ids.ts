@@ -14,7 +14,8 @@ const idle = new Map<number, { readonly topic: string; readonly clock: number }>
 
 /** An id with which one call can edit `doc`, a copy of the document in `topic`. */
 export function takeClientId(topic: string | undefined, doc: Y.Doc): number {
-  for (const [id, last] of idle) {
+  // The latest id comes first, because Yjs only merges consecutive edits with the same id.
+  for (const [id, last] of [...idle].reverse()) {
     // After a restore, the copy can lack the id's latest edits, which an open tab may still bring back.
     if (last.topic !== topic || last.clock !== Y.getState(doc.store, id)) continue;
 

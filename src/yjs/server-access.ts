@@ -10,6 +10,7 @@ import { type Reply, requireSync } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { checkUpdate } from "./check-update.js";
 import { newClientId, returnClientId, takeClientId } from "./client-ids.js";
+import type { StoredUpdates } from "./document-state.js";
 import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
 import { actions, storeUpdate } from "./updates.js";
 
@@ -29,12 +30,15 @@ const RETRY_AFTER_MS = 1_000;
  * ```
  */
 export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
-  const state = await room.state();
-  if (state === undefined) return undefined;
-  if (!isStoredDocument(state))
-    throw new TypeError("readDocument requires a room whose channel uses withDocument");
+  const stored = await readUpdates(room);
+  return stored && docOf(stored);
+}
 
-  return docOf(state);
+async function readUpdates(room: { state(): Promise<unknown> }): Promise<StoredUpdates | undefined> {
+  const state = await room.state();
+  if (state === undefined || isStoredDocument(state)) return state;
+
+  throw new TypeError("readDocument requires a room whose channel uses withDocument");
 }
 
 /**
@@ -57,11 +61,13 @@ export async function editDocument<Result>(
   const handle = room as RoomHandle; // The type of a document's room leaves its actions out.
 
   requireOk(await retrying(() => handle.call(actions.open, {})));
-  const doc = await readDocument(room);
-  if (doc === undefined) throw failure(failures.notFound);
+  const before = await readUpdates(room);
+  if (before === undefined) throw failure(failures.notFound);
 
+  const doc = docOf(before);
   const topic = topicOfRoom(room);
   const id = takeClientId(topic, doc);
+  const firstClock = Y.getState(doc.store, id);
   doc.clientID = id;
   const { result, update } = record(doc, change);
 
@@ -70,6 +76,11 @@ export async function editDocument<Result>(
   const clock = Y.getState(doc.store, id);
 
   await store(handle, update);
+
+  // If the store was rolled back meanwhile, the update waits for the id's earlier edits, and nobody sees it.
+  const buildsOnId = firstClock > 0 && clock > firstClock;
+  if (buildsOnId && (await hasLostEdits(room, before, id, firstClock))) throw failure(failures.unavailable);
+
   returnClientId(topic, id, clock);
   return result;
 }
@@ -81,6 +92,25 @@ async function store(room: RoomHandle, update: Uint8Array): Promise<void> {
   // Another room in this topic may have other content, on which the update could not build.
   const only = "existing";
   requireOk(await storeUpdate(checked, (edit) => retrying(() => room.call(actions.append, edit, { only }))));
+}
+
+/** Whether the room now lacks edits of `id` before `clock`, which it had in `before`. */
+async function hasLostEdits(
+  room: { state(): Promise<unknown> },
+  before: StoredUpdates,
+  id: number,
+  clock: number,
+): Promise<boolean> {
+  // A failed read is no reason to doubt the store's confirmation.
+  const now = await readUpdates(room).catch(() => undefined);
+  if (now === undefined) return false;
+
+  // Most calls only extend the lists, which saves decoding the document again.
+  const isExtended = (list: keyof StoredUpdates) =>
+    before[list].every((item, index) => item === now[list][index]);
+  if (isExtended("merged") && isExtended("updates")) return false;
+
+  return Y.getState(docOf(now).store, id) < clock;
 }
 
 /** Throws for a change that its update would not contain. */

@@ -1,11 +1,12 @@
 /** `editDocument` reuses its Yjs client ids, and never gives two edits the same id and clock. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import * as Y from "yjs";
 import { channel, memoryStore } from "../../src/index.js";
+import { returnClientId, takeClientId } from "../../src/yjs/client-ids.js";
 import { editDocument, readDocument, withDocument } from "../../src/yjs.js";
 import { settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { rounds } from "../support/rounds.js";
-import { backUp, eventually, saved, start } from "./site.js";
+import { backUp, docWith, eventually, saved, start } from "./site.js";
 
 type Room = Parameters<typeof editDocument>[0];
 
@@ -22,12 +23,42 @@ const itemsOf = async (room: Room) => (await readDocument(room))?.getArray("item
 it("setting one field again and again doesn't grow the document", async () => {
   const { endpoint } = await start();
 
+  await Promise.all(["a", "b"].map((item) => append(endpoint.room("doc:1"), item)));
+
   for (let percent = 1; percent <= rounds(200); percent++)
     await editDocument(endpoint.room("doc:1"), (doc) => doc.getMap().set("progress", percent));
 
   const doc = (await readDocument(endpoint.room("doc:1"))) ?? new Y.Doc();
   expect(doc.getMap().get("progress")).toBe(rounds(200));
-  expect(Y.encodeStateAsUpdate(doc).length).toBeLessThan(100);
+  expect(Y.encodeStateAsUpdate(doc).length).toBeLessThan(120);
+});
+
+it("rejects if the store loses the id's earlier edits during the call", async () => {
+  const store = memoryStore();
+  const { room } = await start({}, { store });
+  const set = (key: string) => editDocument(room, (doc) => doc.getMap().set(key, true));
+  await set("in the backup");
+  const restore = await backUp(store, "doc:1");
+  await set("after the backup");
+
+  const { state } = room;
+  vi.spyOn(room, "state").mockImplementationOnce(async () => {
+    const read = await state();
+    await restore();
+    return read;
+  });
+  await expect(set("during the restore")).rejects.toThrow("store unavailable");
+
+  await set("afterwards");
+  expect([...((await readDocument(room))?.getMap().keys() ?? [])]).toEqual(["in the backup", "afterwards"]);
+});
+
+it("forgets the least recently used of more than 1,000 ids", () => {
+  const docs = Array.from({ length: 1_001 }, () => docWith("x"));
+  for (const doc of docs) returnClientId("doc:many", doc.clientID, 1);
+
+  const isReused = (doc: Y.Doc) => takeClientId("doc:many", doc) === doc.clientID;
+  expect(docs.slice(0, 2).map(isReused)).toEqual([false, true]);
 });
 
 describe("calls at the same time", () => {

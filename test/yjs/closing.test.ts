@@ -96,6 +96,22 @@ describe("a destroyed provider", () => {
     expect(await site.storedText()).toBe("my text");
   });
 
+  it("stores a reader's refused edits if the reader was already a writer again", async () => {
+    const site = await start();
+    const { provider, text } = await site.synced("guest");
+    text.insert(0, "before");
+    await expect(provider.whenSaved()).rejects.toMatchObject({ reason: "read only" });
+
+    site.roles.delete("guest");
+    (await site.takeOffline("guest", provider))();
+    await until(() => provider.isSynced, "the provider is back");
+    text.insert(6, " and after");
+    provider.destroy();
+
+    await provider.whenSaved();
+    expect(await site.storedText()).toBe("before and after");
+  });
+
   it("doesn't store a reader's refused edits when the reader returns as a writer", async () => {
     catchWarnings();
     const site = await start({ load: () => docWith("text") });

@@ -90,6 +90,31 @@ describe("a deletion that the token has refused", () => {
     expect(await textAfterEdit(openAnew())).toBe("my text");
   });
 
+  it("is stored with what the user types after the permission has returned", async () => {
+    const { client, user, provider, warnings, openAnew, textAfterEdit } = await refuseDeletion();
+    user.role = "writer";
+    await client.renewToken();
+
+    provider.doc.getText().insert(0, "new");
+    provider.destroy();
+    await provider.whenSaved();
+
+    expect(await textAfterEdit(openAnew())).toBe("my new");
+    expect(warnings).not.toContainEqual(expect.stringContaining("may be lost"));
+  });
+
+  it("is stored after disconnect and connect, if the permission has returned", async () => {
+    const { client, user, provider, textAfterEdit } = await refuseDeletion();
+    onTestFinished(provider.destroy);
+
+    provider.disconnect();
+    user.role = "writer";
+    await client.renewToken();
+    provider.connect();
+
+    expect(await textAfterEdit(provider)).toBe("my ");
+  });
+
   it("is discarded even if a retry was under way when the connection was lost", async () => {
     const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
     const next = openAnew();

@@ -164,7 +164,7 @@ class Provider implements YjsProvider {
     if (this.#membership !== "joined") return;
     this.#membership = "leaving";
 
-    if (!this.#edits.isForbidden) this.#edits.flush();
+    this.#edits.flushBeforeLeaving();
     this.#ownCaret.stop();
     this.#changed();
   }
@@ -256,7 +256,7 @@ class Provider implements YjsProvider {
     if (isSynced === before.isSynced) return;
 
     this.#during("emitting", () => {
-      this.#tellDoc(isSynced);
+      if (!this.#isDestroyed) this.#tellDoc(isSynced);
       this.#events.emit("sync", isSynced);
       if (isSynced) this.#events.emit("synced", { state: true });
     });

@@ -14,6 +14,7 @@ const MERGED_AT_ONCE_MAX = 16;
 interface Owner {
   readonly doc: Y.Doc;
   readonly isSynced: boolean;
+  readonly canWrite: boolean;
 }
 
 /** Saves the edits of a page. One push is under way at a time, and the next one has all edits since. Only `flush` does not wait. */
@@ -29,6 +30,8 @@ export class UnsavedEdits {
   /** The updates that no push has. */
   #waiting: Uint8Array[] = [];
   #pushesUnderWay = 0;
+  /** Whether the document was edited after the latest push began. */
+  #hasNewEdits = false;
   /** Whether `#waiting` may differ from what the server lacks. */
   #mustCompare = false;
   /** Whether there is a reason for another push. */
@@ -58,11 +61,13 @@ export class UnsavedEdits {
   /** Whether the latest push has failed for a reason that no edit can change, such as the user's permissions. */
   get isForbidden(): boolean {
     const { error } = this;
-    return isLasting(error) || (error instanceof ChannelError && error.reason === READ_ONLY);
+    const wasReader = error instanceof ChannelError && error.reason === READ_ONLY;
+    return isLasting(error) || (wasReader && !this.#owner.canWrite);
   }
 
   add(update: Uint8Array): void {
     this.#waiting.push(update);
+    this.#hasNewEdits = true;
     this.save();
   }
 
@@ -80,6 +85,12 @@ export class UnsavedEdits {
   /** Pushes the waiting edits within this call, because the connection may close right afterwards. */
   flush(): void {
     if (this.#isDue && this.#owner.isSynced) void this.#saveOnce();
+  }
+
+  /** The `flush` of a provider that leaves. It repeats forbidden edits only along with new ones, which a new token may allow. */
+  flushBeforeLeaving(): void {
+    if (this.isForbidden && this.#hasNewEdits && this.#owner.isSynced) this.error = undefined;
+    if (!this.isForbidden) this.flush();
   }
 
   /** Keeps the document's later changes out of all pushes. */
@@ -141,6 +152,7 @@ export class UnsavedEdits {
   async #push(update: Uint8Array): Promise<void> {
     const { signal } = this.#withdrawal;
     this.#waiting = [];
+    this.#hasNewEdits = false;
     this.#pushesUnderWay++;
 
     try {
