@@ -7,9 +7,15 @@ import type { UnsavedEdits } from "./unsaved-edits.js";
 /** How long `useClient` keeps trying to store the last edits after the unmount. */
 const LAST_EDITS_MS = 10_000;
 
+/**
+ * Firefox closes the connection when a navigation starts, right after `beforeunload`. The user can go on typing until `pagehide`. The
+ * navigation may also be cancelled, so neither event ends anything.
+ */
+const leavingEvents = ["beforeunload", "pagehide"];
+
 interface Page {
-  addEventListener?(type: "pagehide", listener: () => void): void;
-  removeEventListener?(type: "pagehide", listener: () => void): void;
+  addEventListener?(type: string, listener: () => void): void;
+  removeEventListener?(type: string, listener: () => void): void;
 }
 const page: Page = globalThis as object; // Node has neither function.
 
@@ -40,13 +46,13 @@ export class Closing {
   /** Call it with the join. */
   watch(): void {
     this.#channel.socket().closingListeners.add(this.#onClientClosing);
-    page.addEventListener?.("pagehide", this.#flush);
+    for (const type of leavingEvents) page.addEventListener?.(type, this.#flush);
   }
 
   /** Call it with the leave. */
   unwatch(): void {
     this.#channel.socket().closingListeners.delete(this.#onClientClosing);
-    page.removeEventListener?.("pagehide", this.#flush);
+    for (const type of leavingEvents) page.removeEventListener?.(type, this.#flush);
   }
 
   whenSaved(): Promise<void> {
