@@ -89,6 +89,8 @@ export class Connection {
   #hasConnected = false;
   /** Set from the start of an outage to its end, so that each outage is explained once. */
   #cancelExplanation: Cancel | undefined;
+  /** It may have ended with messages left to post: Firefox aborts the poll when a navigation starts, long before `pagehide`. */
+  #latestSession: LongPoll | undefined;
   /** Ends the previous session of long polling, if the first try has not reached the server. */
   #leavePreviousSession: (() => Promise<unknown>) | undefined;
 
@@ -142,9 +144,8 @@ export class Connection {
 
   /** Ends the connection until `check` is called. */
   suspend(): void {
-    const state = this.#state;
-    if (state.kind === "stopped") return;
-    if (isConnected(state) && state.socket instanceof LongPoll) state.socket.postAtOnce();
+    if (this.isStopped) return;
+    this.#latestSession?.postAtOnce();
 
     this.#forgetOutage();
     this.#enter({ kind: "suspended" });
@@ -254,6 +255,7 @@ export class Connection {
 
     // The socket and its deadline continue.
     this.#state = { kind: "greeting", socket, liveness, cancel };
+    if (socket instanceof LongPoll) this.#latestSession = socket;
     this.#leavePreviousSession = undefined;
     this.#owner.opened();
   }

@@ -15,6 +15,7 @@ interface Page {
   addEventListener?(type: string, listener: (event: PageEvent) => void, options: object): void;
 }
 const page: Page = globalThis as object; // See above.
+const isHidden = () => page.document?.hidden;
 
 interface PageConnection {
   readonly isOpen: boolean;
@@ -39,8 +40,11 @@ export function addressOf(url: string): string | undefined {
   return base.replace(/^http/, "ws").replace(/\/*$/, "/websocket");
 }
 
-/** Checks the connection when the network may have changed, and closes it after `leaving` when the user leaves the page. */
-export function followPage(connection: PageConnection, leaving: () => void): Cancel {
+/**
+ * Checks the connection when the network may have changed, and closes it after `leaving` when the user leaves the page. `isCertain` is
+ * false at the start of a navigation, which can still be cancelled.
+ */
+export function followPage(connection: PageConnection, leaving: (isCertain: boolean) => void): Cancel {
   const listeners = new Map<string, AbortController>();
 
   /** Replaces the client's listener for an event. The new one runs after all that the application has added so far. */
@@ -54,18 +58,18 @@ export function followPage(connection: PageConnection, leaving: () => void): Can
   // A page that is left gets `pagehide` and `visibilitychange`, in an order that depends on the browser, and no later turn. The
   // application may push in both. So the first event puts the client last in line for the second, which closes the connection.
   function onVisibilityChange(): void {
-    if (page.document?.hidden) listen("pagehide", onPageHide);
+    if (isHidden()) listen("pagehide", onPageHide);
     else connection.check();
   }
 
   function onPageHide({ persisted }: PageEvent): void {
-    leaving();
+    leaving(true);
 
     // Browsers cache only pages without a connection. If the page is not cached, they close a WebSocket themselves.
     if (persisted === false && !connection.isPolling) return;
 
-    if (page.document?.hidden) connection.suspend();
-    else listen("visibilitychange", () => page.document?.hidden && connection.suspend());
+    if (isHidden()) connection.suspend();
+    else listen("visibilitychange", () => isHidden() && connection.suspend());
   }
 
   function onPageShow(): void {
@@ -77,6 +81,8 @@ export function followPage(connection: PageConnection, leaving: () => void): Can
   // The event is a hint: a server on the same machine stays reachable.
   listen("offline", () => connection.isOpen && connection.check());
   listen("visibilitychange", onVisibilityChange);
+  // Firefox closes the connection right after this event, so `pagehide` is too late there.
+  listen("beforeunload", () => leaving(false));
   listen("pagehide", onPageHide);
   listen("pageshow", onPageShow);
 

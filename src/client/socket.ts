@@ -79,9 +79,9 @@ export class Socket implements ConnectionOwner {
     if (this.status === "closed" || this.isPaused || this.address === undefined) return;
     this.#detach ??= [
       register(this, this.address, this.options.params),
-      followPage(this.connection, () => {
+      followPage(this.connection, (isCertain) => {
         this.pushes.release();
-        for (const topic of this.#topics.values()) topic.pageClosing();
+        if (isCertain) for (const topic of this.#topics.values()) topic.pageClosing();
       }),
     ];
 

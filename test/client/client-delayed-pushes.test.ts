@@ -64,6 +64,7 @@ function stubPage() {
   onTestFinished(() => void vi.unstubAllGlobals());
 
   return {
+    startNavigation: () => page.dispatchEvent(new Event("beforeunload")),
     close: () => page.dispatchEvent(new Event("pagehide")),
     restore: () => page.dispatchEvent(new Event("pageshow")),
   };
@@ -157,6 +158,23 @@ describe.each([{}, { ipaddr: 2 }])("a push that a renewal with claims %o has del
       expect(await settled(handle.rejoin({ tenant: "B" }))).toEqual({ tenant: "B" });
     });
   });
+});
+
+it("a navigation sends a delayed push at its start, and the push is answered if the page stays", async () => {
+  const page = stubPage();
+  const { handle, ranAs } = await openDuringRenewal("plain", {});
+  const pushed = handle.push("order", { ms: 0 });
+  await pass(200);
+  expect(ranAs).toEqual([]);
+
+  page.startNavigation();
+  await pass(200);
+  expect(ranAs).toEqual(["A"]);
+
+  await settled(pushed);
+  await pass(10_000);
+  await settled(handle.push("order", { ms: 0 }));
+  expect(ranAs).toEqual(["A", "A"]);
 });
 
 it("a handle that joins while a rejoin waits gets stored events only once that join is accepted", async () => {
