@@ -106,6 +106,9 @@ export class LongPoll implements SocketLike {
     try {
       expectStatus(await this.#request(this.#posts.signal, lines.join("\n")), statuses.ok);
     } catch (cause) {
+      // Chromium aborts this request like the poll, although it still delivers it. In that turn, `postAtOnce` can save what waits.
+      if (this.#unsent.length > 0) await new Promise<void>((resolve) => after(0, resolve));
+
       // Later messages must not arrive without the ones that failed.
       this.#unsent.length = 0;
       this.#fail(cause);

@@ -100,7 +100,7 @@ export class Socket implements ConnectionOwner {
       for (const detach of this.#detach ?? []) detach();
       this.#detach = undefined;
 
-      for (const topic of [...this.#topics.values()]) if (topic.subscribers.size === 0) topic.leave();
+      for (const topic of this.#allTopics()) if (topic.subscribers.size === 0) topic.leave();
       this.connection.stop();
       this.#setStatus("connecting");
     };
@@ -128,7 +128,7 @@ export class Socket implements ConnectionOwner {
     for (const detach of this.#detach ?? []) detach();
     this.connection.stop();
 
-    for (const topic of [...this.#topics.values()]) topic.end({ status: "closed" });
+    for (const topic of this.#allTopics()) topic.end({ status: "closed" });
     this.pushes.reject(this.pushes.all());
     this.statusListeners.call();
   }
@@ -153,6 +153,11 @@ export class Socket implements ConnectionOwner {
   get joinBytesMax(): number {
     const { frame_bytes, bytes_burst = frame_bytes } = this.pushes.rate.limits;
     return Math.min(frame_bytes, bytes_burst / this.#topics.size);
+  }
+
+  /** A copy, because topics can end or begin during a loop. */
+  #allTopics(): Topic[] {
+    return [...this.#topics.values()];
   }
 
   findTopic(name: string): Topic | undefined {
@@ -196,12 +201,12 @@ export class Socket implements ConnectionOwner {
 
   /** Sends the joins that have waited for the server's greeting, or for a sign-in. */
   resumeJoins(): void {
-    for (const topic of [...this.#topics.values()]) topic.resumeJoin();
+    for (const topic of this.#allTopics()) topic.resumeJoin();
   }
 
   /** Drops what the server has sent under the previous user or claims. Call it only while no join is accepted. */
   clearTopics(): void {
-    const topics = [...this.#topics.values()];
+    const topics = this.#allTopics();
 
     // All first, because a listener may read any topic.
     for (const topic of topics) topic.clear();
@@ -217,7 +222,7 @@ export class Socket implements ConnectionOwner {
     this.isGreeted = false;
     this.send(JSON.stringify([null, helloRef, phx.topic, phx.heartbeat, { client: this.name, diffs: true }]));
 
-    for (const topic of [...this.#topics.values()]) topic.sendJoin();
+    for (const topic of this.#allTopics()) topic.sendJoin();
   }
 
   established(): void {
@@ -235,7 +240,7 @@ export class Socket implements ConnectionOwner {
     // `disconnect` ends the topics and pushes itself.
     if (this.status !== "closed") {
       this.pushes.repliesLost();
-      for (const topic of [...this.#topics.values()]) topic.connectionLost();
+      for (const topic of this.#allTopics()) topic.connectionLost();
     }
     this.renewal.connectionLost();
 
@@ -263,7 +268,7 @@ export class Socket implements ConnectionOwner {
   }
 
   leaveMessages(): string[] {
-    return [...this.#topics.values()].flatMap((topic) => topic.leaveMessages());
+    return this.#allTopics().flatMap((topic) => topic.leaveMessages());
   }
 
   #dispatch(data: string | ArrayBuffer): void {
@@ -284,7 +289,7 @@ export class Socket implements ConnectionOwner {
 
   /** A name with half of an emoji comes back with U+FFFD in its place. */
   #topicOfReply(name: string, ref: string | null): Topic | undefined {
-    return this.#topics.get(name) ?? [...this.#topics.values()].find((topic) => ref && topic.joinRef === ref);
+    return this.#topics.get(name) ?? this.#allTopics().find((topic) => ref && topic.joinRef === ref);
   }
 
   #receiveHello(hello: Hello): void {

@@ -6,7 +6,8 @@ import { deferred, until } from "../support/wait.js";
 
 const start = useEndpoints();
 
-it("a page that is left posts its last pushes, even if the browser has aborted the poll before", async () => {
+/** A page that polls. Its push `last` waits, because the request with `first` is unanswered. */
+async function openPage() {
   const events: string[] = [];
   const log = channel()
     .join()
@@ -16,29 +17,54 @@ it("a page that is left posts its last pushes, even if the browser has aborted t
 
   const page = new EventTarget();
   const navigation = new AbortController();
-  const slowAnswer = deferred();
+  const firstPost = deferred();
   const realFetch = fetch;
   vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
   vi.stubGlobal("document", { hidden: true });
   vi.stubGlobal("fetch", async (url: string, init: RequestInit) => {
     const response = await realFetch(url, init.keepalive ? init : { ...init, signal: navigation.signal });
-    if (String(init.body).includes('"first"')) await slowAnswer.promise;
-    return response;
+    if (!String(init.body).includes('"first"')) return response;
+
+    events.push("answer withheld");
+    await firstPost.promise;
+    throw new TypeError("Failed to fetch");
   });
   onTestFinished(() => void vi.unstubAllGlobals());
-  onTestFinished(slowAnswer.resolve);
+  onTestFinished(firstPost.resolve);
 
   const client = connect(`ws://127.0.0.1:${port}/socket`, { longPollFallbackMs: 1_000 });
   onTestFinished(() => client.disconnect());
   const handle = client.channel("log");
   await handle.join();
   void handle.push("first");
-  await until(() => events.includes("first"), "the first push has arrived");
+  await until(() => events.includes("answer withheld"), "the first push has arrived");
   void handle.push("last");
 
-  navigation.abort();
-  await until(() => client.status === "connecting", "the session has ended");
-  page.dispatchEvent(new Event("pagehide"));
+  return {
+    client,
+    abortPoll: () => navigation.abort(),
+    abortPost: firstPost.resolve,
+    hide: () => page.dispatchEvent(new Event("pagehide")),
+    untilLastArrives: () => until(() => events.includes("last"), "the last push has arrived"),
+  };
+}
 
-  await until(() => events.includes("last"), "the last push has arrived");
+it("a page posts its last pushes if the poll is aborted long before `pagehide`, as in Firefox", async () => {
+  const { client, abortPoll, hide, untilLastArrives } = await openPage();
+
+  abortPoll();
+  await until(() => client.status === "connecting", "the session has ended");
+  hide();
+
+  await untilLastArrives();
+});
+
+it("a page posts its last pushes if a post is aborted in the turn of `pagehide`, as in Chromium", async () => {
+  const { abortPost, hide, untilLastArrives } = await openPage();
+
+  abortPost();
+  await new Promise(process.nextTick);
+  hide();
+
+  await untilLastArrives();
 });
