@@ -21,7 +21,10 @@ async function openPage() {
   }
 
   const site = await start();
-  const client = connect(site.url, { transport: Watched, params: { name: "ada" } });
+  const client: ReturnType<typeof site.clientOf> = connect(site.url, {
+    transport: Watched,
+    params: { name: "ada" },
+  });
   onTestFinished(() => client.disconnect());
   const { provider, text } = site.open("ada", undefined, client);
   await saved(provider);
