@@ -39,6 +39,8 @@ export class LongPoll implements SocketLike {
   #session = "";
   /** Resolves when everything that was sent is posted, or has failed. */
   #posted = Promise.resolve();
+  /** The characters of the latest post, until it has succeeded. */
+  #postedLength = 0;
 
   constructor(url: string, token: string) {
     this.#url = url.replace(/^ws/, "http").replace("/websocket?", "/longpoll?");
@@ -56,6 +58,9 @@ export class LongPoll implements SocketLike {
 
   /** Posts what waits for an earlier request, which it may overtake. For a page that is left, and will see no more answers. */
   postAtOnce(): void {
+    // A larger request ends with its page. A deletion must not arrive without the paste before it.
+    if (this.#postedLength > keepaliveLengthMax) return;
+
     const hurried = this.#postUnsent();
     this.#posted = this.#posted.then(() => hurried);
   }
@@ -77,9 +82,10 @@ export class LongPoll implements SocketLike {
 
     const deadline = new AbortController();
     const cancel = after(closingMs, () => deadline.abort());
-    const answer = await this.#request(deadline.signal, messages.join("\n")).catch(() => undefined);
-    cancel();
-    return answer !== undefined && answer.status < 500;
+    return this.#request(deadline.signal, messages.join("\n"))
+      .then((answer) => answer.status < 500)
+      .catch(() => false)
+      .finally(cancel);
   }
 
   async #poll(): Promise<void> {
@@ -100,14 +106,16 @@ export class LongPoll implements SocketLike {
   }
 
   async #postUnsent(): Promise<void> {
-    const lines = this.#unsent.splice(0, countFitting(this.#unsent));
-    if (lines.length === 0) return;
+    const body = this.#unsent.splice(0, countFitting(this.#unsent)).join("\n");
+    if (!body) return;
+    this.#postedLength = body.length;
 
     try {
-      expectStatus(await this.#request(this.#posts.signal, lines.join("\n")), statuses.ok);
+      expectStatus(await this.#request(this.#posts.signal, body), statuses.ok);
+      this.#postedLength = 0;
     } catch (cause) {
       // Chromium aborts this request like the poll, although it still delivers it. In that turn, `postAtOnce` can save what waits.
-      if (this.#unsent.length > 0) await new Promise<void>((resolve) => after(0, resolve));
+      await new Promise<void>((resolve) => after(0, resolve));
 
       // Later messages must not arrive without the ones that failed.
       this.#unsent.length = 0;

@@ -81,7 +81,7 @@ export class Socket implements ConnectionOwner {
       register(this, this.address, this.options.params),
       followPage(this.connection, (isCertain) => {
         this.pushes.release();
-        if (isCertain) for (const topic of this.#topics.values()) topic.pageClosing();
+        if (isCertain) for (const topic of this.#allTopics()) topic.pageClosing();
       }),
     ];
 
@@ -214,7 +214,7 @@ export class Socket implements ConnectionOwner {
   }
 
   requireSameParams(pushes: readonly Push[]): void {
-    for (const topic of this.#topics.values()) topic.requireSameParams(pushes);
+    for (const topic of this.#allTopics()) topic.requireSameParams(pushes);
   }
 
   opened(): void {

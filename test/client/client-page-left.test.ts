@@ -1,4 +1,4 @@
-import { it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
@@ -7,7 +7,7 @@ import { deferred, until } from "../support/wait.js";
 const start = useEndpoints();
 
 /** A page that polls. Its push `last` waits, because the request with `first` is unanswered. */
-async function openPage() {
+async function openPage(firstPayload = {}) {
   const events: string[] = [];
   const log = channel()
     .join()
@@ -19,9 +19,11 @@ async function openPage() {
   const navigation = new AbortController();
   const firstPost = deferred();
   const realFetch = fetch;
+  const posted: string[] = [];
   vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
   vi.stubGlobal("document", { hidden: true });
   vi.stubGlobal("fetch", async (url: string, init: RequestInit) => {
+    if (init.body) posted.push(String(init.body));
     const response = await realFetch(url, init.keepalive ? init : { ...init, signal: navigation.signal });
     if (!String(init.body).includes('"first"')) return response;
 
@@ -36,12 +38,13 @@ async function openPage() {
   onTestFinished(() => client.disconnect());
   const handle = client.channel("log");
   await handle.join();
-  void handle.push("first");
+  void handle.push("first", firstPayload);
   await until(() => events.includes("answer withheld"), "the first push has arrived");
   void handle.push("last");
 
   return {
     client,
+    posted,
     abortPoll: () => navigation.abort(),
     abortPost: firstPost.resolve,
     hide: () => page.dispatchEvent(new Event("pagehide")),
@@ -68,3 +71,16 @@ it("a page posts its last pushes if a post is aborted in the turn of `pagehide`,
 
   await untilLastArrives();
 });
+
+it.each(["is still under way", "has been aborted"])(
+  "a page posts nothing behind a request that ends with the page and %s",
+  async (fate) => {
+    const { abortPost, hide, posted } = await openPage({ paste: "x".repeat(10_000) });
+
+    if (fate === "has been aborted") abortPost();
+    await new Promise(process.nextTick);
+    hide();
+
+    expect(posted.filter((body) => body.includes('"last"'))).toEqual([]);
+  },
+);
