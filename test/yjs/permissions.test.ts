@@ -115,18 +115,22 @@ describe("a deletion that the token has refused", () => {
     expect(await textAfterEdit(provider)).toBe("my ");
   });
 
-  it("is discarded even if a retry was under way when the connection was lost", async () => {
-    const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
-    const next = openAnew();
+  it.each(["a retry", "a newer edit"])(
+    "is discarded if the connection is lost with %s under way",
+    async (what) => {
+      const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+      const next = openAnew();
 
-    relay.silence();
-    const clientSocket = Object(client.channel("doc:1")).socket();
-    await until(() => clientSocket.hasPendingPushes(), "the provider retries");
-    provider.destroy();
+      relay.silence();
+      const clientSocket = Object(client.channel("doc:1")).socket();
+      if (what === "a retry") await until(() => clientSocket.hasPendingPushes(), "the provider retries");
+      else provider.doc.getText().insert(0, "newer");
+      provider.destroy();
 
-    user.role = "writer";
-    relay.cut();
-    relay.heal();
-    expect(await textAfterEdit(next)).toBe("my text");
-  });
+      user.role = "writer";
+      relay.heal();
+      await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
+      expect(await textAfterEdit(next)).toBe("my text");
+    },
+  );
 });

@@ -55,7 +55,12 @@ export class UnsavedEdits {
 
   /** Whether waiting alone will not store the edits. They may still be retried, in case the user gets a token that allows them. */
   get isRefused(): boolean {
-    return isLasting(this.error) || !this.isPending;
+    return (isLasting(this.error) && !this.awaitsReply) || !this.isPending;
+  }
+
+  /** Whether a push is under way on the current connection. Its reply will replace `error`. */
+  get awaitsReply(): boolean {
+    return this.#pushesUnderWay > 0 && this.#owner.isSynced;
   }
 
   /** Whether the latest push has failed for a reason that no edit can change, such as the user's permissions. */
@@ -89,8 +94,7 @@ export class UnsavedEdits {
 
   /** The `flush` of a provider that leaves. It repeats forbidden edits only along with new ones, which a new token may allow. */
   flushBeforeLeaving(): void {
-    if (this.isForbidden && this.#hasNewEdits && this.#owner.isSynced) this.error = undefined;
-    if (!this.isForbidden) this.flush();
+    if (!this.isForbidden || this.#hasNewEdits) this.flush();
   }
 
   /** Keeps the document's later changes out of all pushes. */
