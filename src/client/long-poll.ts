@@ -25,7 +25,6 @@ interface PollAnswer {
 
 /** One session of long polling, with the interface of a `WebSocket`. */
 export class LongPoll implements SocketLike {
-  binaryType = "arraybuffer";
   onopen: SocketLike["onopen"] = null;
   onmessage: SocketLike["onmessage"] = null;
   onerror: SocketLike["onerror"] = null;
@@ -115,7 +114,7 @@ export class LongPoll implements SocketLike {
       this.#postedLength = 0;
     } catch (cause) {
       // Chromium aborts this request like the poll, although it still delivers it. In that turn, `postAtOnce` can save what waits.
-      await new Promise<void>((resolve) => after(0, resolve));
+      if (this.#unsent.length > 0) await new Promise<void>((resolve) => after(0, resolve));
 
       // Later messages must not arrive without the ones that failed.
       this.#unsent.length = 0;

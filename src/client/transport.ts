@@ -4,7 +4,7 @@ import { toBytes, toCharacters } from "./text.js";
 
 /** What the client uses of a `WebSocket`. Long polling has the same interface. */
 export interface SocketLike {
-  binaryType: string;
+  binaryType?: string;
   readonly bufferedAmount?: number;
   onopen: (() => void) | null;
   onmessage: ((event: { readonly data: string | ArrayBuffer }) => void) | null;
