@@ -90,6 +90,21 @@ describe("a deletion that the token has refused", () => {
     expect(await textAfterEdit(openAnew())).toBe("my text");
   });
 
+  it("is discarded with a retry that a token renewal holds back", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    const next = openAnew();
+
+    const clientSocket = Object(client.channel("doc:1")).socket();
+    clientSocket.pushes.holdBack(60_000);
+    await until(() => clientSocket.hasPendingPushes(), "the provider retries");
+    provider.destroy();
+
+    expect(clientSocket.hasPendingPushes()).toBe(false);
+    user.role = "writer";
+    await client.renewToken();
+    expect(await textAfterEdit(next)).toBe("my text");
+  });
+
   it("is stored with what the user types after the permission has returned", async () => {
     const { client, user, provider, warnings, openAnew, textAfterEdit } = await refuseDeletion();
     user.role = "writer";

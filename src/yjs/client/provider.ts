@@ -164,7 +164,7 @@ class Provider implements YjsProvider {
     if (this.#membership !== "joined") return;
     this.#membership = "leaving";
 
-    this.#edits.flushBeforeLeaving();
+    if (!this.#edits.isForbidden) this.#edits.flush();
     this.#ownCaret.stop();
     this.#changed();
   }
@@ -216,8 +216,8 @@ class Provider implements YjsProvider {
 
   #changed(): void {
     const isClosed = this.#channel.status === "closed" || this.#closing.isClientClosed;
-    const { isEmpty, isPending, isForbidden, awaitsReply } = this.#edits;
-    const isFinished = isEmpty || !isPending || (isForbidden && !awaitsReply) || isClosed;
+    const { isEmpty, isPending, isForbidden } = this.#edits;
+    const isFinished = isEmpty || !isPending || isForbidden || isClosed;
     if (this.#membership === "leaving" && isFinished) this.#leave();
 
     // An edit arrives in the middle of the editor's update, during which a listener must not change the editor.

@@ -30,8 +30,11 @@ export class UnsavedEdits {
   /** The updates that no push has. */
   #waiting: Uint8Array[] = [];
   #pushesUnderWay = 0;
-  /** Whether the document was edited after the latest push began. */
-  #hasNewEdits = false;
+  /** Counts the calls of `add`. */
+  #edits = 0;
+  /** How many of those edits `error` is about. */
+  #failedEdits = 0;
+  #endBackoff: (() => void) | undefined = undefined;
   /** Whether `#waiting` may differ from what the server lacks. */
   #mustCompare = false;
   /** Whether there is a reason for another push. */
@@ -55,24 +58,24 @@ export class UnsavedEdits {
 
   /** Whether waiting alone will not store the edits. They may still be retried, in case the user gets a token that allows them. */
   get isRefused(): boolean {
-    return (isLasting(this.error) && !this.awaitsReply) || !this.isPending;
+    return (isLasting(this.error) && !this.#hasAnotherTry) || !this.isPending;
   }
 
-  /** Whether a push is under way on the current connection. Its reply will replace `error`. */
-  get awaitsReply(): boolean {
-    return this.#pushesUnderWay > 0 && this.#owner.isSynced;
-  }
-
-  /** Whether the latest push has failed for a reason that no edit can change, such as the user's permissions. */
+  /** Whether the edits have failed for a reason that no edit can change, such as the user's permissions. */
   get isForbidden(): boolean {
     const { error } = this;
-    const wasReader = error instanceof ChannelError && error.reason === READ_ONLY;
-    return isLasting(error) || (wasReader && !this.#owner.canWrite);
+    const isReader = error instanceof ChannelError && error.reason === READ_ONLY && !this.#owner.canWrite;
+    return (isLasting(error) || isReader) && !this.#hasAnotherTry;
+  }
+
+  /** The permissions may have changed since `error`, so newer edits get their own answer, unless the connection is lost. */
+  get #hasAnotherTry(): boolean {
+    return this.#edits > this.#failedEdits && this.#owner.isSynced;
   }
 
   add(update: Uint8Array): void {
     this.#waiting.push(update);
-    this.#hasNewEdits = true;
+    this.#edits++;
     this.save();
   }
 
@@ -80,6 +83,9 @@ export class UnsavedEdits {
   compare(): void {
     this.#mustCompare = true;
     this.save();
+
+    // A new join may have other permissions than the push that has failed.
+    this.#endBackoff?.();
   }
 
   save(): void {
@@ -90,11 +96,6 @@ export class UnsavedEdits {
   /** Pushes the waiting edits within this call, because the connection may close right afterwards. */
   flush(): void {
     if (this.#isDue && this.#owner.isSynced) void this.#saveOnce();
-  }
-
-  /** The `flush` of a provider that leaves. It repeats forbidden edits only along with new ones, which a new token may allow. */
-  flushBeforeLeaving(): void {
-    if (!this.isForbidden || this.#hasNewEdits) this.flush();
   }
 
   /** Keeps the document's later changes out of all pushes. */
@@ -118,13 +119,21 @@ export class UnsavedEdits {
 
     while (this.#isDue && this.#owner.isSynced) {
       const isSaved = await this.#saveOnce();
-      if (!isSaved) await new Promise((resolve) => setTimeout(resolve, RETRY_MS_MIN + backoff.nextDelayMs()));
+      if (!isSaved) await this.#backOff(RETRY_MS_MIN + backoff.nextDelayMs());
     }
     this.#isSaving = false;
   }
 
+  #backOff(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#endBackoff = resolve;
+      setTimeout(resolve, delayMs);
+    });
+  }
+
   /** Never rejects. */
   async #saveOnce(): Promise<boolean> {
+    const edits = this.#edits;
     this.#isDue = false;
 
     try {
@@ -137,7 +146,7 @@ export class UnsavedEdits {
       if (!this.#mustCompare) this.error = undefined;
       return true;
     } catch (cause) {
-      this.#fail(cause);
+      this.#fail(cause, edits);
       return false;
     } finally {
       this.#changed();
@@ -156,7 +165,6 @@ export class UnsavedEdits {
   async #push(update: Uint8Array): Promise<void> {
     const { signal } = this.#withdrawal;
     this.#waiting = [];
-    this.#hasNewEdits = false;
     this.#pushesUnderWay++;
 
     try {
@@ -171,9 +179,12 @@ export class UnsavedEdits {
     }
   }
 
-  #fail(cause: unknown): void {
+  #fail(cause: unknown, edits: number): void {
     // A push also times out while the page is offline, which is no error.
-    if (this.#owner.isSynced) this.error = cause instanceof Error ? cause : new Error(String(cause));
+    if (this.#owner.isSynced) {
+      this.error = cause instanceof Error ? cause : new Error(String(cause));
+      this.#failedEdits = Math.max(this.#failedEdits, edits);
+    }
 
     // The user may delete what was too large. The updates would still have it.
     this.#mustCompare = true;
