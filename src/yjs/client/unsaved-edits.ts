@@ -126,8 +126,11 @@ export class UnsavedEdits {
 
   #backOff(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#endBackoff = resolve;
-      setTimeout(resolve, delayMs);
+      const timer = setTimeout(resolve, delayMs);
+      this.#endBackoff = () => {
+        clearTimeout(timer);
+        resolve();
+      };
     });
   }
 
