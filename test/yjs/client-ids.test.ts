@@ -50,7 +50,7 @@ it("rejects if the store loses the id's earlier edits during the call", async ()
   await expect(set("during the restore")).rejects.toThrow("store unavailable");
 
   await set("afterwards");
-  expect([...((await readDocument(room))?.getMap().keys() ?? [])]).toEqual(["in the backup", "afterwards"]);
+  expect((await readDocument(room))?.getMap().toJSON()).toEqual({ "in the backup": true, afterwards: true });
 });
 
 it("forgets the least recently used of more than 1,000 ids", () => {
