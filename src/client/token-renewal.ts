@@ -1,5 +1,6 @@
 import { phx } from "../channels/protocol/message.js";
 import { ChannelError } from "./errors.js";
+import { Listeners } from "./listeners.js";
 import { afterReplies, type PushTopic, repliesWaitMsMax } from "./pushes.js";
 import { isTemporary } from "./refusals.js";
 import type { Socket } from "./socket.js";
@@ -12,6 +13,11 @@ const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: tr
 
 const tokenFailed = { reason: "token function failed" };
 
+const resultsByCode: Record<string, TokenResult> = {
+  token_other_claims: "other claims",
+  token_other_subject: "other user",
+};
+
 interface Renewal {
   /** `expiry`: the server has warned. `sign-in`: the application has asked, so the user may be another one. */
   readonly cause: "expiry" | "sign-in";
@@ -22,6 +28,8 @@ interface Renewal {
 
 /** Gives the server a new token: on the open connection if the user and the claims are the same, otherwise with a new connection. */
 export class TokenRenewal {
+  /** Called when the open connection has a new token, whose permissions may differ. */
+  readonly listeners = new Listeners();
   readonly #socket: Socket;
   /** Undefined while no renewal runs. */
   #current: Renewal | undefined;
@@ -118,6 +126,7 @@ export class TokenRenewal {
     this.#socket.user.tokenAccepted(assignsHash);
     this.#finish(renewal);
     this.#socket.setError(undefined);
+    this.listeners.call();
   }
 
   #refused(renewal: Renewal, error: unknown): void {
@@ -127,12 +136,8 @@ export class TokenRenewal {
     if (refusal && isTemporary(refusal) && renewal.cause === "expiry") {
       this.#socket.pushes.release();
       renewal.cancelStep = after(tokenRetryMs, () => this.#fetch(renewal));
-    } else if (refusal?.code === "token_other_claims") {
-      this.#reconnect(renewal, "other claims");
-    } else if (refusal?.code === "token_other_subject") {
-      this.#reconnect(renewal, "other user");
     } else {
-      this.#reconnect(renewal, "unconfirmed");
+      this.#reconnect(renewal, resultsByCode[refusal?.code ?? ""] ?? "unconfirmed");
     }
   }
 
@@ -149,17 +154,19 @@ export class TokenRenewal {
 
   #finish(renewal: Renewal): void {
     if (this.#current !== renewal) return;
+    const socket = this.#socket;
+
     this.#current = undefined;
     renewal.cancelStep?.();
-    this.#socket.pushes.release();
+    socket.pushes.release();
 
     for (const resolve of this.#callers.splice(0)) resolve();
     if (renewal.cause !== "sign-in") return;
 
-    this.#socket.resumeJoins();
-    this.#socket.pushes.resume();
+    socket.resumeJoins();
+    socket.pushes.resume();
     // A room that has ended meanwhile tells its newcomers nothing.
-    this.#socket.user.listeners.call();
-    this.#socket.rejoinRefusedTopics();
+    socket.user.listeners.call();
+    socket.rejoinRefusedTopics();
   }
 }

@@ -118,6 +118,55 @@ describe("a deletion that the token has refused", () => {
     expect(warnings).not.toContainEqual(expect.stringContaining("may be lost"));
   });
 
+  it("is stored when whenSaved resolves, right after the permission has returned", async () => {
+    const { endpoint, client, user, provider } = await refuseDeletion();
+    onTestFinished(provider.destroy);
+    user.role = "writer";
+    await client.renewToken();
+
+    await provider.whenSaved();
+    expect((await readDocument(endpoint.room("doc:1")))?.getText().toString()).toBe("");
+  });
+
+  it.each(["a renewal", "a reconnect"])(
+    "is stored if the provider is destroyed offline, after %s has brought the permission back",
+    async (what) => {
+      const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+      user.role = "writer";
+
+      if (what === "a renewal") await client.renewToken();
+      else {
+        relay.cut();
+        await new Promise((resolve) => provider.once("synced", resolve));
+      }
+      relay.silence();
+      relay.cut();
+      await until(() => !provider.isSynced, "the provider is offline");
+
+      provider.doc.getText().insert(0, "new");
+      provider.destroy();
+      relay.heal();
+
+      await provider.whenSaved();
+      expect(await textAfterEdit(openAnew())).toBe("my new");
+    },
+  );
+
+  it("is still discarded offline after a new token has refused it too", async () => {
+    const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    await client.renewToken();
+    await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
+
+    relay.silence();
+    relay.cut();
+    await until(() => !provider.isSynced, "the provider is offline");
+    provider.destroy();
+
+    user.role = "writer";
+    relay.heal();
+    expect(await textAfterEdit(openAnew())).toBe("my text");
+  });
+
   it("is stored after disconnect and connect, if the permission has returned", async () => {
     const { client, user, provider, textAfterEdit } = await refuseDeletion();
     onTestFinished(provider.destroy);

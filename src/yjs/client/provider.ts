@@ -62,6 +62,7 @@ class Provider implements YjsProvider {
   readonly #ownCaret: OwnCaret;
   readonly #otherCarets: OtherCarets;
   #membership: Membership = "left";
+  #stopWatchingToken: (() => void) | undefined = undefined;
   /** The state that `doc` has. */
   #applied: StoredUpdates = { merged: [], updates: [] };
   /** Each join has a new reply. This is the reply to the latest join whose state has arrived. */
@@ -137,6 +138,8 @@ class Provider implements YjsProvider {
 
     this.#closing.watch();
     this.#ownCaret.start();
+    this.#stopWatchingToken?.();
+    this.#stopWatchingToken = this.#channel.socket().renewal.listeners.add(() => this.#edits.askAgain());
     // `error` has the refusal.
     this.#channel.join(this.#params).catch(() => {});
   };
@@ -163,6 +166,7 @@ class Provider implements YjsProvider {
   #disconnect(): void {
     if (this.#membership !== "joined") return;
     this.#membership = "leaving";
+    this.#stopWatchingToken?.();
 
     if (!this.#edits.isForbidden) this.#edits.flush();
     this.#ownCaret.stop();
@@ -191,6 +195,7 @@ class Provider implements YjsProvider {
     if (status !== "joined" || reply === this.#syncedReply) return;
 
     this.#syncedReply = reply;
+    if (this.#membership === "joined") this.#edits.askAgain();
     if (hadContent && (this.canWrite || this.hasUnsavedChanges)) this.#edits.compare();
     else this.#edits.save();
 

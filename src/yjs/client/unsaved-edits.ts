@@ -32,8 +32,8 @@ export class UnsavedEdits {
   #pushesUnderWay = 0;
   /** Counts the calls of `add`. */
   #edits = 0;
-  /** How many of those edits `error` is about. */
-  #failedEdits = 0;
+  /** How many of those edits `error` is about. Undefined from `askAgain` until the next failure. */
+  #failedEdits: number | undefined = 0;
   #endBackoff: (() => void) | undefined = undefined;
   /** Whether `#waiting` may differ from what the server lacks. */
   #mustCompare = false;
@@ -68,8 +68,10 @@ export class UnsavedEdits {
     return (isLasting(error) || isReader) && !this.#hasAnotherTry;
   }
 
-  /** The permissions may have changed since `error`, so newer edits get their own answer, unless the connection is lost. */
   get #hasAnotherTry(): boolean {
+    if (this.#failedEdits === undefined) return true;
+
+    // The permissions may have changed unannounced, so newer edits get their own answer, unless the connection is lost.
     return this.#edits > this.#failedEdits && this.#owner.isSynced;
   }
 
@@ -83,8 +85,14 @@ export class UnsavedEdits {
   compare(): void {
     this.#mustCompare = true;
     this.save();
+    this.#endBackoff?.();
+  }
 
-    // A new join may have other permissions than the push that has failed.
+  /** Call it with each new token or join, which may have other permissions. A refusal by Simurgh itself then no longer counts. */
+  askAgain(): void {
+    if (!isLasting(this.error)) return;
+
+    this.#failedEdits = undefined;
     this.#endBackoff?.();
   }
 
@@ -186,7 +194,7 @@ export class UnsavedEdits {
     // A push also times out while the page is offline, which is no error.
     if (this.#owner.isSynced) {
       this.error = cause instanceof Error ? cause : new Error(String(cause));
-      this.#failedEdits = Math.max(this.#failedEdits, edits);
+      this.#failedEdits = Math.max(this.#failedEdits ?? 0, edits);
     }
 
     // The user may delete what was too large. The updates would still have it.
