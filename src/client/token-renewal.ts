@@ -1,6 +1,5 @@
 import { phx } from "../channels/protocol/message.js";
 import { ChannelError } from "./errors.js";
-import { Listeners } from "./listeners.js";
 import { afterReplies, type PushTopic, repliesWaitMsMax } from "./pushes.js";
 import { isTemporary } from "./refusals.js";
 import type { Socket } from "./socket.js";
@@ -28,8 +27,6 @@ interface Renewal {
 
 /** Gives the server a new token: on the open connection if the user and the claims are the same, otherwise with a new connection. */
 export class TokenRenewal {
-  /** Called when the open connection has a new token, whose permissions may differ. */
-  readonly listeners = new Listeners();
   readonly #socket: Socket;
   /** Undefined while no renewal runs. */
   #current: Renewal | undefined;
@@ -126,7 +123,6 @@ export class TokenRenewal {
     this.#socket.user.tokenAccepted(assignsHash);
     this.#finish(renewal);
     this.#socket.setError(undefined);
-    this.listeners.call();
   }
 
   #refused(renewal: Renewal, error: unknown): void {
@@ -155,18 +151,20 @@ export class TokenRenewal {
   #finish(renewal: Renewal): void {
     if (this.#current !== renewal) return;
     const socket = this.#socket;
+    const isSignIn = renewal.cause === "sign-in";
 
     this.#current = undefined;
     renewal.cancelStep?.();
     socket.pushes.release();
 
     for (const resolve of this.#callers.splice(0)) resolve();
-    if (renewal.cause !== "sign-in") return;
+    if (isSignIn) {
+      socket.resumeJoins();
+      socket.pushes.resume();
+    }
 
-    socket.resumeJoins();
-    socket.pushes.resume();
-    // A room that has ended meanwhile tells its newcomers nothing.
+    // The permissions may have changed, and a room that has ended during a sign-in tells its newcomers nothing.
     socket.user.listeners.call();
-    socket.rejoinRefusedTopics();
+    if (isSignIn) socket.rejoinRefusedTopics();
   }
 }

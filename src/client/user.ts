@@ -54,7 +54,7 @@ export class User {
   resets = 0;
   /** How often the event lists were discarded. After other resets they come back, because a rejoin doesn't bring them. */
   discards = 0;
-  /** Called when data was hidden, or has lost its user. */
+  /** Called after `identity` has changed, and when data was hidden or has lost its user. */
   readonly listeners = new Listeners();
   readonly #socket: UserSocket;
   #state: Known | Unknown | SigningIn = { kind: "known", identity: {} };
@@ -69,6 +69,11 @@ export class User {
 
   get status(): "known" | "unknown" | "signing in" {
     return this.#state.kind;
+  }
+
+  /** Who new pushes belong to. A new token or connection brings a new object. */
+  get identity(): Identity {
+    return this.#current.identity;
   }
 
   /** From `renewToken()` until the server has identified the user. */
@@ -135,12 +140,12 @@ export class User {
 
   /** The open connection has a new token, whose permissions may differ. */
   tokenAccepted(assigns_hash: string | undefined): void {
-    this.#state = { kind: "known", identity: { ...this.#current.identity, assigns_hash } };
+    this.#state = { kind: "known", identity: { ...this.identity, assigns_hash } };
   }
 
   /** A sign-in continues with a new connection. */
   reconnecting(result: TokenResult): void {
-    const { user_hash } = this.#current.identity;
+    const { user_hash } = this.identity;
     const previous = this.#confirmed;
     this.rejectEarlierPushes(result);
 

@@ -12,9 +12,10 @@ import { catchWarnings, docWith, saved } from "./site.js";
 const start = useEndpoints();
 
 const verifier: TokenVerifier = {
-  verify(role) {
+  verify(text) {
+    const [role, plan] = text.split(" on ");
     const topics = { "doc:*": role === "writer" ? ["join", "push"] : ["join"] };
-    return { ok: true, token: { subject: "ada", issuedAtS: Date.now() / 1_000, claims: { topics } } };
+    return { ok: true, token: { subject: "ada", issuedAtS: Date.now() / 1_000, claims: { topics, plan } } };
   },
 };
 
@@ -152,18 +153,61 @@ describe("a deletion that the token has refused", () => {
     },
   );
 
-  it("is still discarded offline after a new token has refused it too", async () => {
-    const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
-    await client.renewToken();
-    await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
+  it.each(["a renewal", "a reconnect"])(
+    "is discarded offline after %s that has changed no permission",
+    async (what) => {
+      const { relay, client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
 
-    relay.silence();
-    relay.cut();
-    await until(() => !provider.isSynced, "the provider is offline");
+      if (what === "a renewal") await client.renewToken();
+      else {
+        relay.cut();
+        await new Promise((resolve) => provider.once("synced", resolve));
+      }
+      relay.silence();
+      relay.cut();
+      await until(() => !provider.isSynced, "the provider is offline");
+      provider.destroy();
+
+      user.role = "writer";
+      relay.heal();
+      await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
+      expect(await textAfterEdit(openAnew())).toBe("my text");
+    },
+  );
+
+  it("is stored if the provider is destroyed while a writer's token needs a new connection", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    user.role = "writer on another plan";
+    await client.renewToken();
+
+    expect(provider.isSynced).toBe(false);
+    provider.destroy();
+    await provider.whenSaved();
+    expect(await textAfterEdit(openAnew())).toBe("my ");
+  });
+
+  it("is stored if a refusal arrives together with the acceptance of a writer's token", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+
+    // This sends a retry at once, as a reader.
+    provider.doc.getText().insert(0, "new");
+    provider.disconnect();
+    provider.connect();
+
+    user.role = "writer";
+    await client.renewToken();
+    await provider.whenSaved();
+    provider.destroy();
+    expect(await textAfterEdit(openAnew())).toBe("my new");
+  });
+
+  it("is discarded if the permission returns while its last try is under way", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    provider.doc.getText().insert(0, "newer");
     provider.destroy();
 
     user.role = "writer";
-    relay.heal();
+    await client.renewToken();
     expect(await textAfterEdit(openAnew())).toBe("my text");
   });
 
@@ -176,6 +220,7 @@ describe("a deletion that the token has refused", () => {
     await client.renewToken();
     provider.connect();
 
+    await provider.whenSaved();
     expect(await textAfterEdit(provider)).toBe("my ");
   });
 

@@ -62,7 +62,7 @@ class Provider implements YjsProvider {
   readonly #ownCaret: OwnCaret;
   readonly #otherCarets: OtherCarets;
   #membership: Membership = "left";
-  #stopWatchingToken: (() => void) | undefined = undefined;
+  #stopFollowingUser: (() => void) | undefined = undefined;
   /** The state that `doc` has. */
   #applied: StoredUpdates = { merged: [], updates: [] };
   /** Each join has a new reply. This is the reply to the latest join whose state has arrived. */
@@ -137,9 +137,8 @@ class Provider implements YjsProvider {
     this.#membership = "joined";
 
     this.#closing.watch();
+    this.#followUser();
     this.#ownCaret.start();
-    this.#stopWatchingToken?.();
-    this.#stopWatchingToken = this.#channel.socket().renewal.listeners.add(() => this.#edits.askAgain());
     // `error` has the refusal.
     this.#channel.join(this.#params).catch(() => {});
   };
@@ -163,10 +162,19 @@ class Provider implements YjsProvider {
     if (this.#announced.isSynced) this.#tellDoc(false);
   };
 
+  #followUser(): void {
+    const { user } = this.#channel.socket();
+
+    this.#edits.setIdentity(user.identity);
+    this.#stopFollowingUser?.();
+    this.#stopFollowingUser = user.listeners.add(() => this.#edits.setIdentity(user.identity));
+  }
+
   #disconnect(): void {
     if (this.#membership !== "joined") return;
     this.#membership = "leaving";
-    this.#stopWatchingToken?.();
+    // The application may be discarding refused edits, so later permissions must not bring them back.
+    this.#stopFollowingUser?.();
 
     if (!this.#edits.isForbidden) this.#edits.flush();
     this.#ownCaret.stop();
@@ -195,7 +203,6 @@ class Provider implements YjsProvider {
     if (status !== "joined" || reply === this.#syncedReply) return;
 
     this.#syncedReply = reply;
-    if (this.#membership === "joined") this.#edits.askAgain();
     if (hadContent && (this.canWrite || this.hasUnsavedChanges)) this.#edits.compare();
     else this.#edits.save();
 

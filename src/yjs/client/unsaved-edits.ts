@@ -2,6 +2,7 @@ import * as Y from "yjs";
 import { Backoff } from "../../client/backoff.js";
 import { ChannelError } from "../../client/errors.js";
 import { isFromServer, isTemporary } from "../../client/refusals.js";
+import type { Identity } from "../../client/server-features.js";
 import { docOf, events, READ_ONLY, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 
@@ -32,8 +33,12 @@ export class UnsavedEdits {
   #pushesUnderWay = 0;
   /** Counts the calls of `add`. */
   #edits = 0;
-  /** How many of those edits `error` is about. Undefined from `askAgain` until the next failure. */
-  #failedEdits: number | undefined = 0;
+  /** How many of those edits `error` is about. */
+  #failedEdits = 0;
+  /** Who a new push is sent as. */
+  #identity: Identity = {};
+  /** Who the push behind `error` was sent as. */
+  #failedAs: Identity = this.#identity;
   #endBackoff: (() => void) | undefined = undefined;
   /** Whether `#waiting` may differ from what the server lacks. */
   #mustCompare = false;
@@ -68,11 +73,19 @@ export class UnsavedEdits {
     return (isLasting(error) || isReader) && !this.#hasAnotherTry;
   }
 
+  /** The permissions can also change unannounced, so newer edits get their own answer, unless the connection is lost. */
   get #hasAnotherTry(): boolean {
-    if (this.#failedEdits === undefined) return true;
+    return this.#isErrorOutdated || (this.#edits > this.#failedEdits && this.#owner.isSynced);
+  }
 
-    // The permissions may have changed unannounced, so newer edits get their own answer, unless the connection is lost.
-    return this.#edits > this.#failedEdits && this.#owner.isSynced;
+  get #isErrorOutdated(): boolean {
+    return this.error !== undefined && mayHaveNewPermissions(this.#failedAs, this.#identity);
+  }
+
+  /** Retries the edits if the user may have new permissions. */
+  setIdentity(identity: Identity): void {
+    this.#identity = identity;
+    if (this.#isErrorOutdated) this.compare();
   }
 
   add(update: Uint8Array): void {
@@ -85,14 +98,8 @@ export class UnsavedEdits {
   compare(): void {
     this.#mustCompare = true;
     this.save();
-    this.#endBackoff?.();
-  }
 
-  /** Call it with each new token or join, which may have other permissions. A refusal by Simurgh itself then no longer counts. */
-  askAgain(): void {
-    if (!isLasting(this.error)) return;
-
-    this.#failedEdits = undefined;
+    // A new join may have other permissions than the push that has failed.
     this.#endBackoff?.();
   }
 
@@ -127,7 +134,7 @@ export class UnsavedEdits {
 
     while (this.#isDue && this.#owner.isSynced) {
       const isSaved = await this.#saveOnce();
-      if (!isSaved) await this.#backOff(RETRY_MS_MIN + backoff.nextDelayMs());
+      if (!isSaved && !this.#isErrorOutdated) await this.#backOff(RETRY_MS_MIN + backoff.nextDelayMs());
     }
     this.#isSaving = false;
   }
@@ -145,6 +152,7 @@ export class UnsavedEdits {
   /** Never rejects. */
   async #saveOnce(): Promise<boolean> {
     const edits = this.#edits;
+    const identity = this.#identity;
     this.#isDue = false;
 
     try {
@@ -157,7 +165,7 @@ export class UnsavedEdits {
       if (!this.#mustCompare) this.error = undefined;
       return true;
     } catch (cause) {
-      this.#fail(cause, edits);
+      this.#fail(cause, edits, identity);
       return false;
     } finally {
       this.#changed();
@@ -190,11 +198,12 @@ export class UnsavedEdits {
     }
   }
 
-  #fail(cause: unknown, edits: number): void {
+  #fail(cause: unknown, edits: number, identity: Identity): void {
     // A push also times out while the page is offline, which is no error.
     if (this.#owner.isSynced) {
       this.error = cause instanceof Error ? cause : new Error(String(cause));
-      this.#failedEdits = Math.max(this.#failedEdits ?? 0, edits);
+      this.#failedEdits = Math.max(this.#failedEdits, edits);
+      this.#failedAs = identity;
     }
 
     // The user may delete what was too large. The updates would still have it.
@@ -207,6 +216,12 @@ function mergeAll(updates: Uint8Array[]): Uint8Array {
 
   const half = Math.floor(updates.length / 2);
   return Y.mergeUpdates([mergeAll(updates.slice(0, half)), mergeAll(updates.slice(half))]);
+}
+
+/** Without a hash, any new token or connection of the same user may have other permissions. */
+function mayHaveNewPermissions(before: Identity, now: Identity): boolean {
+  if (now === before || now.user_hash !== before.user_hash) return false;
+  return now.assigns_hash === undefined || now.assigns_hash !== before.assigns_hash;
 }
 
 function isLasting(error: Error | undefined): boolean {
