@@ -186,7 +186,7 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
       [linus, "read_before", { seq: 9 }, "aren't in this chat"],
       [linus, "read_changes", { version: 0 }, "aren't in this chat"],
       [linus, "send", { id, body: "Hi" }, "aren't in this chat"],
-      [grace, "edit", { id, body: null }, "your own messages"],
+      [grace, "edit", { id, body: null }, "isn't yours"],
       [grace, "add_member", { name: "linus" }, "Only the owner"],
       [grace, "remove_member", { name: "grace" }, "Only the owner"],
       [ada, "remove_member", { name: "ada" }, "can't be removed"],

@@ -1,6 +1,8 @@
 /** What the server and the page both use. */
 
 export const pageSize = 50;
+/** A tab that has missed more changes skips to the latest page. */
+export const changesMax = 100;
 export const unreadMax = 100;
 export const bodyLengthMax = 2_000;
 
@@ -28,5 +30,7 @@ export type Chat = {
   unread: number;
   members: { name: string; seenAtMs: number }[];
 };
+
+export type Events = { message: Message; chats_changed: Record<string, never> };
 
 export type Session = { user: string; token: string };

@@ -41,7 +41,7 @@ export const online = channel<object, { user: string; seenTimer?: NodeJS.Timeout
 export const typing = channel<object, { user: string }>()
   .join(async ({ topic, assigns: { user } }) => {
     const chatId = z.uuid().safeParse(topic.slice("typing:".length)).data;
-    const mayJoin = chatId !== undefined && (await isMember(db, { chatId, user }));
+    const mayJoin = chatId !== undefined && (await isMember(chatId, user));
     if (!mayJoin) return error({ reason: "unauthorized" });
   })
   .presence(z.object({}), ({ user }) => ({ user }));

@@ -17,7 +17,7 @@ create table chats (
   id uuid primary key,
   title text not null,
   owner text not null references users,
-  -- Counts the sends, edits and deletions. Unlike a sequence, it commits in order.
+  -- Grows with every change. Unlike a sequence, it commits in order.
   version integer not null default 0
 );
 

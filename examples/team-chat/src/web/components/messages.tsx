@@ -1,25 +1,24 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { bodyLengthMax, type Chat, type Message } from "../../shared.js";
-import { messagesOf } from "../timeline.js";
 import type { Inbox } from "../use-chats.js";
 import { useMarkRead } from "../use-mark-read.js";
+import { useMessages } from "../use-messages.js";
 import type { Sending, Unsent } from "../use-sending.js";
-import { useTimeline } from "../use-timeline.js";
 import { Form } from "./form.js";
 import { formatTime } from "./time.js";
 
 type Props = { inbox: Inbox; chat: Chat; user: string; sending: Sending };
 
 export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
-  const { timeline, loadOlder } = useTimeline(inbox, chat);
+  const { messages, hasOlder, showOlder } = useMessages(inbox, chat);
 
   // The list is a reversed column, so `scrollTop` is 0 at its end, and negative above.
   const list = useRef<HTMLDivElement>(null);
   const [isAtEnd, setIsAtEnd] = useState(true);
-  useMarkRead(inbox, chat, isAtEnd ? (timeline?.version ?? 0) : 0);
+  useMarkRead(inbox, chat, isAtEnd ? (messages?.at(-1)?.seq ?? 0) : 0);
 
   // After a long outage, a catch-up is the first to show that a message was stored.
-  const isStored = ({ id }: Unsent) => timeline?.byId.has(id);
+  const isStored = ({ id }: Unsent) => messages?.some((message) => message.id === id);
   const unsent = sending.unsent.filter((one) => one.chatId === chat.id && !isStored(one));
   useEffect(() => {
     for (const { id } of sending.unsent.filter(isStored)) sending.forget(id);
@@ -41,16 +40,15 @@ export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
       onScroll={({ currentTarget }) => setIsAtEnd(currentTarget.scrollTop > -2)}
     >
       <div>
-        {!timeline && <p className="hint">Loading…</p>}
-        {timeline && timeline.fromSeq > 0 && (
-          <Form onSubmit={loadOlder}>
-            <button type="submit">Show older messages</button>
-          </Form>
+        {!messages && <p className="hint">Loading…</p>}
+        {hasOlder && (
+          <button type="button" onClick={showOlder}>
+            Show older messages
+          </button>
         )}
-        {timeline &&
-          messagesOf(timeline).map((message) => (
-            <StoredMessage key={message.id} inbox={inbox} message={message} user={user} />
-          ))}
+        {messages?.map((message) => (
+          <StoredMessage key={message.id} inbox={inbox} message={message} user={user} />
+        ))}
         {unsent.map((message) => (
           <UnsentMessage key={message.id} message={message} sending={sending} />
         ))}
