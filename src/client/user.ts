@@ -71,7 +71,7 @@ export class User {
     return this.#state.kind;
   }
 
-  /** Who new pushes belong to. A new token or connection brings a new object. */
+  /** Who new pushes belong to. With `auth`, a new token or connection brings a new object. */
   get identity(): Identity {
     return this.#current.identity;
   }

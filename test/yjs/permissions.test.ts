@@ -14,8 +14,9 @@ const start = useEndpoints();
 const verifier: TokenVerifier = {
   verify(text) {
     const [role, plan] = text.split(" on ");
+    const subject = plan === "grace's account" ? "grace" : "ada";
     const topics = { "doc:*": role === "writer" ? ["join", "push"] : ["join"] };
-    return { ok: true, token: { subject: "ada", issuedAtS: Date.now() / 1_000, claims: { topics, plan } } };
+    return { ok: true, token: { subject, issuedAtS: Date.now() / 1_000, claims: { topics, plan } } };
   },
 };
 
@@ -43,14 +44,18 @@ it("an edit that the token does not allow is saved once a new token does, withou
 });
 
 describe("a deletion that the token has refused", () => {
-  async function refuseDeletion() {
+  /** The server can't compare assigns that aren't plain JSON. */
+  const withoutHash = { since: new Date(0) };
+
+  async function refuseDeletion(assigns = {}) {
     speedUpTime(5);
     const warnings = catchWarnings();
     const notes = withDocument(
       channel().join(() => ({ canWrite: true })),
       { load: () => docWith("text") },
     );
-    const app = socket({ auth: { verifier, permissions: "topics" } }).channel("doc:*", notes);
+    const auth = { verifier, permissions: "topics" };
+    const app = socket({ auth, connect: () => assigns }).channel("doc:*", notes);
     const { endpoint, port } = await start({ sockets: { "/socket": app } });
 
     const relay = await Relay.start(`127.0.0.1:${port}`);
@@ -144,6 +149,8 @@ describe("a deletion that the token has refused", () => {
       relay.cut();
       await until(() => !provider.isSynced, "the provider is offline");
 
+      // The client no longer knows who its user is, which must not revive the refusal.
+      await client.renewToken();
       provider.doc.getText().insert(0, "new");
       provider.destroy();
       relay.heal();
@@ -208,6 +215,51 @@ describe("a deletion that the token has refused", () => {
 
     user.role = "writer";
     await client.renewToken();
+    expect(await textAfterEdit(openAnew())).toBe("my text");
+  });
+
+  it.each(["sign-in", "expiry"])("is retried without a pause after a renewal for %s", async (cause) => {
+    const { client, user, provider } = await refuseDeletion();
+    onTestFinished(provider.destroy);
+    const clientSocket = Object(client.channel("doc:1")).socket();
+    const renewed = new Promise((resolve) => clientSocket.user.listeners.add(resolve));
+
+    user.role = "writer";
+    if (cause === "expiry") clientSocket.renewal.expiring();
+    else void client.renewToken();
+    await renewed;
+    await new Promise((resolve) => process.nextTick(resolve));
+
+    expect(clientSocket.hasPendingPushes()).toBe(true);
+  });
+
+  it("is stored after any new token if the server can't compare permissions", async () => {
+    const { client, user, provider } = await refuseDeletion(withoutHash);
+    user.role = "writer";
+    await client.renewToken();
+
+    provider.destroy();
+    await expect(provider.whenSaved()).resolves.toBeUndefined();
+  });
+
+  it("is discarded if a reconnect follows the refusal of its last try", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion(withoutHash);
+    await client.renewToken();
+    provider.destroy();
+
+    user.role = "writer on another plan";
+    await client.renewToken();
+    expect(await textAfterEdit(openAnew())).toBe("my text");
+  });
+
+  it("is discarded once another user is connected, before the provider has rejoined", async () => {
+    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
+    const clientUser = Object(client.channel("doc:1")).socket().user;
+
+    user.role = "writer on grace's account";
+    await client.renewToken();
+    clientUser.listeners.add(() => clientUser.status === "known" && provider.destroy());
+
     expect(await textAfterEdit(openAnew())).toBe("my text");
   });
 

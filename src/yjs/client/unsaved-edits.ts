@@ -82,10 +82,13 @@ export class UnsavedEdits {
     return this.error !== undefined && mayHaveNewPermissions(this.#failedAs, this.#identity);
   }
 
-  /** Retries the edits if the user may have new permissions. */
+  /** A retry doesn't wait if the user may have new permissions. */
   setIdentity(identity: Identity): void {
+    // The server hasn't said who the user is, or has no `auth`.
+    if (identity.user_hash === undefined) return;
+
     this.#identity = identity;
-    if (this.#isErrorOutdated) this.compare();
+    if (this.#isErrorOutdated) this.#endBackoff?.();
   }
 
   add(update: Uint8Array): void {
@@ -199,8 +202,8 @@ export class UnsavedEdits {
   }
 
   #fail(cause: unknown, edits: number, identity: Identity): void {
-    // A push also times out while the page is offline, which is no error.
-    if (this.#owner.isSynced) {
+    // A push also times out while the page is offline, which is no error. A refusal counts even if the connection has ended right after it.
+    if (this.#owner.isSynced || isLasting(cause)) {
       this.error = cause instanceof Error ? cause : new Error(String(cause));
       this.#failedEdits = Math.max(this.#failedEdits, edits);
       this.#failedAs = identity;
@@ -224,7 +227,7 @@ function mayHaveNewPermissions(before: Identity, now: Identity): boolean {
   return now.assigns_hash === undefined || now.assigns_hash !== before.assigns_hash;
 }
 
-function isLasting(error: Error | undefined): boolean {
+function isLasting(error: unknown): boolean {
   return error instanceof ChannelError && isFromServer(error) && !isTemporary(error);
 }
 
