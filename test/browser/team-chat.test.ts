@@ -148,6 +148,15 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
       [grace.page, "localhost:4000"],
     ]);
     await ada.page.getByText("is typing…").waitFor({ state: "detached" });
+
+    // An offline tab wouldn't hear that the typing has ended.
+    await grace.page.getByLabel("Message", { exact: true }).fill("Great, I'll tell them");
+    await ada.page.getByText("grace is typing…").waitFor();
+    await ada.goOffline();
+    await ada.page.getByText("is typing…").waitFor({ state: "detached" });
+    ada.goOnline();
+    await ada.untilConnected();
+
     for (const tab of [ada, grace]) await expectAccessible(tab);
 
     // This client stays in the typing topic unless the server ends that.
@@ -199,6 +208,10 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     for (const topic of ["inbox:ada", `typing:${chatId}`, "typing:nonsense"])
       await expect(linus.client.channel(topic).join()).rejects.toThrow("unauthorized");
     expect((await postSignIn(fleet.port, "ada", "another password")).status).toBe(401);
+
+    // Saving the same text isn't an edit.
+    await ada.inbox.push("edit", { chatId, id, body: "Hello" });
+    expect(await query("select from chat_messages where version > seq")).toEqual([]);
 
     // A late edit doesn't bring a deleted message back, and neither does a late retry.
     await ada.inbox.push("edit", { chatId, id, body: null });

@@ -72,6 +72,18 @@ it("shows a live message at once, and then fetches the one that it has missed", 
   await expect.poll(tab.shown).toEqual([message(1), message(2), message(3)]);
 });
 
+it("catches up page by page, even if the last change has no row", async () => {
+  const tab = await openChat(1, [message(1)]);
+
+  await tab.listHas(120);
+  await tab.answer("read_changes", { version: 1 }, pageBefore(52).toReversed());
+  await tab.answer("read_changes", { version: 51 }, [message(52)]);
+  await expect.poll(tab.shown).toHaveLength(52);
+
+  await tab.listHas(121);
+  await tab.answer("read_changes", { version: 120 }, []);
+});
+
 it("ignores a repeated event after the message has changed", async () => {
   const tab = await openChat(2, [message(1, 2)]);
 

@@ -1,8 +1,6 @@
 /** What the server and the page both use. */
 
 export const pageSize = 50;
-/** A tab that has missed more changes skips to the latest page. */
-export const changesMax = 100;
 export const unreadMax = 100;
 export const bodyLengthMax = 2_000;
 

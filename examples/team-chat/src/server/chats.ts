@@ -2,7 +2,8 @@
 import { db } from "../setup/database.js";
 import { type Chat, unreadMax } from "../shared.js";
 
-// The filter is outside the inner query, or PostgreSQL might read a whole chat to count to 100.
+// Counts up to 100 among the latest 1,000 messages. The filter is outside the inner query, or
+// PostgreSQL might read a whole chat.
 const unreadSql = `
   select count(*)::integer from (
     select from (

@@ -1,10 +1,13 @@
-/** `inbox:ada` carries everything that Ada does and receives, in all her chats. */
+/**
+ * `inbox:ada` carries everything that Ada does and receives, in all her chats. What a handler
+ * returns is the reply to her push.
+ */
 import { channel, error } from "simurgh";
 import { broadcast } from "simurgh/postgres";
 import { z } from "zod";
 import { db } from "../setup/database.js";
 import { userName } from "../setup/sign-in.js";
-import { bodyLengthMax, changesMax, type Events, type Message, pageSize } from "../shared.js";
+import { bodyLengthMax, type Events, type Message, pageSize } from "../shared.js";
 import { listChats } from "./chats.js";
 import { changeChat, isMember, notAMember, tellMembers } from "./members.js";
 
@@ -27,13 +30,14 @@ const member = inChat.extend({ name: userName });
 const columns = `chat_id as "chatId", id, seq, version, author, body,
   date_part('epoch', sent_at) * 1000 as "sentAtMs"`;
 
+/** Reads one page. */
 async function readMessages(
   chatId: string,
   user: string,
   range: string,
   bound: number,
 ): Promise<{ messages: Message[] } | typeof notAMember> {
-  const sql = `select ${columns} from chat_messages where chat_id = $1 and ${range}`;
+  const sql = `select ${columns} from chat_messages where chat_id = $1 and ${range} limit ${pageSize}`;
   const { rows } = await db.query<Message>(sql, [chatId, bound]);
 
   // The check follows the read, so a removed user never gets a message from after the removal.
@@ -48,7 +52,7 @@ export const inbox = channel<Events, { user: string }>()
 
   .on("send", newMessage, async (ch, { chatId, id, body }) => {
     const sent = await changeChat(chatId, ch.assigns.user, async (tx, { version }) => {
-      // A retry has the same id, so it only returns the stored message.
+      // A retry has the same id. Its update changes nothing, but returns the stored message.
       const { rows } = await tx.query<Message>(
         `insert into chat_messages (chat_id, id, seq, version, author, body)
          values ($1, $2, $3, $3, $4, $5)
@@ -70,7 +74,8 @@ export const inbox = channel<Events, { user: string }>()
   .on("edit", edit, (ch, { chatId, id, body }) =>
     changeChat(chatId, ch.assigns.user, async (tx, { version }) => {
       const { rows } = await tx.query<Message>(
-        `update chat_messages set version = $3, body = $5
+        `update chat_messages
+         set body = $5, version = case when body = $5 then version else $3 end
          where chat_id = $1 and id = $2 and author = $4 and body is not null
          returning ${columns}`,
         [chatId, id, version, ch.assigns.user, body],
@@ -81,15 +86,13 @@ export const inbox = channel<Events, { user: string }>()
     }),
   )
 
-  .on("read_before", atSeq, (ch, { chatId, seq }) => {
-    const range = `seq < $2 order by seq desc limit ${pageSize}`;
-    return readMessages(chatId, ch.assigns.user, range, seq);
-  })
+  .on("read_before", atSeq, (ch, { chatId, seq }) =>
+    readMessages(chatId, ch.assigns.user, "seq < $2 order by seq desc", seq),
+  )
 
-  .on("read_changes", atVersion, (ch, { chatId, version }) => {
-    const range = `version > $2 order by version limit ${changesMax}`;
-    return readMessages(chatId, ch.assigns.user, range, version);
-  })
+  .on("read_changes", atVersion, (ch, { chatId, version }) =>
+    readMessages(chatId, ch.assigns.user, "version > $2 order by version", version),
+  )
 
   .on("list_chats", async (ch) => ({ chats: await listChats(ch.assigns.user) }))
 
@@ -140,6 +143,7 @@ export const inbox = channel<Events, { user: string }>()
       if (ch.assigns.user !== owner) return error({ reason: "Only the owner can do that." });
       if (name === owner) return error({ reason: "The owner can't be removed." });
 
+      // This comes first, so that the removed user hears it too.
       await tellMembers(tx, chatId, "chats_changed", {});
       const sql = "delete from members where chat_id = $1 and name = $2 returning name";
       const { rows } = await tx.query(sql, [chatId, name]);

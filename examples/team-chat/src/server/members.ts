@@ -23,7 +23,8 @@ export function changeChat<Result>(
     // A second statement also sees a removal that committed while we waited for the lock.
     const { rows } = await tx.query<{ owner: string; version: number }>(
       `update chats set version = version + 1 from members
-       where id = $1 and chat_id = id and name = $2 returning owner, version`,
+       where chats.id = $1 and members.chat_id = $1 and members.name = $2
+       returning owner, version`,
       [chatId, user],
     );
     return rows[0] ? work(tx, rows[0]) : notAMember;

@@ -1,8 +1,11 @@
 import { useReducer, useState } from "react";
 import { useEvent } from "simurgh/react";
-import { type Chat, changesMax, type Message, pageSize } from "../shared.js";
+import { type Chat, type Message, pageSize } from "../shared.js";
 import type { Inbox } from "./use-chats.js";
 import { useSync } from "./use-sync.js";
+
+/** A tab that has missed more changes skips to the latest page. */
+const changesMax = 500;
 
 /** Events and replies can repeat or overtake each other, so the higher version wins. */
 function merge(known: Map<string, Message>, messages: Message[]): Map<string, Message> {
@@ -13,36 +16,42 @@ function merge(known: Map<string, Message>, messages: Message[]): Map<string, Me
 type Messages = { messages: Message[] | undefined; hasOlder: boolean; showOlder(): void };
 
 /** The chat's messages in order, which are undefined until they have loaded. */
-export function useMessages(inbox: Inbox, { id: chatId, version }: Chat): Messages {
+export function useMessages(inbox: Inbox, chat: Chat): Messages {
+  const chatId = chat.id;
   const [byId, add] = useReducer(merge, new Map());
-  // `byId` has every message from `fromSeq` on, with every change up to `version`.
-  const [loaded, setLoaded] = useState<{ fromSeq: number; version: number }>();
+  // `byId` has every message from `fromSeq` on, with every change up to `toVersion`.
+  const [loaded, setLoaded] = useState<{ fromSeq: number; toVersion: number }>();
   const [wantsOlder, setWantsOlder] = useState(false);
 
   useEvent(inbox, "message", (message) => {
     if (message.chatId === chatId) add([message]);
   });
 
-  /** Returns the new `fromSeq`, which is 0 if there are no older messages. */
-  async function loadPageBefore(seq: number): Promise<number> {
-    const { messages } = await inbox.push("read_before", { chatId, seq });
+  /** Adds a page, and returns its last message if it's full, so that more may follow. */
+  function addPage({ messages }: { messages: Message[] }): Message | undefined {
     add(messages);
-    return messages[pageSize - 1]?.seq ?? 0;
+    return messages[pageSize - 1];
   }
 
-  async function load(): Promise<void> {
-    if (!loaded || version - loaded.version > changesMax) {
-      setLoaded({ version, fromSeq: await loadPageBefore(version + 1) });
+  async function loadPage(): Promise<void> {
+    if (!loaded || chat.version - loaded.toVersion > changesMax) {
+      const oldest = addPage(
+        await inbox.push("read_before", { chatId, seq: chat.version + 1 }),
+      );
+      setLoaded({ fromSeq: oldest?.seq ?? 0, toVersion: chat.version });
     } else if (wantsOlder) {
-      setLoaded({ ...loaded, fromSeq: await loadPageBefore(loaded.fromSeq) });
+      const oldest = addPage(
+        await inbox.push("read_before", { chatId, seq: loaded.fromSeq }),
+      );
+      setLoaded({ ...loaded, fromSeq: oldest?.seq ?? 0 });
       setWantsOlder(false);
     } else {
-      const changes = await inbox.push("read_changes", { chatId, version: loaded.version });
-      add(changes.messages);
-      setLoaded({ ...loaded, version });
+      const since = { chatId, version: loaded.toVersion };
+      const newest = addPage(await inbox.push("read_changes", since));
+      setLoaded({ ...loaded, toVersion: newest?.version ?? chat.version });
     }
   }
-  useSync((!loaded || loaded.version < version || wantsOlder) && load);
+  useSync((!loaded || loaded.toVersion < chat.version || wantsOlder) && loadPage);
 
   const sorted = [...byId.values()].sort((a, b) => a.seq - b.seq);
   return {

@@ -1,5 +1,6 @@
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { useEvent } from "simurgh/react";
+import type { Message } from "../shared.js";
 import { explain } from "./explain.js";
 import type { Inbox } from "./use-chats.js";
 
@@ -40,4 +41,18 @@ export function useSending(inbox: Inbox): Sending {
   }
 
   return { unsent, send, forget };
+}
+
+/** A chat's unsent messages. After a long outage, only `stored` shows that one has arrived. */
+export function useUnsent(
+  sending: Sending,
+  chatId: string,
+  stored: Message[] = [],
+): Unsent[] {
+  const isStored = ({ id }: Unsent) => stored.some((message) => message.id === id);
+  useEffect(() => {
+    for (const { id } of sending.unsent.filter(isStored)) sending.forget(id);
+  });
+
+  return sending.unsent.filter((one) => one.chatId === chatId && !isStored(one));
 }

@@ -4,7 +4,7 @@ const retryMs = 1_000;
 
 /**
  * Runs `step` for as long as there is one, one at a time, and retries after a failure. Pass
- * `false` when there's nothing to do.
+ * `false` when there's nothing to do, as in `useSync(isBehind && catchUp)`.
  */
 export function useSync(step: (() => Promise<void>) | false): void {
   // A new round is rendered after the last step's results, so its step is never outdated.

@@ -33,7 +33,8 @@ export function Composer({ client, chatId, user, sending }: Props): ReactNode {
   return (
     <div className="composer">
       <small>
-        {typists.size > 0 &&
+        {typing.status === "joined" &&
+          typists.size > 0 &&
           `${[...typists].join(", ")} ${typists.size > 1 ? "are" : "is"} typing…`}
       </small>
       <Form onSubmit={send}>

@@ -3,7 +3,7 @@ import { bodyLengthMax, type Chat, type Message } from "../../shared.js";
 import type { Inbox } from "../use-chats.js";
 import { useMarkRead } from "../use-mark-read.js";
 import { useMessages } from "../use-messages.js";
-import type { Sending, Unsent } from "../use-sending.js";
+import { type Sending, type Unsent, useUnsent } from "../use-sending.js";
 import { Form } from "./form.js";
 import { formatTime } from "./time.js";
 
@@ -17,13 +17,7 @@ export function Messages({ inbox, chat, user, sending }: Props): ReactNode {
   const [isAtEnd, setIsAtEnd] = useState(true);
   useMarkRead(inbox, chat, isAtEnd ? (messages?.at(-1)?.seq ?? 0) : 0);
 
-  // After a long outage, a catch-up is the first to show that a message was stored.
-  const isStored = ({ id }: Unsent) => messages?.some((message) => message.id === id);
-  const unsent = sending.unsent.filter((one) => one.chatId === chat.id && !isStored(one));
-  useEffect(() => {
-    for (const { id } of sending.unsent.filter(isStored)) sending.forget(id);
-  });
-
+  const unsent = useUnsent(sending, chat.id, messages);
   const lastUnsentId = unsent.at(-1)?.id;
   useEffect(() => {
     if (lastUnsentId) list.current?.scrollTo({ top: 0 });
