@@ -1,9 +1,9 @@
 import { contestantsOf, OWN, type Question } from "./contestants.js";
+import { LAST_RELEASE } from "./last-release.js";
 import { missedLatencies } from "./latency.js";
 import { missedUnderOverload } from "./overload.js";
 import { measureNew, measureSpeed, type Pair, withPairs } from "./pair.js";
 import { missedReplies } from "./replies.js";
-import { BOARD } from "./rooms/actions/workloads.js";
 import { measureGuarded } from "./rooms/actions.js";
 import { measureDiffs } from "./rooms/diffs.js";
 import { measureByIdToList } from "./rooms/sizes.js";
@@ -57,26 +57,27 @@ async function holdsOnce(countMissed: () => Promise<number>): Promise<boolean> {
   return false;
 }
 
-/** The least ratios to 0.3.0 of the actions per CPU second, with the file store. */
-const ACTIONS_LEAST = { board: 5, underWay: 4.5 };
+/** The least ratio to the last release of the actions per CPU second, with the file store. */
+const ACTIONS_LEAST = 0.85;
 
 async function missedActions(): Promise<number> {
-  const results = (await measureGuarded()).map(({ workload, ratio }) => {
-    const least = workload === BOARD ? ACTIONS_LEAST.board : ACTIONS_LEAST.underWay;
-    return { workload, ratio, least, holds: ratio >= least };
-  });
+  const results = (await measureGuarded()).map(({ workload, ratio }) => ({
+    workload,
+    ratio,
+    holds: ratio >= ACTIONS_LEAST,
+  }));
 
-  const rows = results.map(({ workload, ratio, least, holds }) => [
+  const rows = results.map(({ workload, ratio, holds }) => [
     workload.title,
     figure(ratio),
-    `>= ${least}`,
+    `>= ${ACTIONS_LEAST}`,
     holds ? "ok" : "MISSED",
   ]);
-  console.log(table(["actions of rooms, compared with 0.3.0", "measured", "expected", ""], rows));
+  console.log(table([`actions of rooms, compared with ${LAST_RELEASE}`, "measured", "expected", ""], rows));
   return results.filter(({ holds }) => !holds).length;
 }
 
-const BY_ID = { timesListMost: 3, diffsLeast: 3 };
+const BY_ID = { timesListMost: 3, diffsLeast: 0.85 };
 
 async function missedById(): Promise<number> {
   const timesList = await measureByIdToList();
@@ -93,7 +94,7 @@ async function missedById(): Promise<number> {
     const ratio = medianRatio(released, own);
     const expected = `>= ${BY_ID.diffsLeast}`;
     results.push({
-      title: `diffs in a client, compared with 0.4.0: ${title}`,
+      title: `diffs in a client, compared with ${LAST_RELEASE}: ${title}`,
       ratio,
       expected,
       holds: ratio >= BY_ID.diffsLeast,

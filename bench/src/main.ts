@@ -112,7 +112,7 @@ const benches: Readonly<
     run: benchSize,
   },
   start: {
-    what: "the CPU time until a node listens, and its idle memory, compared with 0.4.0",
+    what: "the CPU time until a node listens, and its idle memory, compared with the last release",
     run: benchStart,
   },
   yjs: {

@@ -1,12 +1,12 @@
 /**
  * The gate for replies. Plain `ws` is no steady floor for them: its time goes into a system call for each reply, and ours into JSON, so
- * that ratio depends on the processor. The floor is a release instead.
+ * that ratio depends on the processor. The floor is the last release instead.
  */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Contestant } from "./contestants.js";
+import { buildRelease, LAST_RELEASE, ROOT } from "./last-release.js";
 import { measureReplies, withPairs } from "./pair.js";
-import { buildRelease, RELEASE, ROOT } from "./start/release.js";
 import { figure, table } from "./stats.js";
 
 /** A slice takes only a fraction of a second, so single ones vary widely. */
@@ -28,7 +28,7 @@ export async function missedReplies(): Promise<number> {
 
   const holds = ratio >= LEAST;
   const row = ["ping+reply", figure(ratio), `>= ${LEAST}`, holds ? "ok" : "MISSED"];
-  console.log(table([`replies, compared with ${RELEASE}`, "measured", "expected", ""], [row]));
+  console.log(table([`replies, compared with ${LAST_RELEASE}`, "measured", "expected", ""], [row]));
   return holds ? 0 : 1;
 }
 

@@ -2,16 +2,16 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { show } from "./figures.js";
+import { buildRelease, LAST_RELEASE, ROOT } from "./last-release.js";
 import { ServerProcess } from "./servers/server-process.js";
-import { buildRelease, RELEASE, ROOT } from "./start/release.js";
 import { figure, median, medianRatio, table } from "./stats.js";
 
 const ROUNDS = 9;
 /** A server still compiles for a moment after it has begun to listen. */
 const IDLE_MS = 1_000;
 
-/** The largest ratios to the release. With one file for each module, both are about 1. */
-const MOST = { cpuMs: 0.75, idleMb: 0.94 };
+/** The largest ratios to the last release. */
+const MOST = { cpuMs: 1.2, idleMb: 1.08 };
 
 const APP = fileURLToPath(new URL("./joins/app.js", import.meta.url));
 const BARE_SERVER = 'require("node:net").createServer().listen(process.env.PORT, "127.0.0.1")';
@@ -43,7 +43,7 @@ export async function benchStart(): Promise<void> {
     const cpuRatio = medianRatio(own.cpuMs, released.cpuMs);
     const savedMb = median(released.idleMb) - median(own.idleMb);
     return [
-      [`${name}, ${RELEASE}`, ...medians(released), "", ""],
+      [`${name}, ${LAST_RELEASE}`, ...medians(released), "", ""],
       [name, ...medians(own), cpuRatio.toFixed(2), figure(savedMb)],
     ];
   });
@@ -75,7 +75,7 @@ export async function missedStarts(): Promise<number> {
     `<= ${most}`,
     ratio <= most ? "ok" : "MISSED",
   ]);
-  console.log(table([`start, compared with ${RELEASE}`, "measured", "expected", ""], rows));
+  console.log(table([`start, compared with ${LAST_RELEASE}`, "measured", "expected", ""], rows));
   return rows.filter((row) => row.includes("MISSED")).length;
 }
 

@@ -5,9 +5,9 @@ import type { Socket } from "node:net";
 import { connect } from "simurgh/client";
 import { documentProvider } from "simurgh/yjs-client";
 import { WebSocket } from "ws";
+import { releaseClient } from "../last-release.js";
 import { Client } from "../rooms/actions/client.js";
 import { repeatableRandom } from "../rooms/actions/model.js";
-import { LAST_RELEASE } from "../rooms/actions/release.js";
 import type { BenchStore } from "../rooms/actions/stores.js";
 import { until } from "../rooms/nodes.js";
 import { figure, median } from "../stats.js";
@@ -90,10 +90,7 @@ async function comeBack(
   topic: string,
   changes: number,
 ): Promise<{ bytes: number; frames: string[] }> {
-  const releaseUrl = new URL(`../../../test/fixtures/release-clients/${LAST_RELEASE}.mjs`, import.meta.url);
-  const version: ClientModule = side.isRelease
-    ? await import(releaseUrl.href)
-    : { connect, documentProvider };
+  const version: ClientModule = side.isRelease ? await import(releaseClient) : { connect, documentProvider };
 
   const way = new Way(side);
   const client = version.connect("ws://node/socket", { transport: way.WebSocket });

@@ -1,5 +1,5 @@
 import { show } from "../figures.js";
-import { LAST_RELEASE, releaseEntry } from "../rooms/actions/release.js";
+import { LAST_RELEASE, releaseEntry } from "../last-release.js";
 import type { BenchStore } from "../rooms/actions/stores.js";
 import { Nodes, type RoomNode } from "../rooms/nodes.js";
 import { figure, table } from "../stats.js";
@@ -12,7 +12,7 @@ export class Side {
 
   constructor(store: BenchStore, isRelease: boolean) {
     const place = store.newPlace();
-    const entry = isRelease ? releaseEntry(LAST_RELEASE) : "simurgh";
+    const entry = isRelease ? releaseEntry() : "simurgh";
 
     this.isRelease = isRelease;
     this.#nodes = new Nodes("./growth/node.js", [entry, store.name, store.url, place]);

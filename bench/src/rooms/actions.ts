@@ -1,9 +1,9 @@
 /** Accepted actions per CPU second: this version beside a release, and beside Durable Objects. */
 
 import { show } from "../figures.js";
+import { LAST_RELEASE, releaseEntry } from "../last-release.js";
 import { figure, median, medianRatio, table } from "../stats.js";
 import { OTHER_VERSION } from "../versions.js";
-import { GATE_RELEASE, LAST_RELEASE, releaseEntry } from "./actions/release.js";
 import { type Server, withServers } from "./actions/server.js";
 import { simurghServer } from "./actions/simurgh-server.js";
 import { type BenchStore, type StoreName, withStore } from "./actions/stores.js";
@@ -24,7 +24,7 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
 
   await withStore(storeName, async (store) => {
     for (const workload of workloads) {
-      const servers = bothVersions(store, OTHER_VERSION?.entry ?? releaseEntry(LAST_RELEASE));
+      const servers = bothVersions(store, OTHER_VERSION?.entry ?? releaseEntry());
       if (workerd !== undefined) servers.push(workerdServer(workerd));
 
       const [own = [], released = [], durable] = await measureRates(workload, servers);
@@ -55,10 +55,7 @@ export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[
 
     for (const workload of [BOARD, UNDER_WAY]) {
       const shortened = { ...workload, warmUpMs: GUARDED_WARM_UP_MS };
-      const [own = [], released = []] = await measureRates(
-        shortened,
-        bothVersions(store, releaseEntry(GATE_RELEASE)),
-      );
+      const [own = [], released = []] = await measureRates(shortened, bothVersions(store, releaseEntry()));
       results.push({ workload, ratio: medianRatio(own, released) });
     }
     return results;
@@ -67,7 +64,7 @@ export function measureGuarded(): Promise<{ workload: Workload; ratio: number }[
 
 export async function benchGuarded(): Promise<void> {
   const rows = (await measureGuarded()).map(({ workload, ratio }) => [workload.title, `x${figure(ratio)}`]);
-  show(table(["actions per CPU second, store: files", `ratio to ${GATE_RELEASE}`], rows));
+  show(table(["actions per CPU second, store: files", `ratio to ${LAST_RELEASE}`], rows));
 }
 
 function bothVersions(store: BenchStore, otherEntry: string): Server[] {

@@ -1,10 +1,11 @@
-/** What a diff of a board by id costs a client: this version beside a release. */
+/** What a diff of a board by id costs a client: this version beside the last release. */
 
 import * as simurgh from "simurgh";
 import { createEndpoint, memoryStore } from "simurgh";
 import { connect } from "simurgh/client";
 import { WebSocket } from "ws";
 import { show } from "../figures.js";
+import { LAST_RELEASE, releaseClient } from "../last-release.js";
 import { cpuSeconds } from "../process.js";
 import { figure, median, medianRatio, table } from "../stats.js";
 import { createApp } from "./actions/app.js";
@@ -12,7 +13,6 @@ import { keyOf } from "./actions/model.js";
 import { BOARD_BY_ID, topicsOf } from "./actions/workloads.js";
 import { QUIET_LOGGER } from "./serve-node.js";
 
-const RELEASE = "0.4.0";
 const ROUNDS = 9;
 const DIFFS_PER_ROUND = 300;
 
@@ -50,12 +50,11 @@ export async function benchDiffs(): Promise<void> {
     ),
   );
   // The manual does not compare versions of Simurgh, so this table is only printed.
-  console.log(table([title, "simurgh", RELEASE, "times as fast"], rows));
+  console.log(table([title, "simurgh", LAST_RELEASE, "times as fast"], rows));
 }
 
 export async function measureDiffs(): Promise<DiffCosts[]> {
-  const releaseUrl = new URL(`../../../test/fixtures/release-clients/${RELEASE}.mjs`, import.meta.url);
-  const release: { connect: typeof connect } = await import(releaseUrl.href);
+  const release: { connect: typeof connect } = await import(releaseClient);
 
   const sockets = { "/socket": createApp(simurgh) };
   const endpoint = createEndpoint({ sockets, store: memoryStore(), logger: QUIET_LOGGER });

@@ -10,8 +10,7 @@ const simurgh = await importVersion();
 
 // One client sends as fast as the node answers, which can exceed the default rates, and its share of the memory.
 const limits = { messagesPerS: Number.POSITIVE_INFINITY, bytesPerS: Number.POSITIVE_INFINITY };
-const knowsMemoryLimit = !entry.endsWith("/0.3.0.mjs");
-const rooms = knowsMemoryLimit ? { memoryBytesMax: 2 ** 34 } : {};
+const rooms = { memoryBytesMax: 2 ** 34 };
 const pubsub = simurgh.mesh({ secret: "the secret of a bench", peers });
 
 const endpoint = simurgh.createEndpoint({
