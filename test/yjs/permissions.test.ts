@@ -295,3 +295,29 @@ describe("a deletion that the token has refused", () => {
     },
   );
 });
+
+it("a destroyed provider's edit isn't taken for refused when its room was lost meanwhile", async () => {
+  speedUpTime(5);
+  const notes = withDocument(channel().join(() => ({ canWrite: true })));
+  const options = { sockets: { "/socket": socket().channel("doc:*", notes) } };
+  const first = await start(options);
+  const relay = await Relay.start(`127.0.0.1:${first.port}`);
+  const client = connect(`ws://${relay.address}/socket`);
+  onTestFinished(() => client.disconnect());
+  const provider = documentProvider(client, "doc:1");
+  await saved(provider);
+
+  relay.silence();
+  provider.doc.getText().insert(0, "text");
+  await until(() => Object(client.channel("doc:1")).socket().hasPendingPushes(), "the edit is under way");
+  relay.cut();
+  await until(() => !provider.isSynced, "the provider is offline");
+  provider.destroy();
+
+  await first.endpoint.stop();
+  const { endpoint } = await start(options, first.port);
+  relay.heal();
+
+  await provider.whenSaved();
+  expect((await readDocument(endpoint.room("doc:1")))?.getText().toString()).toBe("text");
+});

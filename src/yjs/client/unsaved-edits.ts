@@ -202,8 +202,9 @@ export class UnsavedEdits {
   }
 
   #fail(cause: unknown, edits: number, identity: Identity): void {
-    // A push also times out while the page is offline, which is no error. A refusal counts even if the connection has ended right after it.
-    if (this.#owner.isSynced || isLasting(cause)) {
+    // While the provider isn't synced, a push may time out or meet a lost room, which is no error. But the token's refusal still counts.
+    const isUnauthorized = cause instanceof ChannelError && cause.code === "unauthorized";
+    if (this.#owner.isSynced || isUnauthorized) {
       this.error = cause instanceof Error ? cause : new Error(String(cause));
       this.#failedEdits = Math.max(this.#failedEdits, edits);
       this.#failedAs = identity;
@@ -227,7 +228,7 @@ function mayHaveNewPermissions(before: Identity, now: Identity): boolean {
   return now.assigns_hash === undefined || now.assigns_hash !== before.assigns_hash;
 }
 
-function isLasting(error: unknown): boolean {
+function isLasting(error: Error | undefined): boolean {
   return error instanceof ChannelError && isFromServer(error) && !isTemporary(error);
 }
 
