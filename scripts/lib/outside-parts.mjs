@@ -208,6 +208,7 @@ export const parts = {
       "servers/manual/recipe-commands",
       "servers/cli/typescript-apps",
       "servers/cli/up-embedded",
+      "servers/runtimes/large-objects",
       "servers/runtimes/young-generation",
     ],
     versions: [

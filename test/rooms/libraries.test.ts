@@ -1,53 +1,15 @@
 /** Libraries must take every form of a state for the plain data that it stands for. */
 
-import { isDeepStrictEqual, types } from "node:util";
-import { Ajv } from "ajv";
-import deepmerge from "deepmerge";
-import { defu } from "defu";
-import { dequal } from "dequal";
-import equal from "fast-deep-equal";
-import { produce } from "immer";
-import { klona } from "klona";
+import { types } from "node:util";
 import _ from "lodash";
 import { channel } from "simurgh";
-import * as v from "valibot";
 import { describe, expect, it } from "vitest";
-import { z } from "zod";
+import { libraries } from "../fixtures/large-objects/readers.mjs";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 
 type Cards = Record<string, { x: number; tags?: string[] }>;
-
-const patch = (): Cards => ({ c1: { x: -1 }, added: { x: 0, tags: [] } });
-const parsed = (cards: Cards): Cards => JSON.parse(JSON.stringify(cards));
-const isCards = new Ajv().compile({
-  type: "object",
-  minProperties: 3,
-  additionalProperties: { type: "object", required: ["x"] },
-});
-
-/** Each gets the cards before anything else has read them. */
-const libraries: Record<string, (cards: Cards) => unknown> = {
-  "defu, as defaults": (cards) => defu(patch(), cards),
-  "defu, as overrides": (cards) => defu(cards, patch()),
-  deepmerge: (cards) => deepmerge(cards, patch()),
-  "lodash merge": (cards) => _.merge({}, cards, patch()),
-  "lodash defaultsDeep": (cards) => _.defaultsDeep(patch(), cards),
-  "lodash cloneDeep": (cards) => _.cloneDeep(cards),
-  "lodash isPlainObject": (cards) => _.isPlainObject(cards),
-  "lodash isEqual": (cards) => _.isEqual(cards, parsed(cards)),
-  immer: (cards) => produce(cards, (draft) => void Object.assign(draft, patch())),
-  klona: (cards) => klona(cards),
-  structuredClone: (cards) => structuredClone(cards),
-  dequal: (cards) => [dequal(cards, {}), dequal(cards, parsed(cards))],
-  "fast-deep-equal": (cards) => [equal(cards, {}), equal(cards, parsed(cards))],
-  isDeepStrictEqual: (cards) => [isDeepStrictEqual(cards, {}), isDeepStrictEqual(cards, parsed(cards))],
-  zod: (cards) => z.record(z.string(), z.object({ x: z.number() })).parse(cards),
-  valibot: (cards) => v.parse(v.record(v.string(), v.object({ x: v.number() })), cards),
-  ajv: (cards) => isCards(cards),
-  "a test for symbols": (cards) => [Symbol.toStringTag in cards, Object.getOwnPropertySymbols(cards)],
-};
 
 const cardsOf = (count: number): Cards =>
   Object.fromEntries(Array.from({ length: count }, (_item, x) => [`c${x}`, { x, tags: ["new"] }]));

@@ -1,0 +1,48 @@
+/** Each runtime treats proxies differently, for example in `console.log`. */
+
+import { expect, onTestFinished, test } from "vitest";
+import { fixture, startProgram } from "../../support/program.js";
+import { moduleOf } from "../../support/releases/releases.js";
+import { requireBun } from "../../support/servers.js";
+
+const bun = requireBun();
+const LIMIT_MS = 120_000;
+
+async function check(runtime: string, version: string, seed: number, commits: number) {
+  const args = [fixture("large-objects/check.mjs"), moduleOf(version), String(seed), String(commits)];
+  const program = startProgram(runtime, args);
+  onTestFinished(() => void program.child.kill("SIGKILL"));
+  expect((await program.ended).code, program.stderr).toBe(0);
+
+  const lines = program.stdout.trim().split("\n");
+  return { differences: lines.slice(0, -1), counts: JSON.parse(lines.at(-1) ?? "") };
+}
+
+async function expectNoDifference(runtime: string, seed: number): Promise<void> {
+  const { differences, counts } = await check(runtime, "this one", seed, 60);
+
+  expect(differences).toEqual([]);
+  expect(counts.drafts).toBeGreaterThan(0.8 * counts.actions);
+}
+
+test(
+  "a large object behaves as plain JavaScript on Node",
+  () => expectNoDifference(process.execPath, 1),
+  LIMIT_MS,
+);
+
+test.skipIf(bun.missing)(
+  "a large object behaves as plain JavaScript on Bun",
+  () => expectNoDifference(bun.path, 2),
+  LIMIT_MS,
+);
+
+test(
+  "the check notices that a merge drops the cards in 0.5.0",
+  async () => {
+    const { differences } = await check(process.execPath, "0.5.0", 1, 0);
+
+    expect(differences).toContainEqual(expect.stringMatching(/^replies of plain:first .*defu/));
+  },
+  LIMIT_MS,
+);
