@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { type Cards, cardsAfter } from "../checker/node/ledger-cards.js";
 import type { ChangeCause } from "../checker/node/ledger-events.js";
 import { digestOf, excerptOf, pagesAfter } from "../checker/node/ledger-pages.js";
 import {
   type Action,
+  judgeCards,
   judgeExcerpts,
   judgePages,
   judgeRooms,
@@ -148,5 +150,27 @@ describe("the judge of pages", () => {
 
   it("notices missing pages", () => {
     expect(kindsFor([])).toEqual(["corrupted"]);
+  });
+});
+
+describe("the judge of cards", () => {
+  const topic = "ledger:1a";
+  const causes = Array.from({ length: 1_500 }, (_, index): ["push", string] => ["push", String(index)]);
+  const right = cardsAfter(topic, causes);
+  const kindsFor = (cards: Cards) => judgeCards({ topic, causes, cards }, 0).map(({ kind }) => kind);
+
+  it("accepts the cards that the changes yield", () => {
+    expect(kindsFor(right)).toEqual([]);
+  });
+
+  it.each([
+    [
+      "a wrong change, although later ones have marked its card",
+      cardsAfter(topic, causes.with(3, ["push", "another"])),
+    ],
+    ["a missing card", Object.fromEntries(Object.entries(right).slice(1))],
+    ["another order", Object.fromEntries(Object.entries(right).toReversed())],
+  ])("notices %s", (_what, cards) => {
+    expect(kindsFor(cards)).toEqual(["corrupted"]);
   });
 });

@@ -2,6 +2,7 @@
 
 import type { PushResult } from "../clients/user.js";
 import type { Excuse } from "../journal.js";
+import { type Cards, cardsAfter } from "../node/ledger-cards.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../node/ledger-events.js";
 import { excerptDigests, pagesAfter } from "../node/ledger-pages.js";
 import type { Violation } from "../scene.js";
@@ -91,10 +92,11 @@ export interface Audit {
   readonly topic: string;
   readonly causes: readonly ChangeCause[];
   readonly pages: readonly string[];
+  readonly cards: Cards;
 }
 
 /** The pages of a room must be the result of the changes that it lists. */
-export function judgePages({ topic, causes, pages }: Audit, atMs: number): Violation[] {
+export function judgePages({ topic, causes, pages }: Omit<Audit, "cards">, atMs: number): Violation[] {
   const expected = pagesAfter(topic, causes);
   const wrong = expected.filter((page, index) => page !== pages[index]).length;
   if (wrong === 0 && pages.length === expected.length) return [];
@@ -103,8 +105,19 @@ export function judgePages({ topic, causes, pages }: Audit, atMs: number): Viola
   return [{ kind: "corrupted", text, atMs }];
 }
 
+/** The same goes for its cards, and for their order. */
+export function judgeCards({ topic, causes, cards }: Omit<Audit, "pages">, atMs: number): Violation[] {
+  if (JSON.stringify(cards) === JSON.stringify(cardsAfter(topic, causes))) return [];
+
+  const text = `${topic}: its ${Object.keys(cards).length} cards, or their order, do not match its changes`;
+  return [{ kind: "corrupted", text, atMs }];
+}
+
 /** Each state that a client has got must show the pages as they were after its number of changes. */
-export function judgeExcerpts({ topic, causes }: Audit, views: readonly RoomView[]): Violation[] {
+export function judgeExcerpts(
+  { topic, causes }: Omit<Audit, "cards">,
+  views: readonly RoomView[],
+): Violation[] {
   const expected = excerptDigests(topic, causes);
 
   return views.flatMap(({ client, topic: seenTopic, seen }) => {

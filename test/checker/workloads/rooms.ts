@@ -11,6 +11,7 @@ import type { Judgement, Scene, Workload } from "../scene.js";
 import {
   type Action,
   type Audit,
+  judgeCards,
   judgeExcerpts,
   judgePages,
   judgeRooms,
@@ -178,6 +179,7 @@ async function judgeWhenSettled(
       ...judgeRooms(evidence),
       ...scene.journal.slowPeriods.flatMap((period) => judgeSlowPeriod(evidence, period)),
       ...audits.flatMap((one) => judgePages(one, evidence.endedAtMs)),
+      ...audits.flatMap((one) => judgeCards(one, evidence.endedAtMs)),
       ...audits.flatMap((one) => judgeExcerpts(one, evidence.views)),
     ];
     const summary = summaryOf(evidence);
@@ -192,7 +194,7 @@ async function judgeWhenSettled(
   }
 }
 
-/** A room's changes and pages, as a client gets them. */
+/** A room's changes, pages and cards, as a client gets them. */
 async function audit(seats: readonly Seat[], topic: string, deadlineMs: number): Promise<Audit> {
   do {
     const seat = seats.find(({ view, room }) => view.topic === topic && room.isJoined);

@@ -1,6 +1,7 @@
 import { channel, error, type Room, type Task } from "simurgh";
 import { z } from "zod";
 import { lasting } from "../../../support/lasting.js";
+import { type Cards, firstCards, markCard } from "../ledger-cards.js";
 import { type Change, type ChangeCause, TASK_STEPS } from "../ledger-events.js";
 import { excerptOf, firstPages, turnPages } from "../ledger-pages.js";
 import type { NodePart } from "../messages.js";
@@ -12,6 +13,7 @@ interface Ledger {
   /** The cause of each change, in order. */
   readonly causes: ChangeCause[];
   readonly pages: string[];
+  readonly cards: Cards;
 }
 
 interface Events {
@@ -25,6 +27,7 @@ const push = z.object({ id: z.string() });
 function record(room: Pick<Room<Ledger, Events>, "state" | "broadcast" | "now">, cause: ChangeCause): Change {
   const change = { count: room.state.causes.push(cause), cause, nowMs: room.now };
   turnPages(room.state.pages, change.count, cause);
+  markCard(room.state.cards, change.count, cause);
   room.broadcast("changed", change);
   return change;
 }
@@ -41,7 +44,7 @@ async function work({ key, attempt, update }: Task<Ledger, Events>, stepMs: numb
 export default function ledgerPart(): NodePart {
   const ledger = channel<Events>()
     .history("noted")
-    .state((topic): Ledger => ({ causes: [], pages: firstPages(topic) }))
+    .state((topic): Ledger => ({ causes: [], pages: firstPages(topic), cards: firstCards(topic) }))
     .join(() => {})
     .view(({ causes, pages }) => ({ count: causes.length, excerpt: excerptOf(pages) }))
     .action("add", push, (room, { id }) => record(room, ["push", id]))
@@ -66,7 +69,7 @@ export default function ledgerPart(): NodePart {
     })
     .task("work", (task) => work(task, TASK_STEP_MS))
     .task("long work", (task) => work(task, LONG_TASK_STEP_MS))
-    .action("audit", (room) => ({ causes: room.state.causes, pages: room.state.pages }));
+    .action("audit", ({ state: { causes, pages, cards } }) => ({ causes, pages, cards }));
 
   return { channels: { "ledger:*": ledger } };
 }
