@@ -175,7 +175,9 @@ describe("a deletion that the token has refused", () => {
       await until(() => !provider.isSynced, "the provider is offline");
       provider.destroy();
 
+      // An attempt to connect may already have the reader's token.
       user.role = "writer";
+      await client.renewToken();
       relay.heal();
       await expect(provider.whenSaved()).rejects.toMatchObject({ code: "unauthorized" });
       expect(await textAfterEdit(openAnew())).toBe("my text");
