@@ -71,7 +71,7 @@ export class User {
     return this.#state.kind;
   }
 
-  /** Who new pushes belong to. With `auth`, a new token or connection brings a new object. */
+  /** Who new pushes belong to. With `auth`, it's a new object for each token and connection. */
   get identity(): Identity {
     return this.#current.identity;
   }

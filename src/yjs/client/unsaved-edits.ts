@@ -35,9 +35,9 @@ export class UnsavedEdits {
   #edits = 0;
   /** How many of those edits `error` is about. */
   #failedEdits = 0;
-  /** Who a new push is sent as. */
+  /** The user and permissions that apply to new pushes. */
   #identity: Identity = {};
-  /** Who the push behind `error` was sent as. */
+  /** Those that applied to the push that caused `error`. */
   #failedAs: Identity = this.#identity;
   #endBackoff: (() => void) | undefined = undefined;
   /** Whether `#waiting` may differ from what the server lacks. */
@@ -82,7 +82,7 @@ export class UnsavedEdits {
     return this.error !== undefined && mayHaveNewPermissions(this.#failedAs, this.#identity);
   }
 
-  /** A retry doesn't wait if the user may have new permissions. */
+  /** Ends the backoff if the user may have new permissions. */
   setIdentity(identity: Identity): void {
     // The server hasn't said who the user is, or has no `auth`.
     if (identity.user_hash === undefined) return;
@@ -202,7 +202,7 @@ export class UnsavedEdits {
   }
 
   #fail(cause: unknown, edits: number, identity: Identity): void {
-    // While the provider isn't synced, a push may time out or meet a lost room, which is no error. But the token's refusal still counts.
+    // While the provider isn't synced, a timeout or a lost room isn't an error. An `unauthorized` reply still is.
     const isUnauthorized = cause instanceof ChannelError && cause.code === "unauthorized";
     if (this.#owner.isSynced || isUnauthorized) {
       this.error = cause instanceof Error ? cause : new Error(String(cause));
