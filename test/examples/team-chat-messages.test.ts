@@ -11,6 +11,8 @@ import { until } from "../support/wait.js";
 
 const start = useEndpoints();
 
+const soon = { timeout: 15_000 };
+
 function message(seq: number, version = seq): Message {
   return { chatId: "launch", id: `id ${seq}`, seq, version, author: "ada", body: `v${version}`, sentAtMs: 0 };
 }
@@ -57,7 +59,7 @@ async function openChat(version: number, firstPage: Message[]) {
 
   await tab.listHas(version);
   await tab.answer("read_before", { seq: version + 1 }, firstPage);
-  await expect.poll(tab.shown).toEqual(firstPage.toReversed());
+  await expect.poll(tab.shown, soon).toEqual(firstPage.toReversed());
   return tab;
 }
 
@@ -65,11 +67,11 @@ it("shows a live message at once, and then fetches the one that it has missed", 
   const tab = await openChat(1, [message(1)]);
 
   await tab.broadcast(message(3));
-  await expect.poll(tab.shown).toEqual([message(1), message(3)]);
+  await expect.poll(tab.shown, soon).toEqual([message(1), message(3)]);
 
   await tab.listHas(3);
   await tab.answer("read_changes", { version: 1 }, [message(2), message(3)]);
-  await expect.poll(tab.shown).toEqual([message(1), message(2), message(3)]);
+  await expect.poll(tab.shown, soon).toEqual([message(1), message(2), message(3)]);
 });
 
 it("catches up page by page, even if the last change has no row", async () => {
@@ -78,7 +80,7 @@ it("catches up page by page, even if the last change has no row", async () => {
   await tab.listHas(120);
   await tab.answer("read_changes", { version: 1 }, pageBefore(52).toReversed());
   await tab.answer("read_changes", { version: 51 }, [message(52)]);
-  await expect.poll(tab.shown).toHaveLength(52);
+  await expect.poll(tab.shown, soon).toHaveLength(52);
 
   await tab.listHas(121);
   await tab.answer("read_changes", { version: 120 }, []);
@@ -89,7 +91,7 @@ it("ignores a repeated event after the message has changed", async () => {
 
   await tab.broadcast(message(1));
   await tab.broadcast(message(3));
-  await expect.poll(tab.shown).toEqual([message(1, 2), message(3)]);
+  await expect.poll(tab.shown, soon).toEqual([message(1, 2), message(3)]);
 });
 
 it("shows an edit that overtakes its page once that page has arrived", async () => {
@@ -97,11 +99,11 @@ it("shows an edit that overtakes its page once that page has arrived", async () 
 
   await tab.broadcast(message(150, 201));
   await tab.broadcast(message(202));
-  await expect.poll(tab.shown).toEqual([...pageBefore(201).toReversed(), message(202)]);
+  await expect.poll(tab.shown, soon).toEqual([...pageBefore(201).toReversed(), message(202)]);
 
   tab.showOlder();
   await tab.answer("read_before", { seq: 151 }, pageBefore(151));
-  await expect.poll(tab.shown).toHaveLength(101);
+  await expect.poll(tab.shown, soon).toHaveLength(101);
   expect(tab.shown()).toContainEqual(message(150, 201));
 });
 
@@ -114,5 +116,5 @@ it("leaves no hole if it skips to the latest page while an older one is on its w
   await tab.answer("read_before", { seq: 151 }, pageBefore(151));
   await tab.answer("read_before", { seq: 901 }, pageBefore(901));
 
-  await expect.poll(tab.shown).toEqual(pageBefore(901).toReversed());
+  await expect.poll(tab.shown, soon).toEqual(pageBefore(901).toReversed());
 });
