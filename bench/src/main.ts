@@ -88,7 +88,7 @@ const benches: Readonly<
     run: benchCursors,
   },
   rooms: {
-    what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, diffs, guarded, lists, a store, a number of rooms",
+    what: "a room beside the same auction by hand, the death of its owner, unused rooms, the cost of an action; needs DATABASE_URL; arguments: bids, kill, unused, actions or its rows, sizes, keys, diffs, guarded, lists, a store, a number of rooms",
     run: benchRooms,
   },
   growth: {

@@ -12,7 +12,7 @@ import { cpuBetween, postgresCpu } from "./rooms/cpu.js";
 import { benchDiffs } from "./rooms/diffs.js";
 import { benchLists } from "./rooms/lists.js";
 import { Nodes, until } from "./rooms/nodes.js";
-import { benchSizes } from "./rooms/sizes.js";
+import { benchKeys, benchSizes } from "./rooms/sizes.js";
 import { figure, median, sum, table } from "./stats.js";
 
 const NODES = 3;
@@ -37,10 +37,10 @@ interface Round {
 }
 
 const AUCTION_PARTS = ["bids", "kill", "unused"];
-const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes", "diffs"];
+const ALL_PARTS = [...AUCTION_PARTS, "actions", "sizes", "keys", "diffs"];
 
 /**
- * Arguments: names of parts, or of rows of `actions`, to run only these; a store for `actions` and `sizes`; a number of unused rooms.
+ * Arguments: names of parts, or of rows of `actions`, to run only these; a store for `actions`, `sizes` and `keys`; a number of unused rooms.
  * `guarded` runs the two rows of `actions` that need no server. `lists` measures the pages of a list of rooms in the store.
  */
 export async function benchRooms(words: readonly string[]): Promise<void> {
@@ -52,6 +52,7 @@ export async function benchRooms(words: readonly string[]): Promise<void> {
   if (parts.some((part) => AUCTION_PARTS.includes(part))) await benchAuctions(parts, unusedRooms);
   if (parts.includes("actions")) await benchActions(rows.length > 0 ? rows : WORKLOADS, store);
   if (parts.includes("sizes")) await benchSizes(store);
+  if (parts.includes("keys")) await benchKeys(store);
   if (parts.includes("diffs")) await benchDiffs();
   if (parts.includes("guarded")) await benchGuarded();
   if (parts.includes("lists")) await benchLists(store, unusedRooms);

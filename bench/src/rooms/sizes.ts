@@ -15,6 +15,11 @@ const BOARDS: readonly Workload[] = [
   { ...BOARD_BY_ID, title: "an object of 2,000 by id" },
 ];
 
+const BOARDS_BY_ID: readonly Workload[] = [
+  { ...BOARD_BY_ID, kind: "points", title: "2,000 small cards by id" },
+  { ...BOARD_BY_ID, kind: "points", title: "20,000 small cards by id", items: 20_000 },
+];
+
 /** The CPU time of an action in each round, in seconds. */
 interface Costs {
   readonly title: string;
@@ -23,8 +28,7 @@ interface Costs {
 }
 
 export async function benchSizes(storeName: StoreName): Promise<void> {
-  if (storeName === "memory")
-    throw new Error("three nodes cannot share the memory store: choose another one");
+  requireShared(storeName);
 
   const rows = await withStore(storeName, async (store) => {
     const boards = await measureCosts(BOARDS, store);
@@ -32,12 +36,42 @@ export async function benchSizes(storeName: StoreName): Promise<void> {
 
     return [...boards.map((costs) => rowOf(costs, boards[0])), ...manyRooms.map((costs) => rowOf(costs))];
   });
+  showCosts(storeName, "a list of 20", rows);
+}
 
+/** Whether an action on one card costs more in a larger object. */
+export async function benchKeys(storeName: StoreName): Promise<void> {
+  requireShared(storeName);
+
+  const rows = await withStore(storeName, async (store) => {
+    const found: string[][] = [];
+
+    for (const clientsPerRoom of [1, 10]) {
+      const clients = clientsPerRoom === 1 ? "one client" : `${clientsPerRoom} clients`;
+      const workloads = BOARDS_BY_ID.map((board) => ({
+        ...board,
+        clientsPerRoom,
+        title: `${board.title}, ${clients}`,
+      }));
+      const boards = await measureCosts(workloads, store);
+      found.push(...boards.map((costs) => rowOf(costs, boards[0])));
+    }
+    return found;
+  });
+  showCosts(storeName, "2,000", rows);
+}
+
+function requireShared(storeName: StoreName): void {
+  if (storeName === "memory")
+    throw new Error("three nodes cannot share the memory store: choose another one");
+}
+
+function showCosts(storeName: StoreName, smallest: string, rows: string[][]): void {
   const titles = [
     "one node",
-    "ratio to a list of 20",
+    `ratio to ${smallest}`,
     "three nodes",
-    "ratio to a list of 20",
+    `ratio to ${smallest}`,
     "three nodes to one",
   ];
   show(table([`CPU µs an action, store: ${storeName}`, ...titles], rows));

@@ -29,6 +29,20 @@ export function createApp({ channel, socket }: typeof simurgh) {
       return { count: ++room.state.count };
     });
 
+  const viewed = object.view(({ cards }) => ({ cards }));
+
+  // 20,000 of these fit into the default limit for a state.
+  const points = channel()
+    .state((topic) => ({
+      count: 0,
+      cards: Object.fromEntries(cardsOf(topic).map(({ id, x, y, color }) => [keyOf(id), { x, y, color }])),
+    }))
+    .join(() => {})
+    .action("act", (room, payload) => {
+      move(room.state.cards[keyOf(numberAt(payload, "id"))], numberAt(payload, "x"));
+      return { count: ++room.state.count };
+    });
+
   const text = channel<{ streamed: Record<string, never> }>()
     .state(() => ({ count: 0, words: 0, text: "" }))
     .join(() => {})
@@ -53,10 +67,12 @@ export function createApp({ channel, socket }: typeof simurgh) {
     .channel("counter:*", counter)
     .channel("list:*", list)
     .channel("object:*", object)
+    .channel("viewed:*", viewed)
+    .channel("points:*", points)
     .channel("text:*", text);
 }
 
-function move(card: Card | undefined, x: number): void {
+function move(card: Pick<Card, "x"> | undefined, x: number): void {
   if (card === undefined) throw new RangeError("there is no such card");
   card.x = x;
 }

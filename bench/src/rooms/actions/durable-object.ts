@@ -96,7 +96,7 @@ export class Room {
   webSocketClose(): void {}
 
   get #isById(): boolean {
-    return this.#topic.startsWith("object:");
+    return this.#topic.startsWith("object:") || this.#topic.startsWith("viewed:");
   }
 
   get #state(): object {

@@ -3,8 +3,8 @@ export interface Workload {
   /** The argument that selects the row. */
   readonly name: string;
   readonly title: string;
-  /** Each room counts its actions. `list` and `object` also hold cards, and `text` the words that a task appends. */
-  readonly kind: "counter" | "list" | "object" | "text";
+  /** Each room counts its actions. `list`, `object` and `viewed` also hold cards, `points` cards without text, and `text` the words that a task appends. */
+  readonly kind: "counter" | "list" | "object" | "viewed" | "points" | "text";
   /** The number of cards. */
   readonly items: number;
   readonly rooms: number;
@@ -60,6 +60,13 @@ export const BOARD_BY_ID: Workload = {
   kind: "object",
 };
 
+const BOARD_WITH_VIEW: Workload = {
+  ...BOARD,
+  name: "board-with-view",
+  title: "the same board by id, with a view",
+  kind: "viewed",
+};
+
 export const UNDER_WAY: Workload = {
   ...ONE_CLIENT,
   name: "under-way",
@@ -76,7 +83,16 @@ const STREAMS: Workload = {
   warmUpMs: 4_000,
 };
 
-export const WORKLOADS = [ONE_CLIENT, ONE_ROOM, MANY_ROOMS, BOARD, BOARD_BY_ID, UNDER_WAY, STREAMS];
+export const WORKLOADS = [
+  ONE_CLIENT,
+  ONE_ROOM,
+  MANY_ROOMS,
+  BOARD,
+  BOARD_BY_ID,
+  BOARD_WITH_VIEW,
+  UNDER_WAY,
+  STREAMS,
+];
 
 /** A topic tells the server what its room holds. */
 export function topicsOf({ kind, items, rooms }: Workload): string[] {
