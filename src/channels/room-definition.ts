@@ -12,9 +12,10 @@ import type {
   Task,
   Viewer,
 } from "../rooms/room-types.js";
+import type { Json } from "../shared/json.js";
 
 export type UntypedRoom = MemberRoom<unknown, Readonly<Record<string, object>>>;
-export type UntypedTask = Task<unknown, Readonly<Record<string, object>>, UntypedRoom>;
+export type UntypedTask = Task<Json, Readonly<Record<string, object>>, UntypedRoom>;
 export type MemberCallback = (room: UntypedRoom, member: Member) => unknown;
 
 export const LEAVE_AFTER_MS = optionTables.leave.defaults.afterMs;
@@ -36,14 +37,14 @@ export interface ActionDefinition {
 export interface RoomDefinition {
   readonly initialState: (topic: string) => unknown;
   readonly stateVersion: number;
-  readonly migrate: ((stored: unknown, storedVersion: number) => unknown) | undefined;
+  readonly migrate: ((stored: Json, storedVersion: number) => unknown) | undefined;
   readonly idleMs: number | undefined;
   readonly onlyExisting: boolean;
   /** Undefined: the room does not know who is in it. */
   readonly members: MembersDefinition | undefined;
   readonly idle: ((room: UntypedRoom) => unknown) | undefined;
   readonly givenUp: ((room: UntypedRoom, job: GivenUp) => unknown) | undefined;
-  readonly view: ((state: unknown, assigns: object, viewer?: Viewer) => unknown) | undefined;
+  readonly view: ((state: Json, assigns: object, viewer?: Viewer) => unknown) | undefined;
   /**
    * A field of the state with one user's secret, for packages such as `simurgh/ai`. Neither clients nor `view` get it, the store keeps no
    * earlier value of it, and the room's actions learn who their caller is.

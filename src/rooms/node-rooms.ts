@@ -5,6 +5,7 @@ import type { RoomRoute } from "../channels/room-definition.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { Cancel } from "../shared/clock.js";
 import { SimurghError } from "../shared/errors.js";
+import type { Json } from "../shared/json.js";
 import { pauseWhile } from "../shared/pause.js";
 import { Reply } from "../shared/result.js";
 import type { AdminHost } from "./admin/admin-host.js";
@@ -410,7 +411,7 @@ export class NodeRooms implements Watched, RequestListener {
   }
 
   /** The newest state of a room; undefined if the room does not exist. Rejects with `room_unavailable`. */
-  async state(topic: string): Promise<unknown> {
+  async state(topic: string): Promise<Json | undefined> {
     const opened = this.open(topic);
     if (opened instanceof Reply) throw unreadable(topic, opened);
 

@@ -1,6 +1,7 @@
 import type { Json } from "../shared/json.js";
 import type { StoredJob } from "./codec.js";
 import type { Change } from "./state/changes.js";
+import type { StateValue } from "./state/overlay.js";
 
 /** The version of what stores hold. Every later release must open records and commits of this format. */
 export const ROOM_FORMAT = 1;
@@ -16,7 +17,7 @@ export const LOG_MS = DEDUPLICATION_WINDOW_MS + 30_000;
 
 /** All that a room is after one commit. It is immutable. `codec.ts` converts it to what the store holds. */
 export interface RoomRecord extends RoomHead {
-  readonly state: Json;
+  readonly state: StateValue;
   /** Set if the store holds the record in format 2. */
   readonly derivation?: Derivation;
 }
@@ -109,7 +110,7 @@ export interface ChangesRecord extends Omit<RoomHead, "format"> {
 /** How the state of a record in format 2 comes about. */
 export interface Derivation {
   readonly snapshot: SnapshotName;
-  readonly snapshotState: Json;
+  readonly snapshotState: StateValue;
   /** The list of changes, which each commit writes again. */
   readonly changesJson: string;
 }

@@ -8,7 +8,7 @@ import { isLastRecord, isSameInstance } from "./instances.js";
 import { heapBytesOfMembers } from "./members/members.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
-import { applyChanges } from "./state/changes.js";
+import { stateAfter } from "./state/next-version.js";
 import { sizeAfter } from "./state/state-size.js";
 import type { EndedRoom } from "./storage/ended-rooms.js";
 import { Readers } from "./storage/readers.js";
@@ -133,7 +133,7 @@ export class Replica {
       return undefined;
     }
 
-    const state = applyChanges(base?.state ?? null, changes);
+    const state = stateAfter(base?.state ?? null, changes);
     const derivation = base && snapshot && derive(base, snapshot, JSON.stringify(changes));
     const record = Object.assign(
       decodeHead(head),

@@ -10,6 +10,7 @@ import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { keysOf } from "../../src/rooms/state/large-objects.js";
+import { plainOf } from "../../src/rooms/state/overlay.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit } from "../../src/rooms/state/state.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
@@ -120,7 +121,7 @@ function storedText(value: unknown): string | undefined {
   }
 }
 
-/** Changes a state in place, as an action does. Returns the result of the callback, and the next state. */
+/** Changes a state in place, as an action does. Returns the result of the callback, and the next state as a view gets it. */
 function change<Result>(state: Loose, callback: (state: Loose) => Result, choice = new CopyChoice()) {
   const edited = edit({
     state,
@@ -129,7 +130,7 @@ function change<Result>(state: Loose, callback: (state: Loose) => Result, choice
     keysMax: Number.POSITIVE_INFINITY,
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
-  return { result: edited.result, next: loose(edited.change?.state) };
+  return { result: edited.result, next: loose(plainOf(edited.change?.state ?? null)) };
 }
 
 /** These are frozen throughout, so they stay plain. Successive states share most of them. */

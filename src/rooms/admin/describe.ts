@@ -2,6 +2,7 @@
 
 import { isExpired, isFailed } from "../jobs/failed-jobs.js";
 import { type FailedJob, type Job, positionOf, type RoomHead, type RoomMember } from "../record.js";
+import { plainOf } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
@@ -42,7 +43,7 @@ export async function showRoom(host: AdminHost, topic: string): Promise<RoomDeta
   return structuredClone({
     ...summaryOf(shown, nowMs),
     givenUp: jobs.filter(isFailed).length,
-    state: shown.record.state,
+    state: plainOf(shown.record.state),
     members: shown.record.members.map(memberDetailsOf),
     jobs: jobs.map(jobDetailsOf),
   });

@@ -12,6 +12,7 @@ import {
   type RoomMember,
   type RoomRecord,
 } from "../record.js";
+import { plainOf } from "../state/overlay.js";
 import { endedTopicOf, endTagOf, finalTasksName } from "../storage/system-keys.js";
 import { jobDetailsOf, memberDetailsOf, timersAndTasksOf } from "./describe.js";
 import { requireExactJson } from "./exact-json.js";
@@ -70,7 +71,7 @@ export function lineOf({ name, record }: FoundRoom, nowMs: number): string {
     idleAfterMs: expiresAtMs === null ? null : Math.max(expiresAtMs - committedAtMs, 0),
     members: record.members.map(memberDetailsOf),
     jobs: timersAndTasksOf(record, nowMs).map(jobDetailsOf),
-    state,
+    state: plainOf(state),
   };
   return `${JSON.stringify(room)}\n`;
 }

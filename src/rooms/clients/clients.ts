@@ -1,12 +1,12 @@
 import { type KnownBlocks, roomEvents } from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Cancel } from "../../shared/clock.js";
-import type { Json } from "../../shared/json.js";
 import type { Pacer } from "../../shared/pacer.js";
 import { reportCrash } from "../commit/crashes.js";
 import { isAlive, isSameInstance } from "../instances.js";
 import type { Commit, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
+import type { StateValue } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import { type KnownDiff, StatePayloads } from "./state-payloads.js";
 
@@ -42,7 +42,7 @@ export interface Client {
 /** What a client has. */
 interface Shown {
   /** Undefined before the first state. */
-  sent: { readonly state: Json; readonly epoch: string } | undefined;
+  sent: { readonly state: StateValue; readonly epoch: string } | undefined;
   /** Whether the next state must tell the client that it has missed something. */
   hasGap: boolean;
   /** Those of a state from before its join. Undefined after the first state. */
@@ -302,6 +302,9 @@ function mayShow(payloads: StatePayloads, { member }: Pick<Client, "member">): b
   return member === undefined || payloads.viewerOf(member) !== undefined;
 }
 
-function viewOf(payloads: StatePayloads, { assigns, member }: Pick<Client, "assigns" | "member">): Json {
+function viewOf(
+  payloads: StatePayloads,
+  { assigns, member }: Pick<Client, "assigns" | "member">,
+): StateValue {
   return payloads.views().of(assigns, member === undefined ? undefined : payloads.viewerOf(member));
 }

@@ -7,13 +7,13 @@ import {
   roomEvents,
 } from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import type { Json } from "../../shared/json.js";
 import type { Random } from "../../shared/random.js";
 import { visibleOf } from "../members/members.js";
 import type { RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
 import { type CommonContainers, diff } from "../state/diff.js";
+import { plainOf, type StateValue } from "../state/overlay.js";
 import { migratedStateOf } from "../state/state.js";
 import { StateText } from "./state-text.js";
 import { isConstant } from "./view-json.js";
@@ -21,7 +21,7 @@ import { Views } from "./views.js";
 
 /** The changes of a commit. They serve the clients that have the state before it, and no view. */
 export interface KnownDiff {
-  readonly from: Json | undefined;
+  readonly from: StateValue | undefined;
   readonly changes: readonly Change[];
 }
 
@@ -36,11 +36,11 @@ interface Return {
 
 interface SharedWork {
   /** By the state that the clients see. */
-  readonly wholes: Map<Json, object>;
+  readonly wholes: Map<StateValue, object>;
   /** Also by state. Held weakly, because clients return within seconds, and a quiet room keeps its state for hours. */
-  readonly lastReturns: Map<Json, WeakRef<Return>>;
+  readonly lastReturns: Map<StateValue, WeakRef<Return>>;
   /** By the state that the clients see, then by the one that they had before. */
-  readonly changes: Map<Json, Map<Json, object | undefined>>;
+  readonly changes: Map<StateValue, Map<StateValue, object | undefined>>;
   readonly commonContainers: CommonContainers;
 }
 
@@ -84,9 +84,9 @@ export class StatePayloads {
     return this.#viewers.get(member);
   }
 
-  whole(state: Json, recovered: boolean): object {
+  whole(state: StateValue, recovered: boolean): object {
     const { revision: version, epoch } = this.record;
-    const payload: RoomStatePayload = { state, version, epoch, recovered };
+    const payload: RoomStatePayload = { state: plainOf(state), version, epoch, recovered };
     if (!this.#views?.isShared(state) || !recovered) return payload;
 
     const whole = this.#shared().wholes.get(state) ?? shared(payload);
@@ -95,16 +95,16 @@ export class StatePayloads {
   }
 
   /** The first state of a client that has these blocks of an earlier one. */
-  forReturning(state: Json, recovered: boolean, blocks: KnownBlocks, random: Random): FirstMessage {
+  forReturning(state: StateValue, recovered: boolean, blocks: KnownBlocks, random: Random): FirstMessage {
     if (!this.#views?.isShared(state))
-      return this.#firstMessage(new StateText(state), recovered, blocks, random);
+      return this.#firstMessage(new StateText(plainOf(state)), recovered, blocks, random);
 
     // Clients that have lost their node together have the same blocks.
     const request = `${recovered} ${blocks.size} ${blocks.hashes}`;
     const last = this.#shared().lastReturns.get(state)?.deref();
     if (last?.request === request) return last.message;
 
-    const text = last?.text ?? new StateText(state);
+    const text = last?.text ?? new StateText(plainOf(state));
     const message = this.#firstMessage(text, recovered, blocks, random);
     this.#shared().lastReturns.set(state, new WeakRef({ text, request, message }));
     return message;
@@ -123,7 +123,7 @@ export class StatePayloads {
   }
 
   /** Like `changes`, for one of several clients. */
-  sharedChanges(before: Json, after: Json): object | undefined {
+  sharedChanges(before: StateValue, after: StateValue): object | undefined {
     if (!this.#views?.isShared(after)) return this.changes(before, after, this.#shared().commonContainers);
 
     if (after === this.record.state && before === this.#knownDiff?.from) {
@@ -131,30 +131,30 @@ export class StatePayloads {
       return this.#knownPayload;
     }
 
-    const byOldState = this.#shared().changes.get(after) ?? new Map<Json, object | undefined>();
+    const byOldState = this.#shared().changes.get(after) ?? new Map<StateValue, object | undefined>();
     this.#shared().changes.set(after, byOldState);
 
     if (!byOldState.has(before)) byOldState.set(before, this.#encodedChanges(before, after));
     return byOldState.get(before);
   }
 
-  #encodedChanges(before: Json, after: Json): object | undefined {
+  #encodedChanges(before: StateValue, after: StateValue): object | undefined {
     const payload = this.changes(before, after);
     return payload && shared(payload);
   }
 
   /** Undefined if the states are equal. */
-  changes(before: Json, after: Json, common?: CommonContainers): RoomDiffPayload | undefined {
+  changes(before: StateValue, after: StateValue, common?: CommonContainers): RoomDiffPayload | undefined {
     const known = after === this.record.state ? this.#knownDiff : undefined;
     const changes = known?.from === before ? known.changes : diff(before, after, common);
     return changes.length === 0 ? undefined : { changes, version: this.record.revision };
   }
 }
 
-function without(field: string | undefined, state: Json): Json {
-  if (field === undefined || !Object.hasOwn(Object(state), field)) return state;
+function without(field: string | undefined, state: StateValue): StateValue {
+  if (field === undefined || !Object.hasOwn(Object(plainOf(state)), field)) return state;
 
-  const { [field]: _secret, ...rest } = Object(state);
+  const { [field]: _secret, ...rest } = Object(plainOf(state));
   return Object.freeze(rest);
 }
 

@@ -3,6 +3,7 @@ import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { Viewer } from "../room-types.js";
 import { namesOfUser } from "../state/inherited-names.js";
+import { plainOf, type StateValue } from "../state/overlay.js";
 import { isFailedCall, isTypeError } from "../state/state.js";
 import { BARE_STATES } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
@@ -12,14 +13,14 @@ type View = NonNullable<RoomDefinition["view"]>;
 type Sight =
   | { readonly kind: "untried"; readonly view: View }
   | { readonly kind: "personal"; readonly view: View }
-  | { readonly kind: "common"; readonly result: Json };
+  | { readonly kind: "common"; readonly result: StateValue };
 
 /** What the clients see of one frozen state. A view that reads only the state runs once for all of them. */
 export class Views {
-  readonly #state: Json;
+  readonly #state: StateValue;
   #sight: Sight;
 
-  constructor(view: View | undefined, state: Json) {
+  constructor(view: View | undefined, state: StateValue) {
     this.#state = state;
 
     if (view === undefined) this.#sight = { kind: "common", result: state };
@@ -27,7 +28,7 @@ export class Views {
   }
 
   /** Throws what the view throws. */
-  of(assigns: object, viewer?: Viewer): Json {
+  of(assigns: object, viewer?: Viewer): StateValue {
     if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns, viewer);
 
     if (this.#sight.kind === "common") return this.#sight.result;
@@ -41,7 +42,7 @@ export class Views {
   }
 
   /** Whether other clients may get the same result from `of`. */
-  isShared(result: Json): boolean {
+  isShared(result: StateValue): boolean {
     return this.#sight.kind === "common" || isConstant(result);
   }
 
@@ -74,7 +75,7 @@ export class Views {
   /** The view runs as plain JavaScript, unless it then fails or returns an inherited value: `hands[name] ?? []`. */
   #run(view: (state: Json) => unknown): Json {
     try {
-      return viewToJson(requireSync("view", view(this.#state)) ?? null, { refusesInherited: true });
+      return viewToJson(requireSync("view", view(plainOf(this.#state))) ?? null, { refusesInherited: true });
     } catch (cause) {
       if (!isTypeError(cause)) throw cause;
     }
@@ -86,12 +87,12 @@ export class Views {
 
     for (const bareStates of BARE_STATES) {
       try {
-        return runOn(bareStates.of(this.#state));
+        return runOn(bareStates.of(plainOf(this.#state)));
       } catch (cause) {
         // The view may have called a method that this state lacks.
         if (!isFailedCall(cause)) throw cause;
       }
     }
-    return runOn(this.#state);
+    return runOn(plainOf(this.#state));
   }
 }

@@ -26,6 +26,7 @@ import {
 import type { RoomContext } from "../room-context.js";
 import type { Change } from "../state/changes.js";
 import { diff } from "../state/diff.js";
+import { plainOf, type StateValue } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import { JobChanges, type JobWriter } from "./job-changes.js";
@@ -425,7 +426,7 @@ export class NextCommit {
     return this.#base?.status === "open" && this.#room.status !== "absent" ? this.#base : undefined;
   }
 
-  #stateAndChanges(): { readonly state: Json; readonly changes: readonly Change[] } {
+  #stateAndChanges(): { readonly state: StateValue; readonly changes: readonly Change[] } {
     const before = this.#base?.state ?? null;
     const kept = this.#continued?.state ?? null;
     const state = this.#room.state === undefined || this.#room.status === "absent" ? kept : this.#room.state;
@@ -434,7 +435,7 @@ export class NextCommit {
     return { state: changes.length === 0 ? before : state, changes };
   }
 
-  #record(storeEpoch: string, state: Json, hasChanged: boolean): RoomRecord {
+  #record(storeEpoch: string, state: StateValue, hasChanged: boolean): RoomRecord {
     const { version, tag, nowMs, definition } = this.#next;
     const { status, jobs, failedJobs, members, left, outbox } = this.#room;
     const isOpen = status === "open";
@@ -481,7 +482,9 @@ export class NextCommit {
     const needsState = status === "absent" || (writesFormat1 && fitsTwice);
 
     const tasks = { ...NO_JOBS_OR_MEMBERS, jobs, failedJobs };
-    return [{ endTag: tag, dueAtMs: nowMs, tasks, state: needsState ? state : undefined, stateVersion }];
+    return [
+      { endTag: tag, dueAtMs: nowMs, tasks, state: needsState ? plainOf(state) : undefined, stateVersion },
+    ];
   }
 
   /** An outbox that was left behind for long may reach clients twice. A new epoch also tells those that are offline. */

@@ -14,6 +14,7 @@ import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 import { CopyChoice } from "../state/copy-choice.js";
 import { namesOfUser } from "../state/inherited-names.js";
+import type { StateValue } from "../state/overlay.js";
 import { type Edit, edit, migratedStateOf } from "../state/state.js";
 import { DEPTH_MAX, TooDeep, TooManyKeys } from "../state/state-errors.js";
 import { sizeAfter, sizeOf } from "../state/state-size.js";
@@ -41,7 +42,7 @@ export const COPIED_STATE_SHARE = 0.25;
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
 
-/** Maximum keys of an object. Each action that uses an object copies it, which takes tens of milliseconds with this many keys. */
+/** Maximum keys of an object. Listing or copying an object takes tens of milliseconds with this many keys. */
 const KEYS_MAX = 50_000;
 
 /** Maximum objects and lists of a state. An action that reads them all, as `find` may, takes about as long. */
@@ -90,9 +91,12 @@ export interface ChangeOptions {
 
 /** What a callback has done, before the limits are checked. */
 interface Outcome
-  extends Edit<{ readonly effects: Effects; readonly reply: Reply; readonly replyBytes: number }, Json> {
+  extends Edit<
+    { readonly effects: Effects; readonly reply: Reply; readonly replyBytes: number },
+    StateValue
+  > {
   readonly options: ChangeOptions;
-  readonly before: Json;
+  readonly before: StateValue;
 }
 
 /** A room while callbacks change it. Each change is applied as a whole, or not at all. */
@@ -119,7 +123,7 @@ export class WorkingCopy {
   /** `absent`: the room does not exist, has ended before, or is idle. `ending`: a callback of this commit ends it. */
   status: "absent" | "open" | "ending";
   /** Undefined until a change has been applied. */
-  state: Json | undefined = undefined;
+  state: StateValue | undefined = undefined;
 
   readonly #next: CommitHead;
   readonly #context: RoomContext;
@@ -306,12 +310,17 @@ export class WorkingCopy {
     this.jobs.clear();
   }
 
-  #firstState(): Json | Reply {
+  #firstState(): StateValue | Reply {
     if (this.#base?.status === "open") return migratedStateOf(this.#next.definition, this.#base);
     return this.#next.firstState();
   }
 
-  #exceededByState(before: Json, after: Json, effects: Effects, addsMember: boolean): Reply | undefined {
+  #exceededByState(
+    before: StateValue,
+    after: StateValue,
+    effects: Effects,
+    addsMember: boolean,
+  ): Reply | undefined {
     const { stateBytesMax, recordBytesMax, hasMemoryToGrow, isStoreFull } = this.#next.limits;
     const old = sizeOf(before);
     const { jsonBytes: bytes, containers } = sizeAfter(before, after);
@@ -390,7 +399,7 @@ export class WorkingCopy {
     return failure;
   }
 
-  #apply(state: Json, effects: Effects): void {
+  #apply(state: StateValue, effects: Effects): void {
     this.status = "open";
     this.state = state;
 

@@ -1,9 +1,9 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import type { Json } from "../../shared/json.js";
 import type { RoomMemory } from "../limits/memory.js";
 import { NO_JOBS_OR_MEMBERS, type RoomRecord } from "../record.js";
-import { isList, isObject, ownValue } from "../state/changes.js";
-import { keysOf } from "../state/large-objects.js";
+import { changedKeys } from "../state/changed-keys.js";
+import { isList } from "../state/changes.js";
+import { isStateObject, keysIn, type StateValue, valueIn } from "../state/overlay.js";
 import { migratedStateOf } from "../state/state.js";
 import { sizeOf } from "../state/state-size.js";
 
@@ -17,7 +17,7 @@ export class HeldState {
   bytes = 0;
   readonly #definition: RoomDefinition;
   readonly #record: RoomRecord;
-  #migrated: Json | undefined = undefined;
+  #migrated: StateValue | undefined = undefined;
 
   constructor(definition: RoomDefinition, record: RoomRecord) {
     this.#definition = definition;
@@ -25,12 +25,12 @@ export class HeldState {
     this.#record = { ...record, ...NO_JOBS_OR_MEMBERS };
   }
 
-  get stored(): Json {
+  get stored(): StateValue {
     return this.#record.state;
   }
 
   /** Throws what `migrate` throws. */
-  get migrated(): Json {
+  get migrated(): StateValue {
     this.#migrated ??= migratedStateOf(this.#definition, this.#record);
     return this.#migrated;
   }
@@ -42,7 +42,7 @@ export class HeldStates {
   readonly #memory: RoomMemory;
   /** The oldest first. */
   readonly #held: HeldState[] = [];
-  #current: Json = null;
+  #current: StateValue = null;
 
   constructor(definition: RoomDefinition, memory: RoomMemory) {
     this.#definition = definition;
@@ -50,7 +50,7 @@ export class HeldStates {
   }
 
   /** Call it with each state of the room. */
-  follow(state: Json): void {
+  follow(state: StateValue): void {
     const newest = this.#held.at(-1);
     const canGrow = newest !== undefined && newest.bytes < sizeOf(newest.stored).heapBytes;
 
@@ -89,7 +89,7 @@ export class HeldStates {
 }
 
 /** An estimate of the memory for the values of `before` that `after` does not have. */
-function replacedBytes(before: Json, after: Json | undefined): number {
+function replacedBytes(before: StateValue, after: StateValue | undefined): number {
   if (before === after) return 0;
 
   if (isList(before) && after !== undefined && isList(after)) {
@@ -107,10 +107,13 @@ function replacedBytes(before: Json, after: Json | undefined): number {
     return bytes;
   }
 
-  if (isObject(before) && after !== undefined && isObject(after)) {
-    let bytes = 0;
-    for (const key of keysOf(before))
-      bytes += PLACE_BYTES.object + replacedBytes(before[key] ?? null, ownValue(after, key));
+  if (isStateObject(before) && isStateObject(after)) {
+    // An overlay counts as much as a copy, because it becomes one when a task reads it.
+    let bytes = PLACE_BYTES.object * keysIn(before).length;
+    for (const key of changedKeys(before, after) ?? keysIn(before)) {
+      const old = valueIn(before, key);
+      if (old !== undefined) bytes += replacedBytes(old, valueIn(after, key));
+    }
     return bytes;
   }
 

@@ -1,5 +1,7 @@
+import type { Json } from "../../shared/json.js";
 import { pause } from "../../shared/pause.js";
 import type { RoomContext } from "../room-context.js";
+import { plainOf } from "../state/overlay.js";
 import { copyOf, isChangeOfFrozen } from "../state/state.js";
 import { sizeOf } from "../state/state-size.js";
 import type { HeldState } from "./held-states.js";
@@ -15,7 +17,7 @@ export class TaskState {
   readonly held: HeldState;
   readonly #context: RoomContext;
   /** Undefined until the task reads its state. */
-  #given: { readonly state: unknown; readonly isShared: boolean } | undefined = undefined;
+  #given: { readonly state: Json; readonly isShared: boolean } | undefined = undefined;
   /** Gives back what the copy has taken of the node's budget or memory. */
   #giveBack: (() => void) | undefined = undefined;
   #isReleased = false;
@@ -26,13 +28,13 @@ export class TaskState {
   }
 
   /** Throws what `migrate` throws. */
-  read(): unknown {
+  read(): Json {
     if (this.#given !== undefined) return this.#given.state;
 
     const state = this.held.migrated;
     const isShared = !this.#takeFromBudget(sizeOf(state).jsonBytes);
 
-    this.#given = { state: isShared ? state : copyOf(state), isShared };
+    this.#given = { state: isShared ? plainOf(state) : copyOf(state), isShared };
     return this.#given.state;
   }
 

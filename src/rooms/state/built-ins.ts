@@ -64,7 +64,7 @@ function withoutDrafts(value: unknown, drafts: Drafts, copies: Map<object, unkno
 
   const draft = drafts.draftOf(value);
   const copy = remember(isList ? new Array(value.length) : {});
-  for (const [key, child] of Object.entries(draft?.copy ?? value)) {
+  for (const [key, child] of Object.entries(draft?.completeCopy() ?? value)) {
     const isFrozenState = draft !== undefined && drafts.isUntouched(child);
     put(copy, key, isFrozenState ? JSON.parse(JSON.stringify(child)) : convert(child));
   }

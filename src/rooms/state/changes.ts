@@ -6,8 +6,8 @@ import { deepFreeze } from "./plain-json.js";
 export type Path = readonly (string | number)[];
 
 /** One difference between two states. */
-export type Change =
-  | readonly [kind: "set", path: Path, value: Json]
+export type Change<Value = Json> =
+  | readonly [kind: "set", path: Path, value: Value]
   | readonly [kind: "delete", path: Path]
   /** Adds text to the end of a string. */
   | readonly [kind: "append", path: Path, text: string]
@@ -20,7 +20,7 @@ export function isJsonContainer(value: Json | undefined): value is JsonContainer
   return typeof value === "object" && value !== null;
 }
 
-export function isList(value: Json | undefined): value is readonly Json[] {
+export function isList(value: Json | object | undefined): value is readonly Json[] {
   return Array.isArray(value);
 }
 

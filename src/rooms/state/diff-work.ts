@@ -1,7 +1,7 @@
-import type { Json, JsonObject } from "../../shared/json.js";
-import { isJsonContainer, isList, isObject, type JsonContainer } from "./changes.js";
-import { keysOf } from "./large-objects.js";
-import { isPlainText } from "./plain-json.js";
+import type { Json } from "../../shared/json.js";
+import { isJsonContainer, isList, isObject } from "./changes.js";
+import { keysIn, knownValueIn, type StateObject, type StateValue } from "./overlay.js";
+import { isContainer, isPlainText } from "./plain-json.js";
 
 /** A step takes about as long as comparing two numbers in a list. All steps together take a few tens of milliseconds. */
 const STEPS_MAX = 1_000_000;
@@ -17,7 +17,7 @@ const REMEMBERED_BYTES_MIN = 256;
  */
 export class DiffWork {
   #stepsLeft = STEPS_MAX;
-  readonly #bytes = new Map<JsonContainer, number>();
+  readonly #bytes = new Map<object, number>();
 
   get isSpent(): boolean {
     return this.#stepsLeft <= 0;
@@ -31,8 +31,8 @@ export class DiffWork {
     return true;
   }
 
-  keysOf(object: JsonObject): readonly string[] {
-    const keys = keysOf(object);
+  keysOf(object: StateObject): readonly string[] {
+    const keys = keysIn(object);
     this.#stepsLeft -= keys.length * STEPS_PER_KEY;
     return keys;
   }
@@ -65,10 +65,10 @@ export class DiffWork {
   }
 
   /** The size of a value as JSON in UTF-8. If that is more than `limit`, it stops early, and returns some number above `limit`. */
-  bytesOf(value: Json, limit = Number.POSITIVE_INFINITY): number {
+  bytesOf(value: StateValue, limit = Number.POSITIVE_INFINITY): number {
     this.#stepsLeft--;
     if (typeof value === "string") return value.length > limit ? value.length : this.#textBytes(value);
-    if (!isJsonContainer(value)) return String(value).length;
+    if (!isContainer(value)) return String(value).length;
 
     const known = this.#bytes.get(value);
     if (known !== undefined) return known;
@@ -84,7 +84,7 @@ export class DiffWork {
       for (const key of this.keysOf(value)) {
         if (bytes > limit) break;
         bytes += this.bytesOf(key, limit - bytes) + 1;
-        bytes += this.bytesOf(value[key] ?? null, limit - bytes) + 1;
+        bytes += this.bytesOf(knownValueIn(value, key), limit - bytes) + 1;
       }
     }
 

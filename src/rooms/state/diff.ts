@@ -1,17 +1,19 @@
-import type { Json, JsonObject } from "../../shared/json.js";
+import type { Json } from "../../shared/json.js";
 import { alignLists, type Stretch } from "./align-lists.js";
 import { changedKeys } from "./changed-keys.js";
-import {
-  type Change,
-  isJsonContainer,
-  isList,
-  isObject,
-  type JsonContainer,
-  ownValue,
-  type Path,
-} from "./changes.js";
+import { type Change, isList, type Path } from "./changes.js";
 import { DiffWork } from "./diff-work.js";
 import { sortsItself } from "./large-objects.js";
+import {
+  isStateObject,
+  knownValueIn,
+  plainOf,
+  type StateContainer,
+  type StateObject,
+  type StateValue,
+  valueIn,
+} from "./overlay.js";
+import { isContainer } from "./plain-json.js";
 
 /** Appending to a shorter string saves nothing. */
 const APPEND_LENGTH_MIN = 16;
@@ -27,9 +29,9 @@ const DIFFERENCES_MAX = 30_000;
 /** Lets diffs whose states have containers in common, such as the views of one room, compare each pair of those containers once. */
 export interface CommonContainers {
   /** Whether other diffs may meet this container too. If so, it MUST never change. */
-  has(container: JsonContainer): boolean;
+  has(container: StateContainer): boolean;
   /** Filled by the diffs: by the new container, then by the old one. */
-  readonly compared: Map<JsonContainer, Map<JsonContainer, Comparison>>;
+  readonly compared: Map<StateContainer, Map<StateContainer, Comparison>>;
 }
 
 interface Comparison {
@@ -42,7 +44,7 @@ interface Comparison {
  * The changes that give one state the JSON text of another, with its order of keys. Empty if the texts are equal. As JSON, the changes
  * are never larger than one `set` of the new state. Containers that are the same object in both states are not read.
  */
-export function diff(before: Json, after: Json, common?: CommonContainers): Change[] {
+export function diff(before: StateValue, after: StateValue, common?: CommonContainers): Change[] {
   return new Differ(new DiffWork(), common).run(before, after).changes;
 }
 
@@ -60,7 +62,7 @@ interface Step {
 interface Found {
   readonly place: Place;
   /** Its path begins at `place`. */
-  readonly change: Change;
+  readonly change: Change<StateValue>;
 }
 
 /** The counters of a `Differ` at some moment. */
@@ -88,10 +90,12 @@ class Differ {
     this.#common = common;
   }
 
-  run(before: Json, after: Json): { changes: Change[]; passedBytes: number } {
+  run(before: StateValue, after: StateValue): { changes: Change[]; passedBytes: number } {
     this.#compare(before, after, undefined);
 
-    const changes: Change[] = this.#hasGivenUp ? [["set", [], after]] : this.#found.map(withWholePath);
+    const changes: Change[] = this.#hasGivenUp
+      ? [["set", [], plainOf(after)]]
+      : this.#found.map(withWholePath);
     return { changes, passedBytes: this.#passedBytes };
   }
 
@@ -99,10 +103,10 @@ class Differ {
     return this.#differences > DIFFERENCES_MAX;
   }
 
-  #compare(before: Json, after: Json, place: Place): void {
+  #compare(before: StateValue, after: StateValue, place: Place): void {
     if (before === after) return;
 
-    if (!isJsonContainer(before) || !isJsonContainer(after)) {
+    if (!isContainer(before) || !isContainer(after)) {
       const added = addedText(before, after);
       this.#add(place, added === undefined ? ["set", HERE, after] : ["append", HERE, added]);
       return;
@@ -112,19 +116,20 @@ class Differ {
     if (this.#common?.has(before) && this.#common.has(after))
       this.#compareOnce(before, after, place, this.#common);
     else if (isList(before) && isList(after)) this.#compareLists([...before], [...after], place, checkpoint);
-    else if (isObject(before) && isObject(after)) this.#compareObjects(before, after, place, checkpoint);
+    else if (isStateObject(before) && isStateObject(after))
+      this.#compareObjects(before, after, place, checkpoint);
     else this.#add(place, ["set", HERE, after]);
 
     if (this.#found.length > checkpoint.count) this.#replaceIfBetter(checkpoint, place, ["set", HERE, after]);
   }
 
   #compareOnce(
-    before: JsonContainer,
-    after: JsonContainer,
+    before: StateContainer,
+    after: StateContainer,
     place: Place,
     { compared }: CommonContainers,
   ): void {
-    const byOldContainer = compared.get(after) ?? new Map<JsonContainer, Comparison>();
+    const byOldContainer = compared.get(after) ?? new Map<StateContainer, Comparison>();
     const comparison = byOldContainer.get(before) ?? new Differ(this.#work).run(before, after);
     compared.set(after, byOldContainer.set(before, comparison));
 
@@ -133,7 +138,7 @@ class Differ {
   }
 
   /** A key that is set anew goes to the end. So from the first key that is out of order, each one is deleted and set again. */
-  #compareObjects(before: JsonObject, after: JsonObject, place: Place, checkpoint: Checkpoint): void {
+  #compareObjects(before: StateObject, after: StateObject, place: Place, checkpoint: Checkpoint): void {
     const oldKeys = this.#work.keysOf(before);
     const keys = this.#work.keysOf(after);
     this.#passedBytes += keys.length * '"":,'.length;
@@ -145,7 +150,7 @@ class Differ {
 
     for (const key of hasSameKeys ? [] : (changed ?? oldKeys)) {
       if (this.#hasTooMany(checkpoint)) return;
-      if (!Object.hasOwn(after, key) && Object.hasOwn(before, key))
+      if (valueIn(after, key) === undefined && valueIn(before, key) !== undefined)
         this.#add(stepTo(place, key), ["delete", HERE]);
     }
 
@@ -153,8 +158,8 @@ class Differ {
     for (const key of changed ?? keys) {
       if (this.#hasTooMany(checkpoint)) return;
 
-      const value = changed === undefined ? after[key] : ownValue(after, key);
-      const old = hasSameKeys ? before[key] : ownValue(before, key);
+      const value = changed === undefined ? knownValueIn(after, key) : valueIn(after, key);
+      const old = hasSameKeys ? knownValueIn(before, key) : valueIn(before, key);
       if (value === undefined || value === old || lastKeys.has(key)) continue;
 
       if (old === undefined) this.#add(stepTo(place, key), ["set", HERE, value]);
@@ -165,8 +170,8 @@ class Differ {
       if (this.#hasTooMany(checkpoint)) return;
 
       const step = stepTo(place, key);
-      if (Object.hasOwn(before, key)) this.#add(step, ["delete", HERE]);
-      this.#add(step, ["set", HERE, after[key] ?? null]);
+      if (valueIn(before, key) !== undefined) this.#add(step, ["delete", HERE]);
+      this.#add(step, ["set", HERE, knownValueIn(after, key)]);
     }
   }
 
@@ -202,7 +207,7 @@ class Differ {
   }
 
   /** Replaces the changes since a checkpoint by one that has the same effect, if they are too many or larger. */
-  #replaceIfBetter(checkpoint: Checkpoint, place: Place, change: Change): void {
+  #replaceIfBetter(checkpoint: Checkpoint, place: Place, change: Change<StateValue>): void {
     this.#differences++;
     if (this.#hasGivenUp) return;
     if (!this.#hasTooMany(checkpoint) && !this.#isSmaller(checkpoint, place, change)) return;
@@ -212,7 +217,7 @@ class Differ {
     this.#add(place, change);
   }
 
-  #isSmaller(checkpoint: Checkpoint, place: Place, change: Change): boolean {
+  #isSmaller(checkpoint: Checkpoint, place: Place, change: Change<StateValue>): boolean {
     const bytes = this.#bytes - checkpoint.bytes;
     if (bytes <= this.#passedBytes - checkpoint.passedBytes) return false;
 
@@ -229,7 +234,7 @@ class Differ {
     return { count: this.#found.length, bytes: this.#bytes, passedBytes: this.#passedBytes };
   }
 
-  #add(place: Place, change: Change): void {
+  #add(place: Place, change: Change<StateValue>): void {
     this.#found.push({ place, change });
     this.#differences++;
 
@@ -239,7 +244,7 @@ class Differ {
   }
 
   /** The size of a change with its whole path and the comma after it. As in `DiffWork`, it is exact up to `limit`. */
-  #bytesOf(place: Place, change: Change, limit: number): number {
+  #bytesOf(place: Place, change: Change<StateValue>, limit: number): number {
     const [kind, path] = change;
     let bytes = '["",[]],'.length + kind.length + this.#pathBytes(path.reduce(stepTo, place));
 
@@ -269,14 +274,14 @@ function withWholePath({ place, change }: Found): Change {
   for (let step = place; step !== undefined; step = step.parent) keys.push(step.key);
   const path = [...keys.reverse(), ...change[1]];
 
-  if (change[0] === "set") return ["set", path, change[2]];
+  if (change[0] === "set") return ["set", path, plainOf(change[2])];
   if (change[0] === "append") return ["append", path, change[2]];
   if (change[0] === "splice") return ["splice", path, change[2], change[3], change[4]];
   return ["delete", path];
 }
 
 /** Undefined unless a text has grown at its end. */
-function addedText(before: Json, after: Json): string | undefined {
+function addedText(before: StateValue, after: StateValue): string | undefined {
   if (typeof before !== "string" || typeof after !== "string" || before.length < APPEND_LENGTH_MIN)
     return undefined;
 

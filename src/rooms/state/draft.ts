@@ -3,10 +3,19 @@
  * a proxy that copies only the containers that the action reads.
  */
 
-import { type Json, type JsonObject, put } from "../../shared/json.js";
-import { isList, type JsonContainer } from "./changes.js";
+import { type Json, put } from "../../shared/json.js";
+import { isList } from "./changes.js";
 import { type HiddenNames, objectAsText } from "./inherited-names.js";
-import { copyObject, keysOf } from "./large-objects.js";
+import { LazyCopy } from "./lazy-copy.js";
+import {
+  isLargeObject,
+  keysIn,
+  Overlay,
+  type StateContainer,
+  type StateObject,
+  type StateValue,
+  writableCopyOf,
+} from "./overlay.js";
 import { type Container, isContainer } from "./plain-json.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
@@ -19,7 +28,7 @@ export class Drafts {
   /** All objects and lists that the callback has had in its hands. Any other one in a draft is still a frozen container of the state. */
   readonly #seen = new Map<object, Draft | "added">();
   /** The containers of the state, by their plain copies. */
-  readonly #origins = new Map<object, Json>();
+  readonly #origins = new Map<object, StateValue>();
   readonly names: HiddenNames;
   /** How often the callback has read, tested or set a property of a draft. */
   uses = 0;
@@ -29,7 +38,7 @@ export class Drafts {
   }
 
   /** A plain copy, which shares only the texts. */
-  copy(state: Json): unknown {
+  copy(state: StateValue): unknown {
     if (!isContainer(state)) return state;
 
     const copy = isList(state) ? this.#copyList(state) : this.#copyObject(state);
@@ -42,22 +51,22 @@ export class Drafts {
     return items.some(isContainer) ? items.map((item) => this.copy(item)) : items;
   }
 
-  #copyObject(object: JsonObject): Container {
-    const copy = copyObject(object);
+  #copyObject(object: StateObject): Container {
+    const copy = writableCopyOf(object);
 
-    for (const key of keysOf(object)) {
-      const value = object[key];
+    for (const key of keysIn(object)) {
+      const value = copy[key];
       if (isContainer(value)) put(copy, key, this.copy(value));
     }
     return copy;
   }
 
-  originOf(copy: Container): Json | undefined {
+  originOf(copy: Container): StateValue | undefined {
     return this.#origins.get(copy);
   }
 
   /** A draft, or a plain copy if a draft would save nothing. */
-  open(state: Json, depth = 0): unknown {
+  open(state: StateValue, depth = 0): unknown {
     if (!isContainer(state)) return state;
 
     const items = isList(state) ? this.#plainItemsOf(state) : undefined;
@@ -67,9 +76,17 @@ export class Drafts {
       return items;
     }
 
-    const draft = new Draft(this, state, depth);
+    const draft = this.#draft(state, depth);
     this.#seen.set(draft.proxy, draft);
     return draft.proxy;
+  }
+
+  #draft(base: StateContainer, depth: number): Draft {
+    // `slice` is a hundred times slower for a frozen list.
+    if (isList(base)) return new Draft(this, base, depth, Array.from(base));
+    if (base instanceof Overlay || isLargeObject(base)) return new LazyDraft(this, base, depth);
+
+    return new Draft(this, base, depth, { ...base });
   }
 
   /** The copy of a long list without objects and lists, such as pixels. A loop over its draft would take a hundred times as long. */
@@ -120,8 +137,11 @@ function isShortcut(key: string | symbol): key is Shortcut {
  * does for plain data, and `console.log` shows the right values.
  */
 export class Draft implements ProxyHandler<Container> {
-  readonly base: JsonContainer;
+  readonly base: StateContainer;
+  /** It never contains an overlay. A lazy one may lack keys until `completeCopy` is called. */
   readonly copy: Container;
+  /** Only for a large object or an overlay. */
+  readonly lazy: LazyCopy | undefined;
   readonly proxy: Container;
   readonly depth: number;
   /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
@@ -130,12 +150,21 @@ export class Draft implements ProxyHandler<Container> {
   needsFullPass = false;
   readonly #drafts: Drafts;
 
-  constructor(drafts: Drafts, base: JsonContainer, depth: number) {
+  constructor(drafts: Drafts, base: StateContainer, depth: number, copy: Container | LazyCopy) {
     this.#drafts = drafts;
     this.base = base;
-    this.copy = shallowCopy(base);
     this.depth = depth;
-    this.proxy = new Proxy(isList(base) || 0 in base ? new Proxy(this.copy, forInspection) : this.copy, this);
+    this.lazy = copy instanceof LazyCopy ? copy : undefined;
+    this.copy = this.lazy?.object ?? copy;
+
+    this.lazy?.load("0");
+    const hasIndexZero = isList(base) || 0 in this.copy;
+    this.proxy = new Proxy(hasIndexZero ? new Proxy(this.copy, forInspection) : this.copy, this);
+  }
+
+  completeCopy(): Container {
+    this.lazy?.complete();
+    return this.copy;
   }
 
   get(_target: Container, key: string | symbol): unknown {
@@ -174,6 +203,7 @@ export class Draft implements ProxyHandler<Container> {
 
   deleteProperty(_target: Container, key: string | symbol): boolean {
     this.needsFullPass = true;
+    this.lazy?.noteDeleted(key);
     return Reflect.deleteProperty(this.copy, key);
   }
 
@@ -188,15 +218,16 @@ export class Draft implements ProxyHandler<Container> {
 
     this.needsFullPass = true;
     this.#drafts.add(descriptor.value);
-    return Reflect.defineProperty(this.copy, key, descriptor);
+    return Reflect.defineProperty(this.completeCopy(), key, descriptor);
   }
 
   setPrototypeOf(_target: Container, prototype: object | null): boolean {
     this.needsFullPass = true;
-    return Reflect.setPrototypeOf(this.copy, prototype);
+    return Reflect.setPrototypeOf(this.completeCopy(), prototype);
   }
 
   #hasOwn(key: string | symbol): boolean {
+    this.lazy?.load(key);
     return Object.hasOwn(this.copy, key);
   }
 
@@ -252,8 +283,21 @@ export class Draft implements ProxyHandler<Container> {
   }
 }
 
-/** A writable copy of a container of a state. */
-export function shallowCopy(container: JsonContainer): Container {
-  // `slice` is a hundred times slower for a frozen list.
-  return isList(container) ? Array.from(container) : copyObject(container);
+/** The draft of a large object or an overlay. */
+class LazyDraft extends Draft {
+  constructor(drafts: Drafts, base: StateObject, depth: number) {
+    super(drafts, base, depth, new LazyCopy(base, (overlay) => drafts.open(overlay, depth + 1)));
+    // The copy opens drafts of its own, which aren't in `touched`.
+    this.needsFullPass = !isLargeObject(base);
+  }
+
+  /** The proxy looks for this trap, finds none, and lists the keys of the complete copy. V8 is slow to validate the result of a real trap. */
+  get ownKeys(): undefined {
+    this.completeCopy();
+    return undefined;
+  }
+
+  preventExtensions(): boolean {
+    return Reflect.preventExtensions(this.completeCopy());
+  }
 }

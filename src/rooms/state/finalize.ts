@@ -1,17 +1,26 @@
 /** Turns what a callback has left into the next state, in which all that has not changed is the same object as before. */
 
-import { type Json, type JsonObject, put } from "../../shared/json.js";
+import type { Json } from "../../shared/json.js";
 import { noteChange } from "./changed-keys.js";
-import { isList, isObject, ownValue } from "./changes.js";
-import { noteCopy } from "./copied-keys.js";
-import { type Draft, type Drafts, shallowCopy } from "./draft.js";
+import { isList } from "./changes.js";
+import type { Draft, Drafts } from "./draft.js";
 import { isInheritedName } from "./inherited-names.js";
-import { frozenObjectOf, keysOf, rememberKeys } from "./large-objects.js";
+import type { LazyCopy } from "./lazy-copy.js";
+import { nextVersion } from "./next-version.js";
+import {
+  isStateObject,
+  keysIn,
+  knownValueIn,
+  objectOf,
+  plainOf,
+  type StateObject,
+  type StateValue,
+  valueIn,
+} from "./overlay.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
 import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
 
-/** A pass over a smaller list or object costs less than noting its changes. */
-const NOTED_FROM_ITEMS = 200;
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** Finalizes the values of one callback. */
 export class Finalizer {
@@ -31,24 +40,34 @@ export class Finalizer {
    *
    * `old` is what the state has had in this place. The value may be the application's own copy of that, as after `map`.
    */
-  finalize(value: unknown, old: Json | undefined, depth = 0): Json {
+  finalize(value: unknown, old: StateValue | undefined, depth = 0): StateValue {
     if (!isContainer(value)) return old !== undefined && value === old ? old : finalizeLeaf(value);
     if (depth > DEPTH_MAX) throw new TooDeep();
 
     const draft = this.#drafts.draftOf(value);
     if (draft === undefined) return this.#finalizeAll(value, this.#drafts.originOf(value) ?? old, depth);
 
-    const finalized = draft.needsFullPass
-      ? this.#finalizeAll(draft.copy, draft.base, depth, draft)
-      : this.#finalizeTouched(draft, depth);
+    const finalized = this.#finalizeDraft(draft, depth);
 
     // The draft may have moved deeper. The containers that it has kept were checked only for its old depth.
-    if (depth > draft.depth && depth + depthOf(finalized) > DEPTH_MAX) throw new TooDeep();
+    if (depth > draft.depth && depth + depthOf(plainOf(finalized)) > DEPTH_MAX) throw new TooDeep();
     return finalized;
   }
 
+  #finalizeDraft(draft: Draft, depth: number): StateValue {
+    const { base, copy, lazy, touched } = draft;
+
+    if (lazy?.isComplete === false) return this.#finalizeLazy(lazy, depth);
+    if (draft.needsFullPass) return this.#finalizeAll(copy, base, depth, draft);
+    if (touched === undefined) return base;
+
+    return isList(base)
+      ? this.#finalizeTouchedItems(base, copy, touched, depth)
+      : this.#finalizeTouchedKeys(base, copy, touched, depth);
+  }
+
   /** `draft` is set if `container` is its copy, which has frozen containers of the state. */
-  #finalizeAll(container: Container, old: Json | undefined, depth: number, draft?: Draft): Json {
+  #finalizeAll(container: Container, old: StateValue | undefined, depth: number, draft?: Draft): StateValue {
     const finalizeValue: FinalizeValue = (key, value, oldValue) => {
       if (draft !== undefined && oldValue !== undefined && value === oldValue) return oldValue;
       if (draft !== undefined && this.#drafts.isUntouched(value)) return value;
@@ -57,21 +76,21 @@ export class Finalizer {
 
     if (Array.isArray(container))
       return finalizeList(container, isList(old) ? old : undefined, finalizeValue);
-    return this.#finalizeObject(container, isObject(old) ? old : undefined, finalizeValue);
+    return this.#finalizeObject(container, isStateObject(old) ? old : undefined, finalizeValue);
   }
 
-  #finalizeObject(object: Container, old: JsonObject | undefined, finalizeValue: FinalizeValue): Json {
+  #finalizeObject(object: Container, old: StateObject | undefined, finalizeValue: FinalizeValue): StateValue {
     if (!isPlainObject(object)) throw new NotJson(`is a ${object.constructor?.name}`);
 
     const keys = Object.keys(object);
     if (keys.length > this.#keysMax) throw new TooManyKeys();
 
-    const oldKeys = old === undefined ? [] : keysOf(old);
+    const oldKeys = old === undefined ? [] : keysIn(old);
     let isSame = keys.length === oldKeys.length;
 
     const values = keys.map((key, index) => {
       const isInPlace = key === oldKeys[index];
-      const oldValue = old && (isInPlace ? old[key] : ownValue(old, key));
+      const oldValue = old && (isInPlace ? knownValueIn(old, key) : valueIn(old, key));
       if (oldValue === undefined && isInheritedName(key)) this.addedNames.push(key);
 
       const value = Reflect.get(object, key);
@@ -80,37 +99,72 @@ export class Finalizer {
       return finalized;
     });
 
-    return old !== undefined && isSame ? old : noteCopy(frozenObjectOf(keys, values), keys);
+    return old !== undefined && isSame ? old : objectOf(keys, values);
   }
 
-  /** The usual case for a draft, which looks only at the keys that the callback has used. */
-  #finalizeTouched({ base, copy, touched }: Draft, depth: number): Json {
-    if (touched === undefined) return base;
-    let next: Container | undefined;
+  #finalizeTouchedItems(base: readonly Json[], copy: Container, touched: Set<string>, depth: number): Json {
+    let next: Json[] | undefined;
 
     for (const key of touched) {
-      const old = Reflect.get(base, key);
-      const finalized = this.#finalizeAt(
-        Array.isArray(base) ? Number(key) : key,
-        Reflect.get(copy, key),
-        old,
-        depth,
-      );
-      if (finalized === old) continue;
+      const index = Number(key);
+      const item = plainOf(this.#finalizeAt(index, Reflect.get(copy, index), base[index], depth));
+      if (item === base[index]) continue;
 
-      next ??= shallowCopy(base);
-      put(next, key, finalized);
+      next ??= Array.from(base);
+      next[index] = item;
     }
     if (next === undefined) return base;
 
-    if (!isList(base)) noteCopy(next, keysOf(base));
-    const { length } = isList(base) ? base : rememberKeys(next, keysOf(base));
-    if (length >= NOTED_FROM_ITEMS) noteChange(base, next, [...touched]);
-    // It is a copy of a container of the state, with finalized values.
-    return Object.freeze(next) as Json;
+    noteChange(base, next, [...touched], next.length);
+    return Object.freeze(next);
   }
 
-  #finalizeAt(key: string | number, value: unknown, old: Json | undefined, parentDepth: number): Json {
+  #finalizeTouchedKeys(base: StateObject, copy: Container, touched: Set<string>, depth: number): StateObject {
+    let values: Map<string, StateValue> | undefined;
+
+    for (const key of touched) {
+      const old = knownValueIn(base, key);
+      const finalized = this.#finalizeAt(key, Reflect.get(copy, key), old, depth);
+      if (finalized === old) continue;
+
+      values ??= new Map();
+      values.set(key, finalized);
+    }
+    return values === undefined ? base : nextVersion(base, { deleted: NO_KEYS, values });
+  }
+
+  /** An incomplete copy has only the keys that the callback has used. */
+  #finalizeLazy(lazy: LazyCopy, depth: number): StateObject {
+    const { base } = lazy;
+    const deleted = new Set(lazy.deleted);
+    const values = new Map<string, StateValue>();
+
+    for (const key of Object.keys(lazy.object)) {
+      const value = lazy.object[key];
+      const old = valueIn(base, key);
+      if (old === undefined && isInheritedName(key)) this.addedNames.push(key);
+
+      if (value === undefined) {
+        if (old !== undefined) deleted.add(key);
+        continue;
+      }
+
+      const finalized = this.#drafts.isUntouched(value) ? value : this.#finalizeAt(key, value, old, depth);
+      if (finalized !== old || deleted.has(key)) values.set(key, finalized);
+    }
+    if (deleted.size === 0 && values.size === 0) return base;
+
+    const next = nextVersion(base, { deleted, values });
+    if (keysIn(next).length > Math.max(this.#keysMax, keysIn(base).length)) throw new TooManyKeys();
+    return next;
+  }
+
+  #finalizeAt(
+    key: string | number,
+    value: unknown,
+    old: StateValue | undefined,
+    parentDepth: number,
+  ): StateValue {
     try {
       return this.finalize(value, old, parentDepth + 1);
     } catch (cause) {
@@ -120,13 +174,13 @@ export class Finalizer {
   }
 }
 
-type FinalizeValue = (key: string | number, value: unknown, old: Json | undefined) => Json;
+type FinalizeValue = (key: string | number, value: unknown, old: StateValue | undefined) => StateValue;
 
 function finalizeList(
   list: readonly unknown[],
   old: readonly Json[] | undefined,
   finalizeValue: FinalizeValue,
-): Json {
+): StateValue {
   // It begins as a copy of the old list, because V8 is slow to read a frozen one, and most items stay.
   const items = old === undefined ? [] : [...old];
   const oldLength = items.length;
@@ -139,7 +193,7 @@ function finalizeList(
     const isKeptLeaf = value === oldItem && oldItem !== undefined && !isContainer(oldItem);
     if (isKeptLeaf) continue;
 
-    const item = finalizeValue(index, value, oldItem);
+    const item = plainOf(finalizeValue(index, value, oldItem));
     if (item !== oldItem) isSame = false;
     items[index] = item;
   }

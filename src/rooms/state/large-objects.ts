@@ -5,7 +5,7 @@
 
 import { type Json, type JsonObject, put } from "../../shared/json.js";
 
-const LARGE_FROM_KEYS = 500;
+export const LARGE_FROM_KEYS = 500;
 
 const keysOfLarge = new WeakMap<object, readonly string[]>();
 
@@ -20,7 +20,7 @@ export function rememberKeys(object: object, keys: readonly string[]): readonly 
   return keys;
 }
 
-export function isLarge(object: JsonObject): boolean {
+function isLarge(object: JsonObject): boolean {
   return keysOf(object).length >= LARGE_FROM_KEYS;
 }
 

@@ -1,15 +1,24 @@
 /** A state is measured once, in one pass. From then on, its size follows each change at the cost of that change. */
 
-import type { Json, JsonObject } from "../../shared/json.js";
+import type { Json } from "../../shared/json.js";
 import { changedKeys } from "./changed-keys.js";
-import { isList, isObject, ownValue } from "./changes.js";
+import { isList } from "./changes.js";
 import { copiedKeyBytes } from "./copied-keys.js";
-import { keysOf } from "./large-objects.js";
+import { LARGE_FROM_KEYS } from "./large-objects.js";
+import {
+  isStateObject,
+  keysIn,
+  knownValueIn,
+  OVERLAY_BYTES_PER_KEY,
+  type StateObject,
+  type StateValue,
+  valueIn,
+} from "./overlay.js";
 import { isContainer, isPlainText } from "./plain-json.js";
 
 export interface StateSize {
   readonly jsonBytes: number;
-  /** An estimate of the memory for the state, with its snapshot and its text. A list of empty objects takes 20 times its JSON. */
+  /** An estimate of the memory for the state, with its snapshot, overlays and text. A list of empty objects takes 20 times its JSON. */
   readonly heapBytes: number;
   /** Objects and lists. */
   readonly containers: number;
@@ -26,7 +35,7 @@ const FOLLOWED_VALUES_MAX = 20_000;
 
 const sizes = new WeakMap<object, StateSize>();
 
-export function sizeOf(state: Json): StateSize {
+export function sizeOf(state: StateValue): StateSize {
   const known = isContainer(state) ? sizes.get(state) : undefined;
   if (known !== undefined) return known;
 
@@ -37,7 +46,7 @@ export function sizeOf(state: Json): StateSize {
 }
 
 /** The same, for a state that shares most of its containers with an earlier one. */
-export function sizeAfter(before: Json, after: Json): StateSize {
+export function sizeAfter(before: StateValue, after: StateValue): StateSize {
   if (!isContainer(before) || !isContainer(after) || sizes.has(after)) return sizeOf(after);
 
   const tally = new Tally(sizeOf(before), FOLLOWED_VALUES_MAX);
@@ -46,6 +55,14 @@ export function sizeAfter(before: Json, after: Json): StateSize {
 
   sizes.set(after, tally);
   return tally;
+}
+
+/** The memory of a key with its value. Above `bytesMax`, it may stop early and return infinity. */
+export function entryBytesUpTo(bytesMax: number, key: string, value: Json): number {
+  const tally = new Tally(NOTHING, bytesMax / HEAP_BYTES.leaf);
+  tally.count(key, 1);
+  tally.count(value, 1);
+  return tally.hasGivenUp ? Number.POSITIVE_INFINITY : tally.heapBytes;
 }
 
 /** 1 adds a value, and -1 takes it away. */
@@ -71,10 +88,10 @@ class Tally implements StateSize {
     return this.#readsLeft < 0;
   }
 
-  count(value: Json, sign: Sign): void {
+  count(value: StateValue, sign: Sign): void {
     if (typeof value === "string") this.#countText(value, sign);
     else if (isList(value)) this.#countList(value, sign);
-    else if (isObject(value)) this.#countObject(value, sign);
+    else if (isStateObject(value)) this.#countObject(value, sign);
     else {
       this.jsonBytes += sign * `${value}`.length;
       this.heapBytes += sign * HEAP_BYTES.leaf;
@@ -90,23 +107,24 @@ class Tally implements StateSize {
     for (let index = 0; index < items.length; index++) this.count(items[index] ?? null, sign);
   }
 
-  #countObject(object: JsonObject, sign: Sign): void {
-    const keys = keysOf(object);
+  #countObject(object: StateObject, sign: Sign): void {
+    const keys = keysIn(object);
     if (!this.#mayRead(keys.length)) return;
 
     this.#countBraces(object, keys, sign);
-    for (const key of keys) this.#countEntry(key, object[key] ?? null, sign);
+    for (const key of keys) this.#countEntry(key, knownValueIn(object, key), sign);
   }
 
-  #countEntry(key: string, value: Json, sign: Sign): void {
+  #countEntry(key: string, value: StateValue, sign: Sign): void {
     this.jsonBytes += sign * ":".length;
     this.#countText(key, sign);
     this.count(value, sign);
   }
 
-  #countBraces(object: JsonObject, keys: readonly string[], sign: Sign): void {
+  #countBraces(object: StateObject, keys: readonly string[], sign: Sign): void {
     this.#countBrackets(keys.length, sign);
     this.heapBytes += sign * copiedKeyBytes(object, keys);
+    if (keys.length >= LARGE_FROM_KEYS) this.heapBytes += sign * keys.length * OVERLAY_BYTES_PER_KEY;
   }
 
   /** An object or list with its commas, but without its content. */
@@ -125,7 +143,7 @@ class Tally implements StateSize {
   }
 
   /** Replaces one value by another, without reading the containers that they share. */
-  follow(before: Json, after: Json): void {
+  follow(before: StateValue, after: StateValue): void {
     if (before === after || !this.#mayRead(1)) return;
 
     const changed = isContainer(before) && isContainer(after) ? changedKeys(before, after) : undefined;
@@ -133,7 +151,7 @@ class Tally implements StateSize {
     if (isList(before) && isList(after)) {
       if (changed === undefined) this.#followList([...before], [...after]);
       else for (const key of changed) this.follow(before[Number(key)] ?? null, after[Number(key)] ?? null);
-    } else if (isObject(before) && isObject(after)) this.#followObject(before, after, changed);
+    } else if (isStateObject(before) && isStateObject(after)) this.#followObject(before, after, changed);
     else if (typeof before === "string" && typeof after === "string" && isLongerText(before, after)) {
       // The last character may be the first half of a pair.
       this.#countText(before.slice(-1), -1);
@@ -144,32 +162,33 @@ class Tally implements StateSize {
     }
   }
 
-  #followObject(before: JsonObject, after: JsonObject, changed: Iterable<string> | undefined): void {
-    const oldKeys = keysOf(before);
-    const keys = keysOf(after);
+  #followObject(before: StateObject, after: StateObject, changed: Iterable<string> | undefined): void {
+    const oldKeys = keysIn(before);
+    const keys = keysIn(after);
     let kept = 0;
 
     this.#countBraces(before, oldKeys, -1);
     this.#countBraces(after, keys, 1);
 
     if (changed !== undefined) {
-      for (const key of changed) this.#followEntry(key, ownValue(before, key), ownValue(after, key));
+      for (const key of changed) this.#followEntry(key, valueIn(before, key), valueIn(after, key));
       return;
     }
 
     for (const key of oldKeys) {
-      const value = keys[kept] === key ? after[key] : ownValue(after, key);
+      const value = keys[kept] === key ? knownValueIn(after, key) : valueIn(after, key);
       if (value !== undefined) {
         kept++;
-        this.follow(before[key] ?? null, value);
-      } else if (this.#mayRead(1)) this.#countEntry(key, before[key] ?? null, -1);
+        this.follow(knownValueIn(before, key), value);
+      } else if (this.#mayRead(1)) this.#countEntry(key, knownValueIn(before, key), -1);
     }
     if (kept === keys.length || !this.#mayRead(keys.length - kept)) return;
 
-    for (const key of keys) if (!Object.hasOwn(before, key)) this.#countEntry(key, after[key] ?? null, 1);
+    for (const key of keys)
+      if (valueIn(before, key) === undefined) this.#countEntry(key, knownValueIn(after, key), 1);
   }
 
-  #followEntry(key: string, old: Json | undefined, value: Json | undefined): void {
+  #followEntry(key: string, old: StateValue | undefined, value: StateValue | undefined): void {
     if (old !== undefined && value !== undefined) this.follow(old, value);
     else if (old !== undefined) this.#countEntry(key, old, -1);
     else if (value !== undefined) this.#countEntry(key, value, 1);

@@ -10,6 +10,7 @@ import type { CopyChoice } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
 import { HiddenNames, namesInTexts } from "./inherited-names.js";
+import { plainOf, type StateValue } from "./overlay.js";
 import { isContainer } from "./plain-json.js";
 import { NotJson } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
@@ -34,7 +35,7 @@ export interface Edit<Result, State> {
 }
 
 export interface EditRequest<Result> {
-  readonly state: Json;
+  readonly state: StateValue;
   /** The text that the callback gets from its caller, such as its payload. */
   readonly input: readonly string[];
   /** The inherited names that are the caller's own. They MUST be in `input` too. Default: none. */
@@ -47,7 +48,7 @@ export interface EditRequest<Result> {
   callback(state: unknown): Edit<Result, unknown>;
 }
 
-type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, Json> } | { readonly cause: unknown });
+type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { readonly cause: unknown });
 
 /**
  * Calls the callback with a state that it may change. Throws what the callback throws, and what `Finalizer` does.
@@ -55,7 +56,7 @@ type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, Json> } | { readonl
  * The callback may run several times, with and without inherited names such as `constructor`. The caller's own names are hidden in every
  * run. Otherwise a user named `constructor` would pass `if (admins[name])`.
  */
-export function edit<Result>(request: EditRequest<Result>): Edit<Result, Json> {
+export function edit<Result>(request: EditRequest<Result>): Edit<Result, StateValue> {
   const { state, input, choice, needsCopy } = request;
   const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values);
 
@@ -141,9 +142,9 @@ function messageOf(cause: unknown): string {
 
 function finalize(
   value: unknown,
-  old?: Json,
+  old?: StateValue,
   finalizer = new Finalizer(new Drafts(new HiddenNames([])), Number.POSITIVE_INFINITY),
-): Json {
+): StateValue {
   try {
     return finalizer.finalize(value, old);
   } catch (cause) {
@@ -155,17 +156,17 @@ function finalize(
 }
 
 /** A copy that the application may change. */
-export function copyOf(state: Json): unknown {
+export function copyOf(state: StateValue): Json {
   return JSON.parse(JSON.stringify(state));
 }
 
 /** A frozen copy of a value. Throws if that is not plain JSON. */
 export function toState(value: unknown): Json {
-  return finalize(value);
+  return plainOf(finalize(value));
 }
 
 /** The state of a record in the shape that this node's code expects. The record MUST NOT be newer than the code. */
-export function migratedStateOf({ stateVersion, migrate }: RoomDefinition, record: RoomRecord): Json {
+export function migratedStateOf({ stateVersion, migrate }: RoomDefinition, record: RoomRecord): StateValue {
   if (record.stateVersion === stateVersion || migrate === undefined) return record.state;
 
   return finalize(requireSync("migrate", migrate(copyOf(record.state), record.stateVersion)));

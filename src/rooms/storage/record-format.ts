@@ -3,6 +3,7 @@ import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Proposal } from "../commit/next-commit.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
+import { plainOf } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import type { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX } from "./store-format.js";
@@ -21,8 +22,8 @@ export function isLarge({ status, state }: RoomRecord): boolean {
 export function dropsSecret(base: RoomRecord, record: RoomRecord, { secretField }: RoomDefinition): boolean {
   if (secretField === undefined) return false;
 
-  const secret = Object(base.state)[secretField];
-  return secret !== undefined && !isDeepStrictEqual(secret, Object(record.state)[secretField]);
+  const secret = Object(plainOf(base.state))[secretField];
+  return secret !== undefined && !isDeepStrictEqual(secret, Object(plainOf(record.state))[secretField]);
 }
 
 /** Whether a room's snapshots are of no use after a commit. They can have data that the application has deleted. */

@@ -14,6 +14,7 @@ import {
 } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { applyChanges, type Change } from "../state/changes.js";
+import { plainOf } from "../state/overlay.js";
 import { deepFreeze } from "../state/plain-json.js";
 import { sizeOf } from "../state/state-size.js";
 import type { RoomStore } from "../store.js";
@@ -160,7 +161,7 @@ export class RoomStorage {
     const snapshotState = held === undefined ? await this.#readSnapshot(snapshot) : held.snapshotState;
     if (snapshotState === undefined) return undefined;
 
-    const state = await this.#context.pacer.run(() => applyChanges(snapshotState, changes));
+    const state = await this.#context.pacer.run(() => applyChanges(plainOf(snapshotState), changes));
     const derivation = { snapshot, snapshotState, changesJson: JSON.stringify(changes) };
     return { ...head, format: ROOM_FORMAT, state, derivation };
   }

@@ -1,0 +1,189 @@
+/** A node holds the next version of a large object as an overlay. Nothing outside the node may notice. */
+
+import { inspect, types } from "node:util";
+import fc from "fast-check";
+import { channel } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { changedKeys } from "../../src/rooms/state/changed-keys.js";
+import { applyChanges } from "../../src/rooms/state/changes.js";
+import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
+import { diff } from "../../src/rooms/state/diff.js";
+import { stateAfter } from "../../src/rooms/state/next-version.js";
+import { keysIn, knownValueIn, Overlay, plainOf, type StateValue } from "../../src/rooms/state/overlay.js";
+import { deepFreeze } from "../../src/rooms/state/plain-json.js";
+import { edit } from "../../src/rooms/state/state.js";
+import { TooManyKeys } from "../../src/rooms/state/state-errors.js";
+import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
+import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { rounds } from "../support/rounds.js";
+
+const cluster = useRoomCluster();
+
+/** Any object or list. */
+const loose = (value: unknown) => Object(value);
+type Loose = ReturnType<typeof loose>;
+
+const cardsOf = (count: number) =>
+  Object.fromEntries(Array.from({ length: count }, (_card, x) => [`c${x}`, { x, y: 0 }]));
+
+function act(state: StateValue, action: (state: Loose) => unknown, keysMax = 50_000): Loose {
+  const callback = (given: unknown) => ({ result: action(given), change: { state: given } });
+  return edit({ state, input: [], choice: new CopyChoice(), keysMax, callback }).change?.state;
+}
+
+/** Unlike `JSON.stringify`, this leaves the overlays as they are. */
+function textOf(value: StateValue): string {
+  if (!(value instanceof Overlay)) return JSON.stringify(value);
+  return `{${value.keys.map((key) => `"${key}":${textOf(knownValueIn(value, key))}`)}}`;
+}
+
+function isPlainData(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  return !types.isProxy(value) && !(value instanceof Overlay) && Object.values(value).every(isPlainData);
+}
+
+describe("through many commits, the owner and another node agree with plain JavaScript", () => {
+  const ids = fc.constantFrom("c0", "c1", "c2", "c499", "new", "7", "0", "toJSON", "keys");
+  const uses: ((cards: Loose, id: string, x: number) => unknown)[] = [
+    (cards, id, x) => Reflect.set(loose(cards[id]), "x", x),
+    (cards, id, x) => Reflect.set(cards, id, [null, 0, "", { x }, undefined][x % 5]),
+    (cards, _id, x) => Reflect.set(cards, `c${x}`, { x: -x }),
+    (cards, id) => delete cards[id],
+    (cards, id, x) => delete cards[id] && Reflect.set(cards, id, { x }),
+  ];
+  const actions = fc.array(fc.tuple(fc.constantFrom(...uses), ids, fc.nat(499)), { maxLength: 4 });
+  const commits = fc.array(fc.array(actions, { maxLength: 3 }), { minLength: 20, maxLength: 30 });
+
+  it.each<[string, object, (state: Loose) => Loose]>([
+    ["the state itself", cardsOf(520), (state) => state],
+    ["around the size from which an object is large", { cards: cardsOf(500) }, (state) => state.cards],
+    ["in small objects", { a: { 1: 1, b: cardsOf(520), z: [] } }, (state) => state.a.b],
+    ["in a list", { a: [{ b: cardsOf(520) }] }, (state) => state.a[0].b],
+    ["in a large object", { ...cardsOf(500), a: { b: cardsOf(520) } }, (state) => state.a.b],
+  ])("if the cards are %s", (_where, first, cardsIn) => {
+    const property = fc.property(commits, (all) => {
+      let expected = JSON.stringify(first);
+      let owner: StateValue = deepFreeze(JSON.parse(expected));
+      let replica: StateValue = deepFreeze(JSON.parse(expected));
+      let client = JSON.parse(expected);
+      const earlier: [StateValue, string][] = [];
+
+      for (const commit of all) {
+        const [committed, replicated] = [owner, replica];
+
+        for (const steps of commit) {
+          const action = (state: Loose) => steps.map(([use, id, x]) => use(cardsIn(state), id, x));
+          const plain = JSON.parse(expected);
+          action(plain);
+          expected = JSON.stringify(plain);
+          owner = act(owner, action);
+        }
+
+        replica = stateAfter(replica, JSON.parse(JSON.stringify(diff(committed, owner))));
+        const changes = diff(replicated, replica);
+        client = applyChanges(client, changes);
+
+        expect(isPlainData(changes)).toBe(true);
+        for (const state of [owner, replica, client]) expect(textOf(state)).toBe(expected);
+        expect(sizeAfter(committed, owner).jsonBytes).toBe(expected.length);
+        expect(sizeAfter(replicated, replica).jsonBytes).toBe(expected.length);
+        earlier.push([owner, expected]);
+      }
+
+      for (const [state, text] of earlier) expect(JSON.stringify(plainOf(state))).toBe(text);
+      expect([owner, replica].map(plainOf).every(isPlainData)).toBe(true);
+    });
+    fc.assert(property, { numRuns: rounds(20) });
+  });
+});
+
+describe("an overlay", () => {
+  const baseOf = (object: Loose) => Overlay.layersOf(object).base;
+
+  it("spares the owner and other nodes a copy of the cards", () => {
+    const first = deepFreeze({ cards: cardsOf(600) });
+    const next = act(first, ({ cards }) => [cards.c1.x++, delete cards.c2, Object.assign(cards, { new: 1 })]);
+
+    for (const state of [next, stateAfter(first, diff(first, next))])
+      expect(baseOf(knownValueIn(state, "cards"))).toBe(first.cards);
+  });
+
+  it("is part of the estimate of a state's memory", () => {
+    const [a = 0, b = 0, c = 0] = [498, 499, 500].map((count) => sizeOf(cardsOf(count)).heapBytes);
+
+    expect(c - b - (b - a)).toBe(500 * 24);
+  });
+
+  it.each<[string, object, (cards: Loose) => unknown]>([
+    ["a long text that was replaced", { big: "x".repeat(5_000) }, (cards) => Reflect.set(cards, "big", "")],
+    ["a long list that was deleted", { big: Array(5_000).fill(0) }, (cards) => delete cards.big],
+    ["a long key that was deleted", { ["k".repeat(5_000)]: 0 }, (cards) => delete cards["k".repeat(5_000)]],
+  ])("doesn't keep %s in memory", (_what, more, action) => {
+    const first = deepFreeze({ ...cardsOf(600), ...more });
+    const next = act(first, action);
+
+    for (const state of [next, stateAfter(first, diff(first, next))]) {
+      expect(state).not.toBeInstanceOf(Overlay);
+      expect([...(changedKeys(first, state) ?? [])].join().length).toBeLessThan(100);
+    }
+  });
+
+  it("doesn't grow with keys that come and go", () => {
+    let state: Loose = deepFreeze(cardsOf(600));
+    for (let id = 0; id < 300; id++)
+      state = act(state, (cards) => [delete cards[`n${id}`], Reflect.set(cards, `n${id + 1}`, 0)]);
+
+    expect(Overlay.layersOf(state).changed.size).toBeLessThan(100);
+  });
+
+  it("keeps to the limit on keys", () => {
+    const add = (id: string) => (cards: Loose) => Reflect.set(cards, id, 0);
+    const full = act(deepFreeze(cardsOf(600)), add("a"), 601);
+
+    expect(keysIn(full)).toHaveLength(601);
+    expect(() => act(full, add("b"), 601)).toThrow(TooManyKeys);
+  });
+
+  it("is logged as its cards by an action that hasn't touched it", () => {
+    const state = act(deepFreeze({ board: { cards: cardsOf(600) } }), ({ board }) => board.cards.c1.y++);
+    const contentOf = (value: unknown) => inspect(value, { depth: null }).match(/\w+:|\d+/g);
+    let logged: unknown;
+    act(state, (draft) => {
+      logged = contentOf(draft);
+    });
+
+    expect(logged).toEqual(contentOf(plainOf(state)));
+  });
+});
+
+it("operators, and tasks that share their state, get plain objects", async () => {
+  const seen: Loose[] = [];
+  // Only four copies of this state fit into the node's budget for tasks.
+  const first = () => ({ cards: cardsOf(600), text: "x".repeat(900_000) });
+  const board = channel()
+    .state(first)
+    .join()
+    .action("move", (room) => void loose(room.state.cards.c1).y++)
+    .action("start", (room) => {
+      for (const key of "abcdef") room.start("look", key);
+    })
+    .task("look", ({ state, signal }) => {
+      seen.push(state);
+      return new Promise((resolve) => signal.addEventListener("abort", resolve));
+    });
+  const { endpoint } = await cluster().start(board);
+  const room = endpoint.room("room:1");
+
+  await settled(room.call("move"));
+  await settled(room.call("move"));
+  await settled(room.call("start"));
+  await pass(1_000);
+
+  expect(seen).toHaveLength(6);
+  expect(seen.filter(({ cards }) => Object.isFrozen(cards))).toHaveLength(2);
+
+  for (const state of [...seen, (await settled(endpoint.storedRooms.show("room:1")))?.state]) {
+    expect(isPlainData(state)).toBe(true);
+    expect(state.cards).toEqual({ ...cardsOf(600), c1: { x: 1, y: 2 } });
+  }
+});
