@@ -76,13 +76,29 @@ function editedInPlace(
     if (indexes.push(index) > after.length * EDITED_SHARE_MAX) return undefined;
   }
 
+  return alignEdited(before, after, indexes);
+}
+
+/** For lists of one length that differ only at these rising indexes. Undefined if items may have moved. */
+export function alignEdited(
+  before: readonly Json[],
+  after: readonly Json[],
+  indexes: readonly number[],
+): Stretch[] | undefined {
+  const stretches = indexes.map((index) => ({
+    oldStart: index,
+    oldEnd: index + 1,
+    start: index,
+    end: index + 1,
+  }));
+  if (indexes.length < 2) return stretches;
+
   // Neighbours may be a move over a short distance, which matching finds. So may items that were in the list before.
   const oldItems = new Set(indexes.map((index) => before[index]));
   const hasMoves = indexes.some((index) => oldItems.has(after[index]) || !isJsonContainer(after[index]));
-  const isOneRun = indexes.length === middle.end - middle.start;
-  if (hasMoves || isOneRun) return undefined;
+  const isOneRun = indexes.every((index, count) => index - count === indexes[0]);
 
-  return indexes.map((index) => ({ oldStart: index, oldEnd: index + 1, start: index, end: index + 1 }));
+  return hasMoves || isOneRun ? undefined : stretches;
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Json } from "../../shared/json.js";
-import { alignLists, type Stretch } from "./align-lists.js";
+import { alignEdited, alignLists, type Stretch } from "./align-lists.js";
 import { changedKeys } from "./changed-keys.js";
 import { type Change, isList, type Path } from "./changes.js";
 import { DiffWork } from "./diff-work.js";
@@ -115,7 +115,7 @@ class Differ {
     const checkpoint = this.#checkpoint();
     if (this.#common?.has(before) && this.#common.has(after))
       this.#compareOnce(before, after, place, this.#common);
-    else if (isList(before) && isList(after)) this.#compareLists([...before], [...after], place, checkpoint);
+    else if (isList(before) && isList(after)) this.#compareLists(before, after, place, checkpoint);
     else if (isStateObject(before) && isStateObject(after))
       this.#compareObjects(before, after, place, checkpoint);
     else this.#add(place, ["set", HERE, after]);
@@ -175,11 +175,14 @@ class Differ {
     }
   }
 
-  /** Takes copies: V8 copies a frozen list quickly, but is many times slower to read or slice it. */
   #compareLists(before: readonly Json[], after: readonly Json[], place: Place, checkpoint: Checkpoint): void {
-    for (const stretch of alignLists(before, after, this.#work)) {
+    const edited = knownEdits(before, after);
+    // A search takes copies: V8 copies a frozen list quickly, but is many times slower to read or slice it.
+    const [oldItems, items] = edited === undefined ? [[...before], [...after]] : [before, after];
+
+    for (const stretch of edited ?? alignLists(oldItems, items, this.#work)) {
       if (this.#hasTooMany(checkpoint)) break;
-      this.#compareStretch(before, after, stretch, place);
+      this.#compareStretch(oldItems, items, stretch, place);
     }
 
     this.#passedBytes += after.length * ",".length;
@@ -263,6 +266,19 @@ class Differ {
       this.#work.bytesOf(key) + (parent === undefined ? 0 : this.#pathBytes(parent) + ",".length);
     return place.bytes;
   }
+}
+
+/** The items that actions have changed in place. Undefined if only a search can tell. */
+function knownEdits(before: readonly Json[], after: readonly Json[]): Stretch[] | undefined {
+  const keys = changedKeys(before, after);
+  if (keys === undefined) return undefined;
+
+  const indexes = Array.from(keys, Number).filter((index) => before[index] !== after[index]);
+  return alignEdited(
+    before,
+    after,
+    indexes.sort((a, b) => a - b),
+  );
 }
 
 function stepTo(parent: Place, key: string | number): Step {
