@@ -103,7 +103,7 @@ export function stringifyRecord(record: RoomRecord): string {
   if (record.derivation === undefined) return JSON.stringify(encode(record));
 
   const { snapshot, changesJson } = record.derivation;
-  const head = JSON.stringify({ ...encode(headOf(record)), format: CHANGES_FORMAT, snapshot });
+  const head = JSON.stringify(Object.assign(encode(headOf(record)), { format: CHANGES_FORMAT, snapshot }));
   return `${head.slice(0, -1)},"changes":${changesJson}}`;
 }
 

@@ -5,7 +5,9 @@ import {
   CHANGES_FORMAT,
   type ChangesRecord,
   type Commit,
+  type Derivation,
   EMPTY_ENTRY,
+  headOf,
   lineageOf,
   ROOM_FORMAT,
   type RoomRecord,
@@ -109,14 +111,14 @@ export class RoomStorage {
     const mayContinue = base.derivation !== undefined && !isTooLong(json.length, stateBytes);
     const continued = mayContinue ? derive(base, base.derivation.snapshot, json) : undefined;
     if (continued !== undefined && !isSnapshotDue(continued, record.version, stateBytes))
-      return { ...record, derivation: continued };
+      return withDerivation(record, continued);
 
     // If large and small changes take turns, each snapshot would be dropped by the next commit.
     this.#wastedBytes = isSnapshotWorthwhile(json.length, stateBytes) ? this.#wastedBytes + stateBytes : 0;
     if (this.#wastedBytes < SNAPSHOT_REQUESTS_BYTES) return record;
 
     const snapshot = await this.#storeSnapshot(base);
-    return snapshot === undefined ? record : { ...record, derivation: derive(base, snapshot, json) };
+    return snapshot === undefined ? record : withDerivation(record, derive(base, snapshot, json));
   }
 
   /** Resolves with the entry in the log, or with undefined if `base` is no longer the current record. */
@@ -203,6 +205,11 @@ export class RoomStorage {
     const [tag] = await this.#store.tags([this.#topic]);
     return tag === record.tag;
   }
+}
+
+/** Without a spread, because V8 is slow to add a field to its result. */
+function withDerivation(record: RoomRecord, derivation: Derivation): RoomRecord {
+  return Object.assign(headOf(record), { state: record.state, derivation });
 }
 
 /** Whether the current record names a snapshot, or the next one may. */

@@ -18,7 +18,8 @@ export function derive(base: RoomRecord, snapshot: SnapshotName, addedJson: stri
   if (before?.snapshot.tag !== snapshot.tag)
     return { snapshot, snapshotState: base.state, changesJson: addedJson };
 
-  return { ...before, changesJson: joinLists(before.changesJson, addedJson) };
+  const changesJson = joinLists(before.changesJson, addedJson);
+  return { snapshot: before.snapshot, snapshotState: before.snapshotState, changesJson };
 }
 
 function joinLists(firstJson: string, secondJson: string): string {
