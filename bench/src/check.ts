@@ -77,7 +77,7 @@ async function missedActions(): Promise<number> {
   return results.filter(({ holds }) => !holds).length;
 }
 
-const BY_ID = { timesListMost: 3, diffsLeast: 0.85 };
+const BY_ID = { timesListMost: 1.6, diffsLeast: 0.85 };
 
 async function missedById(): Promise<number> {
   const timesList = await measureByIdToList();
