@@ -136,6 +136,61 @@ describe("an overlay", () => {
     expect(Overlay.layersOf(state).changed.size).toBeLessThan(100);
   });
 
+  it.each([
+    ["the replaced values add up", 600, "x".repeat(1_000), 4],
+    ["it has many changes", 900, 0, 91],
+  ])("becomes a copy when %s", (_when, count, value, actions) => {
+    let state: Loose = deepFreeze(Object.fromEntries(Object.keys(cardsOf(count)).map((id) => [id, value])));
+    for (let id = 1; id < actions; id++) state = stateAfter(state, [["set", [`c${id}`], 1]]);
+
+    expect(state).toBeInstanceOf(Overlay);
+    expect(stateAfter(state, [["set", ["c0"], 1]])).not.toBeInstanceOf(Overlay);
+  });
+
+  it("is merged once, and the next version starts from that copy", () => {
+    const state = act(deepFreeze(cardsOf(600)), (cards) => cards.c1.x++);
+    const plain = plainOf(state);
+
+    expect(plainOf(state)).toBe(plain);
+    expect(baseOf(act(state, (cards) => cards.c2.x++))).toBe(plain);
+  });
+
+  it("remembers only its recent changes", () => {
+    const states: Loose[] = [deepFreeze(cardsOf(600))];
+    for (let count = 0; count < 100; count++) states.push(act(states.at(-1), (cards) => cards.c1.x++));
+
+    expect(changedKeys(states[99], states[100])).toEqual(new Set(["c1"]));
+    expect(changedKeys(states[0], states[100])).toBeUndefined();
+  });
+
+  it.each<[string, (state: Loose) => unknown]>([
+    ["moves to a new key", (state) => Object.assign(state, { moved: state.cards })],
+    [
+      "joins a rebuilt large object",
+      (state) => Object.assign(state, { all: { ...state.all, in: state.cards } }),
+    ],
+  ])("is plain in the diff and the state if it %s", (_what, move) => {
+    const first = deepFreeze({ cards: cardsOf(600), all: cardsOf(600) });
+    const next = act(first, (state) => [state.cards.c1.x++, move(state)]);
+
+    expect(isPlainData([diff(first, next), plainOf(next)])).toBe(true);
+  });
+
+  it.each(["constructor", "__proto__"])("takes %s as a key", (word) => {
+    const next = act(deepFreeze(cardsOf(600)), (counts) =>
+      Reflect.set(counts, word, (counts[word] ?? 0) + 1),
+    );
+
+    expect(Object.entries(loose(plainOf(next))).at(-1)).toEqual([word, 1]);
+  });
+
+  it("counts the integer keys of the objects around it", () => {
+    const first = deepFreeze({ 1000: cardsOf(600) });
+    const next = act(first, (state) => state[1000].c1.x++);
+
+    expect(sizeAfter(first, next).heapBytes - sizeOf(first).heapBytes).toBeGreaterThan(12_000);
+  });
+
   it("keeps to the limit on keys", () => {
     const add = (id: string) => (cards: Loose) => Reflect.set(cards, id, 0);
     const full = act(deepFreeze(cardsOf(600)), add("a"), 601);
@@ -145,7 +200,10 @@ describe("an overlay", () => {
   });
 
   it("is logged as its cards by an action that hasn't touched it", () => {
-    const state = act(deepFreeze({ board: { cards: cardsOf(600) } }), ({ board }) => board.cards.c1.y++);
+    const state = act(
+      deepFreeze({ board: { cards: { 0: null, ...cardsOf(600) } } }),
+      ({ board }) => board.cards.c1.y++,
+    );
     const contentOf = (value: unknown) => inspect(value, { depth: null }).match(/\w+:|\d+/g);
     let logged: unknown;
     act(state, (draft) => {
@@ -154,6 +212,35 @@ describe("an overlay", () => {
 
     expect(logged).toEqual(contentOf(plainOf(state)));
   });
+});
+
+it("the diff of a long list has each item that was edited, swapped or restored", () => {
+  const indexes = fc.constantFrom(0, 3, 4, 5, 9, 10, 100, 599);
+  const edits = fc.array(fc.tuple(indexes, indexes, fc.nat(2)), { maxLength: 5 });
+  const first = deepFreeze(Object.values(cardsOf(600)));
+
+  const property = fc.property(edits, (all) => {
+    let state: Loose = first;
+    for (const [a, b, y] of all) {
+      state = act(state, (list) => {
+        if (y === 2) [list[a], list[b]] = [list[b], list[a]];
+        else list[a].y = y;
+      });
+    }
+    expect(textOf(applyChanges(first, diff(first, state)))).toBe(textOf(state));
+  });
+  fc.assert(property, { numRuns: rounds(500) });
+});
+
+it("an assignment to an object that inherits from a draft leaves the state alone", () => {
+  const first = deepFreeze(cardsOf(600));
+  let previews: object[] = [];
+  const next = act(first, (cards) => {
+    previews = [cards, cards.c1].map((part) => Object.assign(Object.create(part), { x: 99 }));
+  });
+
+  expect(next).toBe(first);
+  expect(previews.map(Object.entries)).toEqual([[["x", 99]], [["x", 99]]]);
 });
 
 it("operators, and tasks that share their state, get plain objects", async () => {

@@ -13,7 +13,7 @@ import type { RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
 import { type CommonContainers, diff } from "../state/diff.js";
-import { plainOf, type StateValue } from "../state/overlay.js";
+import { isStateObject, keysIn, objectOf, plainOf, type StateValue, valueIn } from "../state/overlay.js";
 import { migratedStateOf } from "../state/state.js";
 import { StateText } from "./state-text.js";
 import { isConstant } from "./view-json.js";
@@ -152,10 +152,13 @@ export class StatePayloads {
 }
 
 function without(field: string | undefined, state: StateValue): StateValue {
-  if (field === undefined || !Object.hasOwn(Object(plainOf(state)), field)) return state;
+  if (field === undefined || !isStateObject(state) || valueIn(state, field) === undefined) return state;
 
-  const { [field]: _secret, ...rest } = Object(plainOf(state));
-  return Object.freeze(rest);
+  const keys = keysIn(state).filter((key) => key !== field);
+  return objectOf(
+    keys,
+    keys.map((key) => valueIn(state, key)),
+  );
 }
 
 function viewersOf(record: RoomRecord): Map<string, Viewer> {

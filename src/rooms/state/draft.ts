@@ -146,7 +146,7 @@ export class Draft implements ProxyHandler<Container> {
   readonly depth: number;
   /** The keys of `base` that have another value in `copy`. Complete unless `needsFullPass`. Undefined: none. */
   touched: Set<string> | undefined = undefined;
-  /** Whether keys were added, removed or moved, or so many were used that looking at all is cheaper. */
+  /** Whether `touched` isn't enough for a complete copy, as after keys were added, removed or moved, or a long list was searched. */
   needsFullPass = false;
   readonly #drafts: Drafts;
 
@@ -157,6 +157,7 @@ export class Draft implements ProxyHandler<Container> {
     this.lazy = copy instanceof LazyCopy ? copy : undefined;
     this.copy = this.lazy?.object ?? copy;
 
+    // `forInspection` is needed even before the callback has used that key.
     this.lazy?.load("0");
     const hasIndexZero = isList(base) || 0 in this.copy;
     this.proxy = new Proxy(hasIndexZero ? new Proxy(this.copy, forInspection) : this.copy, this);
@@ -182,8 +183,13 @@ export class Draft implements ProxyHandler<Container> {
     return this.#hasOwn(key) || (key in this.copy && !this.#hides(key));
   }
 
-  set(_target: Container, key: string | symbol, value: unknown): boolean {
+  set(_target: Container, key: string | symbol, value: unknown, receiver: object): boolean {
     const isNew = !this.#hasOwn(key);
+
+    // An assignment to `Object.create(draft)` changes that object, and not the state.
+    const isInherited = receiver !== this.proxy && Object.prototype.isPrototypeOf.call(this.proxy, receiver);
+    if (isInherited) return Reflect.set(this.copy, key, value, receiver);
+
     this.#drafts.uses++;
     this.#drafts.add(value);
 
@@ -287,7 +293,7 @@ export class Draft implements ProxyHandler<Container> {
 class LazyDraft extends Draft {
   constructor(drafts: Drafts, base: StateObject, depth: number) {
     super(drafts, base, depth, new LazyCopy(base, (overlay) => drafts.open(overlay, depth + 1)));
-    // The copy opens drafts of its own, which aren't in `touched`.
+    // The copy opens drafts for the overlays in it, which `touched` doesn't list. A large object contains none.
     this.needsFullPass = !isLargeObject(base);
   }
 

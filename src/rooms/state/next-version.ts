@@ -1,8 +1,8 @@
 /** Makes the next version of an object without copying it, if it is large. */
 
-import { put } from "../../shared/json.js";
+import { type Json, type JsonObject, put } from "../../shared/json.js";
 import { noteChange } from "./changed-keys.js";
-import { applyChanges, type Change, ownValue, type Path } from "./changes.js";
+import { applyChanges, type Change, isObject, ownValue } from "./changes.js";
 import { noteCopy } from "./copied-keys.js";
 import { copyObject, fill, LARGE_FROM_KEYS, sortsItself } from "./large-objects.js";
 import {
@@ -21,6 +21,9 @@ import {
   valueIn,
 } from "./overlay.js";
 import { entryBytesUpTo } from "./state-size.js";
+
+/** With more changes per key of a large object, one copy is faster than sorting the changes by key. */
+const CHANGED_SHARE_MAX = 0.2;
 
 /** The keys are deleted first, and then the values are set. A key that is in both therefore moves to the end. */
 export interface KeyChanges {
@@ -94,11 +97,7 @@ function keysAfter(object: StateObject, { deleted, values }: KeyChanges): readon
 export function stateAfter(state: StateValue, changes: readonly Change[]): StateValue {
   if (changes.length === 0) return state;
 
-  const goesByKey =
-    isStateObject(state) &&
-    changes.every(([, path]) => path.length > 0) &&
-    changes.some(([, path]) => leadsThroughLarge(state, path));
-  if (!goesByKey) return applyChanges(plainOf(state), changes);
+  if (!isStateObject(state) || !savesCopy(state, changes)) return applyChanges(plainOf(state), changes);
 
   const deleted = new Set<string>();
   const changesByKey = new Map<string, Change[]>();
@@ -125,13 +124,25 @@ export function stateAfter(state: StateValue, changes: readonly Change[]): State
   return nextVersion(state, { deleted, values });
 }
 
-function leadsThroughLarge(state: StateObject, path: Path): boolean {
-  let value: StateValue | undefined = state;
+/** Whether applying the changes key by key can save the copy of a large object. */
+function savesCopy(object: StateObject, changes: readonly Change[]): boolean {
+  if (changes.some(([, path]) => path.length === 0)) return false;
+  if (isLargeObject(object)) return changes.length <= keysIn(object).length * CHANGED_SHARE_MAX;
+  if (object instanceof Overlay) return true;
 
-  for (const step of path) {
-    if (!isStateObject(value)) return false;
-    if (value instanceof Overlay || isLargeObject(value)) return true;
-    value = ownValue(value, step);
+  // Counting the keys of a small object lists them, so each is counted only once.
+  const small = new Set<JsonObject>([object]);
+
+  for (const [, path] of changes) {
+    let value: Json | undefined = object;
+
+    for (const step of path) {
+      if (!isObject(value)) break;
+      if (!small.has(value) && isLargeObject(value)) return true;
+
+      small.add(value);
+      value = ownValue(value, step);
+    }
   }
   return false;
 }

@@ -30,7 +30,7 @@ interface Layers {
 const NO_CHANGES: Layers["changed"] = new Map();
 const NO_BASE: JsonObject = {};
 
-/** An immutable object of a state. */
+/** An object of a state. Its keys and values never change. */
 export class Overlay {
   /** In the order of `Object.keys`. */
   readonly keys: readonly string[];
@@ -51,8 +51,13 @@ export class Overlay {
     return changed.has(key) ? changed.get(key) : ownValue(base, key);
   }
 
-  /** Always the same frozen object. */
+  /** Records and snapshots rely on this: they are stored with `JSON.stringify`. */
   toJSON(): JsonObject {
+    return this.toPlain();
+  }
+
+  /** Always the same frozen object. */
+  toPlain(): JsonObject {
     if (this.#plain !== undefined) return this.#plain;
 
     const { base, changed } = this.#layers;
@@ -67,17 +72,17 @@ export class Overlay {
 
 /** The plain, frozen object that has these layers. */
 export function merge(keys: readonly string[], base: JsonObject, changed: Layers["changed"]): JsonObject {
-  // The first pass puts the keys in order. Looking each one up in `changed` would be slower.
+  // The first pass puts the keys in order, with placeholders for the added ones. That is faster than looking each key up in `changed`.
   const object = fill<Json>({}, keys, (key) => base[key] ?? null);
   for (const [key, value] of changed) if (value !== undefined) put(object, key, plainOf(value));
 
   rememberKeys(object, keys);
-  return Object.freeze(object);
+  return noteCopy(Object.freeze(object), keys);
 }
 
 /** The value as plain, frozen JSON. Successive states still share their unchanged containers. */
 export function plainOf(value: StateValue): Json {
-  return value instanceof Overlay ? value.toJSON() : value;
+  return value instanceof Overlay ? value.toPlain() : value;
 }
 
 export function isPlain(value: StateValue | undefined): value is Json | undefined {
@@ -115,7 +120,7 @@ export function objectOf(keys: readonly string[], values: readonly (StateValue |
   if (values.every(isPlain)) return noteCopy(frozenObjectOf(keys, values), keys);
 
   if (keys.length >= LARGE_FROM_KEYS) {
-    const plainValues = values.map((value) => value && plainOf(value));
+    const plainValues = values.map((value) => (value === undefined ? undefined : plainOf(value)));
     return frozenObjectOf(keys, plainValues);
   }
 
@@ -123,5 +128,5 @@ export function objectOf(keys: readonly string[], values: readonly (StateValue |
   keys.forEach((key, index) => {
     if (values[index] !== undefined) changed.set(key, values[index]);
   });
-  return new Overlay([...changed.keys()], { base: NO_BASE, changed, extraBytes: 0 });
+  return noteCopy(new Overlay([...changed.keys()], { base: NO_BASE, changed, extraBytes: 0 }), keys);
 }

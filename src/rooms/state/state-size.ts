@@ -10,6 +10,7 @@ import {
   keysIn,
   knownValueIn,
   OVERLAY_BYTES_PER_KEY,
+  Overlay,
   type StateObject,
   type StateValue,
   valueIn,
@@ -28,7 +29,7 @@ export interface StateSize {
 
 const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, containers: 0, values: 0 };
 
-const HEAP_BYTES = { container: 96, leaf: 24, character: 4 };
+const HEAP_BYTES = { container: 96, leaf: 24, character: 4, keyOfSmallOverlay: 72 };
 
 /** Following a change reads both its old and its new values. After this many, measuring the new state alone is likely to be faster. */
 const FOLLOWED_VALUES_MAX = 20_000;
@@ -125,6 +126,7 @@ class Tally implements StateSize {
     this.#countBrackets(keys.length, sign);
     this.heapBytes += sign * copiedKeyBytes(object, keys);
     if (keys.length >= LARGE_FROM_KEYS) this.heapBytes += sign * keys.length * OVERLAY_BYTES_PER_KEY;
+    else if (object instanceof Overlay) this.heapBytes += sign * keys.length * HEAP_BYTES.keyOfSmallOverlay;
   }
 
   /** An object or list with its commas, but without its content. */

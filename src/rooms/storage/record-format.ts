@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { Json } from "../../shared/json.js";
 import type { Proposal } from "../commit/next-commit.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
-import { plainOf } from "../state/overlay.js";
+import { isStateObject, plainOf, valueIn } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import type { RoomStorage } from "./room-storage.js";
 import { FORMAT_AGE_MS_MAX } from "./store-format.js";
@@ -22,8 +23,13 @@ export function isLarge({ status, state }: RoomRecord): boolean {
 export function dropsSecret(base: RoomRecord, record: RoomRecord, { secretField }: RoomDefinition): boolean {
   if (secretField === undefined) return false;
 
-  const secret = Object(plainOf(base.state))[secretField];
-  return secret !== undefined && !isDeepStrictEqual(secret, Object(plainOf(record.state))[secretField]);
+  const secret = fieldOf(base, secretField);
+  return secret !== undefined && !isDeepStrictEqual(secret, fieldOf(record, secretField));
+}
+
+function fieldOf({ state }: RoomRecord, field: string): Json | undefined {
+  const value = isStateObject(state) ? valueIn(state, field) : undefined;
+  return value === undefined ? undefined : plainOf(value);
 }
 
 /** Whether a room's snapshots are of no use after a commit. They can have data that the application has deleted. */

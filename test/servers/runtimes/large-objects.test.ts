@@ -12,9 +12,10 @@ async function check(runtime: string, version: string, seed: number, commits: nu
   const args = [fixture("large-objects/check.mjs"), moduleOf(version), String(seed), String(commits)];
   const program = startProgram(runtime, args);
   onTestFinished(() => void program.child.kill("SIGKILL"));
-  expect((await program.ended).code, program.stderr).toBe(0);
+  const { code } = await program.ended;
 
   const lines = program.stdout.trim().split("\n");
+  expect(code, program.stderr).toBe(lines.length > 1 ? 2 : 0);
   return { differences: lines.slice(0, -1), counts: JSON.parse(lines.at(-1) ?? "") };
 }
 
