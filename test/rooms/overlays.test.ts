@@ -3,7 +3,7 @@
 import { inspect, types } from "node:util";
 import fc from "fast-check";
 import { channel } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { changedKeys } from "../../src/rooms/state/changed-keys.js";
 import { applyChanges } from "../../src/rooms/state/changes.js";
 import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
@@ -108,6 +108,15 @@ describe("an overlay", () => {
       expect(baseOf(knownValueIn(state, "cards"))).toBe(first.cards);
   });
 
+  it("outlives a commit on another node, where the object around it takes more memory", () => {
+    const first = deepFreeze({ cards: cardsOf(600) });
+    let state: Loose = first;
+    for (const x of [5, 6]) state = stateAfter(state, [["set", ["cards", "c1", "x"], x]]);
+
+    expect(baseOf(knownValueIn(state, "cards"))).toBe(first.cards);
+    expect(sizeOf(state).heapBytes).toBeGreaterThan(sizeOf(first).heapBytes);
+  });
+
   it("is part of the estimate of a state's memory", () => {
     const [a = 0, b = 0, c = 0] = [498, 499, 500].map((count) => sizeOf(cardsOf(count)).heapBytes);
 
@@ -188,7 +197,8 @@ describe("an overlay", () => {
     const first = deepFreeze({ 1000: cardsOf(600) });
     const next = act(first, (state) => state[1000].c1.x++);
 
-    expect(sizeAfter(first, next).heapBytes - sizeOf(first).heapBytes).toBeGreaterThan(12_000);
+    for (const state of [next, plainOf(next)])
+      expect(sizeAfter(first, state).heapBytes - sizeOf(first).heapBytes).toBeGreaterThan(12_000);
   });
 
   it("keeps to the limit on keys", () => {
@@ -207,6 +217,8 @@ describe("an overlay", () => {
     const contentOf = (value: unknown) => inspect(value, { depth: null }).match(/\w+:|\d+/g);
     let logged: unknown;
     act(state, (draft) => {
+      // The second log meets the complete copy, with its `null` at index 0.
+      contentOf(draft);
       logged = contentOf(draft);
     });
 
@@ -241,6 +253,23 @@ it("an assignment to an object that inherits from a draft leaves the state alone
 
   expect(next).toBe(first);
   expect(previews.map(Object.entries)).toEqual([[["x", 99]], [["x", 99]]]);
+});
+
+it("a draft takes __proto__ as a key through the application's own proxy", () => {
+  const next = act(deepFreeze(cardsOf(600)), (cards) => Reflect.set(new Proxy(cards, {}), "__proto__", 1));
+
+  expect(keysIn(next).at(-1)).toBe("__proto__");
+});
+
+it("another node doesn't list the keys of a small object for each change", () => {
+  const ownKeys = vi.fn(Reflect.ownKeys);
+  const cards = new Proxy<Loose>(deepFreeze(cardsOf(400)), { ownKeys });
+  stateAfter(
+    Object.freeze({ cards }),
+    Object.keys(cards).map((id) => ["set", ["cards", id, "x"], -1]),
+  );
+
+  expect(ownKeys.mock.calls.length).toBeLessThan(10);
 });
 
 it("operators, and tasks that share their state, get plain objects", async () => {
