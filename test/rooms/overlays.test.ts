@@ -8,6 +8,7 @@ import { changedKeys } from "../../src/rooms/state/changed-keys.js";
 import { applyChanges } from "../../src/rooms/state/changes.js";
 import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { diff } from "../../src/rooms/state/diff.js";
+import { Drafts } from "../../src/rooms/state/draft.js";
 import { stateAfter } from "../../src/rooms/state/next-version.js";
 import { keysIn, knownValueIn, Overlay, plainOf, type StateValue } from "../../src/rooms/state/overlay.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
@@ -115,6 +116,23 @@ describe("an overlay", () => {
 
     expect(baseOf(knownValueIn(state, "cards"))).toBe(first.cards);
     expect(sizeOf(state).heapBytes).toBeGreaterThan(sizeOf(first).heapBytes);
+  });
+
+  it("leaves the estimate when the object around it becomes large, and so plain", () => {
+    const first = deepFreeze({ ...cardsOf(498), board: { title: "", cards: cardsOf(600) } });
+    const actions = [
+      (state: Loose) => state.board.cards.c1.y++,
+      (state: Loose) => Reflect.set(state, "extra", 1),
+      (state: Loose) => delete state.extra,
+    ];
+
+    let state: StateValue = first;
+    for (const action of actions) {
+      const next = act(state, action);
+      sizeAfter(state, next);
+      state = next;
+    }
+    expect(sizeOf(state).heapBytes).toBe(sizeOf(first).heapBytes);
   });
 
   it("is part of the estimate of a state's memory", () => {
@@ -253,6 +271,21 @@ it("an assignment to an object that inherits from a draft leaves the state alone
 
   expect(next).toBe(first);
   expect(previews.map(Object.entries)).toEqual([[["x", 99]], [["x", 99]]]);
+});
+
+it("an action that catches a stack overflow while it lists the state stores nothing", () => {
+  const first = act(deepFreeze({ title: "", cards: cardsOf(600) }), ({ cards }) => cards.c1.y++);
+
+  const listing = (state: Loose) => {
+    // Listing the state opens a draft for its cards.
+    const open = vi.spyOn(Drafts.prototype, "open").mockImplementation(() => {
+      throw new RangeError("Maximum call stack size exceeded");
+    });
+    expect(() => Object.keys(state)).toThrow("Maximum call stack size exceeded");
+    open.mockRestore();
+  };
+
+  expect(() => act(first, listing)).toThrow("the stack overflowed while room.state was being read");
 });
 
 it("a draft takes __proto__ as a key through the application's own proxy", () => {

@@ -27,7 +27,7 @@ export class LazyCopy {
   /** The keys of `base` that were deleted. Some may have been added again. */
   readonly deleted = new Set<string>();
   readonly #draftOf: (overlay: Overlay) => unknown;
-  #isComplete = false;
+  #stage: "lazy" | "filling" | "complete" = "lazy";
 
   constructor(base: StateObject, draftOf: (overlay: Overlay) => unknown) {
     this.#draftOf = draftOf;
@@ -36,13 +36,16 @@ export class LazyCopy {
     for (const key of READ_BY_LOG) Object.defineProperty(this.object, key, COMPLETE_ON_READ);
   }
 
+  /** Throws if the callback has caught a stack overflow in `complete`. A half-filled copy must be neither read nor stored. */
   get isComplete(): boolean {
-    return this.#isComplete;
+    if (this.#stage === "filling")
+      throw new RangeError("the stack overflowed while room.state was being read");
+    return this.#stage === "complete";
   }
 
   /** Call it before each use of a key of `object`. */
   load(key: string | symbol): void {
-    if (this.#isComplete) return;
+    if (this.isComplete) return;
 
     if (typeof key === "symbol") this.complete();
     else if (!Object.hasOwn(this.object, key) && !this.deleted.has(key)) {
@@ -59,8 +62,8 @@ export class LazyCopy {
 
   /** Gives `object` all its keys, in their order. */
   complete(): void {
-    if (this.#isComplete) return;
-    this.#isComplete = true;
+    if (this.isComplete) return;
+    this.#stage = "filling";
 
     const { base, object, deleted } = this;
     const used = Object.entries(object);
@@ -70,6 +73,7 @@ export class LazyCopy {
       deleted.has(key) ? undefined : this.#withoutOverlay(knownValueIn(base, key)),
     );
     for (const [key, value] of used) put(object, key, value);
+    this.#stage = "complete";
   }
 
   /** `console.log` would show an overlay in `object`, so its draft takes its place right away. */

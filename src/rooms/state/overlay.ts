@@ -19,11 +19,14 @@ export type StateContainer = StateObject | readonly Json[];
 /** The memory that a large object's overlay may take, per key of the object. A state's estimate includes it. */
 export const OVERLAY_BYTES_PER_KEY = 24;
 
+/** The memory that a small object takes in addition, per key, while it is an overlay. */
+const SMALL_OVERLAY_BYTES_PER_KEY = 72;
+
 interface Layers {
   readonly base: JsonObject;
   /** The values that take precedence over `base`. Undefined: the key is deleted. Only a small object has overlays here. */
   readonly changed: ReadonlyMap<string, StateValue | undefined>;
-  /** The memory of `changed`, and of the values in `base` that it has replaced. */
+  /** The memory of `changed`, and of the values in `base` that it has replaced. For a small object, it includes the small overlays inside. */
   readonly extraBytes: number;
 }
 
@@ -97,6 +100,11 @@ export function isLargeObject(object: StateObject): boolean {
   return keysIn(object).length >= LARGE_FROM_KEYS;
 }
 
+/** The memory of all small overlays in a value. `plainOf` removes them without an edit, so a state's size can't follow them key by key. */
+export function smallOverlayBytesOf(value: StateValue): number {
+  return value instanceof Overlay && !isLargeObject(value) ? Overlay.layersOf(value).extraBytes : 0;
+}
+
 export function keysIn(object: StateObject): readonly string[] {
   return object instanceof Overlay ? object.keys : keysOf(object);
 }
@@ -128,5 +136,8 @@ export function objectOf(keys: readonly string[], values: readonly (StateValue |
   keys.forEach((key, index) => {
     if (values[index] !== undefined) changed.set(key, values[index]);
   });
-  return noteCopy(new Overlay([...changed.keys()], { base: NO_BASE, changed, extraBytes: 0 }), keys);
+
+  let extraBytes = changed.size * SMALL_OVERLAY_BYTES_PER_KEY;
+  for (const value of changed.values()) extraBytes += smallOverlayBytesOf(value);
+  return noteCopy(new Overlay([...changed.keys()], { base: NO_BASE, changed, extraBytes }), keys);
 }

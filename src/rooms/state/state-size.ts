@@ -10,9 +10,9 @@ import {
   keysIn,
   knownValueIn,
   OVERLAY_BYTES_PER_KEY,
-  Overlay,
   type StateObject,
   type StateValue,
+  smallOverlayBytesOf,
   valueIn,
 } from "./overlay.js";
 import { isContainer, isPlainText } from "./plain-json.js";
@@ -29,7 +29,7 @@ export interface StateSize {
 
 const NOTHING: StateSize = { jsonBytes: 0, heapBytes: 0, containers: 0, values: 0 };
 
-const HEAP_BYTES = { container: 96, leaf: 24, character: 4, keyOfSmallOverlay: 72 };
+const HEAP_BYTES = { container: 96, leaf: 24, character: 4 };
 
 /** Following a change reads both its old and its new values. After this many, measuring the new state alone is likely to be faster. */
 const FOLLOWED_VALUES_MAX = 20_000;
@@ -42,6 +42,7 @@ export function sizeOf(state: StateValue): StateSize {
 
   const tally = new Tally(NOTHING, Number.POSITIVE_INFINITY);
   tally.count(state, 1);
+  tally.heapBytes += smallOverlayBytesOf(state);
   if (isContainer(state)) sizes.set(state, tally);
   return tally;
 }
@@ -54,6 +55,7 @@ export function sizeAfter(before: StateValue, after: StateValue): StateSize {
   tally.follow(before, after);
   if (tally.hasGivenUp) return sizeOf(after);
 
+  tally.heapBytes += smallOverlayBytesOf(after) - smallOverlayBytesOf(before);
   sizes.set(after, tally);
   return tally;
 }
@@ -126,7 +128,6 @@ class Tally implements StateSize {
     this.#countBrackets(keys.length, sign);
     this.heapBytes += sign * copiedKeyBytes(object, keys);
     if (keys.length >= LARGE_FROM_KEYS) this.heapBytes += sign * keys.length * OVERLAY_BYTES_PER_KEY;
-    else if (object instanceof Overlay) this.heapBytes += sign * keys.length * HEAP_BYTES.keyOfSmallOverlay;
   }
 
   /** An object or list with its commas, but without its content. */
