@@ -43,6 +43,7 @@ import { NodePresence, type PresenceContext } from "../presence/node-presence.js
 import { definitionOf, type PresenceDefinition } from "../presence/presence.js";
 import { presenceFor } from "../presence/published-presence.js";
 import { createRooms } from "../rooms/create-rooms.js";
+import { sizeLimitsOf } from "../rooms/limits/size-limits.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import type { Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
@@ -226,7 +227,6 @@ export class EndpointCore {
     const pacer = new Pacer(clock);
     const roomLimits = readOptions(optionTables.rooms, options.rooms, { logger });
     const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
-    const hasOwnStateLimit = options.rooms?.stateBytesMax !== undefined;
     const roomContext = {
       clusterClock,
       random,
@@ -234,7 +234,7 @@ export class EndpointCore {
       reportError,
       pacer,
       options: roomOptions,
-      hasOwnStateLimit,
+      sizeLimits: sizeLimitsOf(options.rooms?.stateBytesMax),
       restMs: clock.restMs,
       clusterId: options.store?.name === "memory" ? undefined : options.clusterId,
     };

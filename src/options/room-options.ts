@@ -3,8 +3,11 @@ export interface RoomOptions {
   /** Milliseconds after which an action or a join fails if the store does not answer. At most 30,000. Default: 8,000. */
   readonly timeoutMs: number;
   /**
-   * Maximum bytes of a state as JSON. An action that makes the state larger is refused. The broadcasts and the reply of one action have
-   * the same limit. Default: 256,000, and for the state 1,000,000 if the store has format 2.
+   * Maximum bytes of a state as JSON. An action that makes the state larger is refused. The same limit applies to a room's members, and to
+   * one action's broadcasts and reply. Default: 256,000, or 1,000,000 for the state in a format 2 store.
+   *
+   * Setting it, even to its default, turns off the limits on the number of keys and objects in a state. A value above 256,000 also turns off
+   * the one for a client's payload. See docs/room-limits.md.
    */
   readonly stateBytesMax: number;
   /** Maximum actions that wait for one room on one node. Further actions are refused. Default: 1,000. */

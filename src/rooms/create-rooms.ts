@@ -18,7 +18,7 @@ type NodeParts = Pick<
   | "reportError"
   | "pacer"
   | "options"
-  | "hasOwnStateLimit"
+  | "sizeLimits"
   | "restMs"
   | "clusterId"
 >;

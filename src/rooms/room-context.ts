@@ -6,6 +6,7 @@ import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import { type Random, randomText } from "../shared/random.js";
 import type { RoomMemory } from "./limits/memory.js";
+import type { SizeLimits } from "./limits/size-limits.js";
 import type { TaskBudget } from "./limits/task-budget.js";
 import type { StoreClock } from "./storage/store-clock.js";
 
@@ -33,15 +34,14 @@ export interface RoomContext {
   readonly random: Random;
   readonly logger: Logger;
   readonly reportError: ReportError;
-  readonly options: Required<RoomOptions>;
+  readonly options: Omit<Required<RoomOptions>, "stateBytesMax">;
+  readonly sizeLimits: SizeLimits;
   readonly counters: RoomCounters;
   readonly ids: Ids;
   readonly pacer: Pacer;
   readonly memory: RoomMemory;
   readonly taskBudget: TaskBudget;
   readonly binaryFields: BinaryFieldWarnings;
-  /** Whether the application has set `stateBytesMax`. Otherwise the limit follows the format of the store. */
-  readonly hasOwnStateLimit: boolean;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;
   /** The id that tells this cluster from others in a store. Undefined: no other cluster can reach the store. */

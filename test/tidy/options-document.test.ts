@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { optionTables } from "../../src/options/option-tables.js";
 import { roomDefaults } from "../../src/options/room-options.js";
+import { sizeLimitsOf } from "../../src/rooms/limits/size-limits.js";
 import { readText } from "./repository.js";
 
 /** The tables of options, each with its defaults by name. */
@@ -30,13 +31,9 @@ describe("docs/options.md", () => {
   });
 
   it("gives both defaults of stateBytesMax, starting with the state limit of a new store", () => {
-    const source = readText("src/rooms/storage/store-format.ts");
-    const [, digits = ""] = /const LARGE_STATE_BYTES_MAX = ([\d_]+);/.exec(source) ?? [];
+    const { stateBytesMax, outputBytesMax } = sizeLimitsOf(undefined);
     const cell = tables.find((table) => table.has("stateBytesMax"))?.get("stateBytesMax");
 
-    expect(cell?.match(/\d[\d,]*/g)).toEqual([
-      shown(Number(digits.replaceAll("_", ""))),
-      shown(roomDefaults.stateBytesMax),
-    ]);
+    expect(cell?.match(/\d[\d,]*/g)).toEqual([shown(stateBytesMax[2]), shown(outputBytesMax)]);
   });
 });

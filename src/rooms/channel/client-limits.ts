@@ -1,14 +1,13 @@
 import type { AttachedSession } from "../../channels/attachment.js";
 import { Refusal } from "../../channels/delivery/refusal.js";
 import { TokenBucket } from "../../limits/token-bucket.js";
-import { roomDefaults } from "../../options/room-options.js";
 import type { Reply } from "../../shared/result.js";
 import { REPLY_BYTES } from "../commit/recent-replies.js";
 import { failures } from "../failures.js";
 import { type ClientKey, RoomHolders } from "../limits/room-holders.js";
 import { LOG_MS } from "../record.js";
 import type { RoomContext } from "../room-context.js";
-import { hasTooManyPieces, PAYLOAD_PIECES_MAX } from "./payload-limits.js";
+import { hasTooManyPieces } from "./payload-limits.js";
 
 /** The share of the rooms' memory that a client can take at once, and again in each `LOG_MS`, which is how long replies are kept. */
 const CLIENT_SHARE = 1 / 8;
@@ -82,14 +81,14 @@ export class ClientLimits {
 
   /** The refusal, if the payload of a push would keep the node busy for too long. */
   admitPayload(payload: unknown): Reply | undefined {
-    const hasRaisedLimit = this.#context.options.stateBytesMax > roomDefaults.stateBytesMax;
-    if (hasRaisedLimit || !hasTooManyPieces(payload)) return undefined;
+    const { payloadPiecesMax } = this.#context.sizeLimits;
+    if (!hasTooManyPieces(payload, payloadPiecesMax)) return undefined;
 
     const reply = failures.payloadTooLarge;
     this.#context.logger.warn("room refused a client", {
       reason: reply.response.reason,
       limit: "objects, lists and keys of a payload",
-      max: PAYLOAD_PIECES_MAX,
+      max: payloadPiecesMax,
     });
     return reply;
   }

@@ -6,9 +6,6 @@
 import { bytesOf } from "../../channels/delivery/payload.js";
 import { isContainer } from "../state/plain-json.js";
 
-/** Maximum objects, lists and keys of a payload, together. If objects have the same keys in the same order, those keys count once. */
-export const PAYLOAD_PIECES_MAX = 30_000;
-
 /** A node in a trie of the sequences of keys. Most have one child, for which a map would take ten times the memory. */
 interface Shape {
   readonly key: string;
@@ -20,8 +17,12 @@ function shapeOf(key: string): Shape {
   return { key, firstChild: undefined, otherChildren: undefined };
 }
 
-/** Takes the payload of a push. It stops at the limit, so a refusal is quick. */
-export function hasTooManyPieces(payload: unknown): boolean {
+/**
+ * Counts the objects, lists and keys of a push's payload. If objects have the same keys in the same order, those keys count once. It stops
+ * at the limit, so a refusal is quick.
+ */
+export function hasTooManyPieces(payload: unknown, piecesMax: number): boolean {
+  if (piecesMax === Number.POSITIVE_INFINITY) return false;
   if (!isContainer(payload) || bytesOf(payload) !== undefined) return false;
 
   const containers = [payload];
@@ -30,7 +31,7 @@ export function hasTooManyPieces(payload: unknown): boolean {
 
   for (const container of containers) {
     const keys = Array.isArray(container) ? [] : Object.keys(container);
-    if (keys.length > PAYLOAD_PIECES_MAX) return true;
+    if (keys.length > piecesMax) return true;
     keyCount += addShape(emptyShape, keys);
 
     // `Object.values` would sort the keys of a large object again.
@@ -38,7 +39,7 @@ export function hasTooManyPieces(payload: unknown): boolean {
       ? container
       : keys.map((key) => Reflect.get(container, key))) {
       if (isContainer(value)) containers.push(value);
-      if (containers.length + keyCount > PAYLOAD_PIECES_MAX) return true;
+      if (containers.length + keyCount > piecesMax) return true;
     }
   }
   return false;

@@ -108,10 +108,10 @@ export class MemberChanges {
   }
 
   #refuseIfFull(): Reply | undefined {
-    const { stateBytesMax } = this.#context.options;
-    if (bytesOfMembers(this.#room.members.values()) <= stateBytesMax) return undefined;
+    const { membersBytesMax } = this.#context.sizeLimits;
+    if (bytesOfMembers(this.#room.members.values()) <= membersBytesMax) return undefined;
 
-    return this.#room.refuse(failures.tooManyMembers, "rooms.stateBytesMax", stateBytesMax);
+    return this.#room.refuse(failures.tooManyMembers, "rooms.stateBytesMax", membersBytesMax);
   }
 
   #runEnter(newcomer: RoomMember): Reply {

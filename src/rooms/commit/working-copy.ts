@@ -42,12 +42,6 @@ export const COPIED_STATE_SHARE = 0.25;
 /** An entry of the log has the output of the earlier actions of its commit, that of the last one, and up to 200 ids. */
 const OUTPUT_SHARE_OF_ENTRY = 0.3;
 
-/** Maximum keys of an object. Listing or copying an object takes tens of milliseconds with this many keys. */
-const KEYS_MAX = 50_000;
-
-/** Maximum objects and lists of a state. An action that reads them all, as `find` may, takes about as long. */
-const CONTAINERS_MAX = 50_000;
-
 export interface StateLimits {
   readonly stateBytesMax: number;
   /** The store's limit for a record, if it has one. */
@@ -153,7 +147,7 @@ export class WorkingCopy {
 
     const { recordBytesMax = Number.POSITIVE_INFINITY } = next.limits;
     this.outputBytesMax = Math.min(
-      context.options.stateBytesMax,
+      context.sizeLimits.outputBytesMax,
       Math.floor(recordBytesMax * OUTPUT_SHARE_OF_ENTRY),
     );
     this.#isOutboxFull = outbox.length > 0 && JSON.stringify(outbox).length > this.outputBytesMax;
@@ -172,7 +166,7 @@ export class WorkingCopy {
     } catch (cause) {
       if (cause instanceof TooDeep) return this.refuse(failures.stateTooDeep, "levels of a state", DEPTH_MAX);
       if (cause instanceof TooManyKeys)
-        return this.refuse(failures.stateTooLarge, "keys of an object", KEYS_MAX);
+        return this.refuse(failures.stateTooLarge, "keys of an object", this.#context.sizeLimits.keysMax);
       if (cause instanceof KeyTooLong)
         return this.refuse(failures.keyTooLong, "length of a key", KEY_LENGTH_MAX);
       return this.crash(options, cause);
@@ -233,7 +227,7 @@ export class WorkingCopy {
       state: before,
       input: [topic, assigns, member === undefined ? "" : JSON.stringify(member)].concat(input),
       ownNames: () => namesOfUser(JSON.parse(assigns), member),
-      keysMax: this.#context.hasOwnStateLimit ? Number.POSITIVE_INFINITY : KEYS_MAX,
+      keysMax: this.#context.sizeLimits.keysMax,
       choice: CopyChoice.of(definition, name ?? kind),
       needsCopy,
       callback(state) {
@@ -330,8 +324,9 @@ export class WorkingCopy {
     if (hasGrown && bytes > stateBytesMax)
       return this.refuse(failures.stateTooLarge, "rooms.stateBytesMax", stateBytesMax);
 
-    if (!this.#context.hasOwnStateLimit && containers > Math.max(CONTAINERS_MAX, old.containers))
-      return this.refuse(failures.stateTooLarge, "objects and lists of a state", CONTAINERS_MAX);
+    const { containersMax } = this.#context.sizeLimits;
+    if (containers > Math.max(containersMax, old.containers))
+      return this.refuse(failures.stateTooLarge, "objects and lists of a state", containersMax);
 
     // The end of a room frees its record, even if that grows by a result first.
     const freesRecord = effects.endsRoom && this.status === "open" && bytes - old.jsonBytes <= RECORD_BYTES;

@@ -12,9 +12,6 @@ const REFRESH_MS = 4_000;
 /** Maximum age of a node's copy of the setting when it writes a large room. */
 export const FORMAT_AGE_MS_MAX = 5_000;
 
-/** The default of `stateBytesMax` with format 2. */
-const LARGE_STATE_BYTES_MAX = 1_000_000;
-
 export type RoomFormat = 1 | 2;
 
 export interface FormatSetting {
@@ -57,8 +54,7 @@ export class StoreFormat {
   }
 
   get stateBytesMax(): number {
-    const { options, hasOwnStateLimit } = this.#context;
-    return this.writesChanges && !hasOwnStateLimit ? LARGE_STATE_BYTES_MAX : options.stateBytesMax;
+    return this.#context.sizeLimits.stateBytesMax[this.#format];
   }
 
   get isKnown(): boolean {

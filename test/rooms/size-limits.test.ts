@@ -1,0 +1,22 @@
+import { expect, it } from "vitest";
+import { sizeLimitsOf } from "../../src/rooms/limits/size-limits.js";
+
+const OFF = Number.POSITIVE_INFINITY;
+
+it.each([
+  // The option, the state in format 1 and 2, output and members, keys and containers, a payload's pieces.
+  [undefined, 256_000, 1_000_000, 256_000, 50_000, 30_000],
+  [100_000, 100_000, 100_000, 100_000, OFF, 30_000],
+  [256_000, 256_000, 256_000, 256_000, OFF, 30_000],
+  [256_001, 256_001, 256_001, 256_001, OFF, OFF],
+  [1_000_000, 1_000_000, 1_000_000, 1_000_000, OFF, OFF],
+])("resolves stateBytesMax: %s", (option, inFormat1, inFormat2, bytes, count, pieces) => {
+  expect(sizeLimitsOf(option)).toEqual({
+    stateBytesMax: { 1: inFormat1, 2: inFormat2 },
+    outputBytesMax: bytes,
+    membersBytesMax: bytes,
+    keysMax: count,
+    containersMax: count,
+    payloadPiecesMax: pieces,
+  });
+});
