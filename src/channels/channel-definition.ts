@@ -70,7 +70,8 @@ export const packageBrand: unique symbol = Symbol();
 export interface ChannelCallbacks {
   readonly brand: typeof packageBrand;
   readonly join: SchemaHandler | undefined;
-  readonly events: ReadonlyMap<string, SchemaHandler>;
+  /** The events that clients can push. An action has no handler here, because its room runs it. */
+  readonly events: ReadonlyMap<string, SchemaHandler | undefined>;
   readonly otherEvents:
     | ((ch: object, event: string, payload: unknown) => MaybePromise<HandlerResult>)
     | undefined;
@@ -681,9 +682,7 @@ class ChannelBuilder {
 
   action(name: string, ...rest: SchemaAndHandler): ChannelBuilder {
     const call = `action(${JSON.stringify(name)})`;
-    // `HandlerContext` has this method. The schema is applied by the node that runs the action.
-    const handle: AnyHandler = (ch, payload) => (ch as UntypedCaller).call(name, payload);
-    const events = added(call, this.callbacks.events, name, { schema: undefined, handle });
+    const events = added(call, this.callbacks.events, name, undefined);
 
     const room = withAction(this.#room(call), name, actionOf(call, rest, true));
     return new ChannelBuilder({ ...this.callbacks, events, room });
@@ -755,10 +754,6 @@ class ChannelBuilder {
     if (this.callbacks[name] !== undefined) throw calledTwice(name === "otherEvents" ? "onOther" : name);
     return new ChannelBuilder({ ...this.callbacks, [name]: callback });
   }
-}
-
-interface UntypedCaller {
-  call(action: string, payload: unknown): Promise<HandlerResult>;
 }
 
 function actionOf(call: string, rest: SchemaAndHandler, isPublic: boolean): ActionDefinition {
