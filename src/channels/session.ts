@@ -15,7 +15,7 @@ import { Refusal } from "./delivery/refusal.js";
 import { contentOf, decode, decodeInSteps, needsSteps } from "./delivery/serializer.js";
 import { SessionWriter } from "./delivery/session-writer.js";
 import type { Frame, FrameBatch } from "./frame.js";
-import { type HeldFrame, HeldFrames } from "./held-frames.js";
+import { type HeldFrame, HeldFrames, type HeldLimit, type HoldingSession } from "./held-frames.js";
 import { answerHeartbeat } from "./hello.js";
 import type { SessionHost } from "./host.js";
 import { Join, type JoiningSession, routeJoin } from "./join.js";
@@ -42,13 +42,13 @@ export interface SessionStart extends SocketInfo {
 }
 
 /**
- * The connection of one client. It decodes messages and passes them to its channels. It holds all later messages while a join waits,
- * a large frame waits for the pacer, or a channel works off a burst of actions.
+ * The connection of one client. It decodes messages and passes them to its channels. Frames that can't be handled yet,
+ * as during a join, wait in {@link HeldFrames}.
  *
  * A session ends in two steps. First it has `ended`: nothing is read or written any more. Then it has finished: its channels are ended.
  * In between, it handles the messages that it still holds.
  */
-export class Session implements Connection, JoiningSession, SinkHandler, Subscriber {
+export class Session implements Connection, HoldingSession, JoiningSession, SinkHandler, Subscriber {
   readonly id: string | undefined;
   readonly transport: "websocket" | "longpoll";
   readonly vsn: Vsn;
@@ -67,11 +67,8 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   #attachments: readonly SessionAttachment[] = NO_ATTACHMENTS;
   /** The join that waits for its reply. `answered` settles when the frames that were held for it are handled. */
   #pending: { readonly join: Join; readonly answered: Promise<void> } | undefined = undefined;
-  /** Frames that wait for a join, or for the end of `holdFrames`; undefined if frames need not wait. */
+  /** Undefined while frames need not wait, to save memory. */
   #held: HeldFrames | undefined = undefined;
-  #holders = 0;
-  /** Whether reading is paused, because too many frames are held. */
-  #isPaused = false;
   /** Undefined if the client has sent nothing for some time, to save memory. */
   #rateLimiter: ClientRateLimiter | undefined = undefined;
   /** Undefined until the first check. */
@@ -128,22 +125,24 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
 
   /** A frame above a rate does not wait for the frames before it. But its refusal has to parse it, so a large one needs the pacer, too. */
   #handle(frame: string | Uint8Array, exceeded?: RateExceeded): void {
-    const isNext = this.#pending === undefined && this.#held === undefined;
-    if ((isNext || exceeded !== undefined) && !this.#needsPacer(frame)) {
-      this.#handleNow(frame, exceeded);
+    const isNext = this.#held === undefined;
+    if ((isNext || exceeded !== undefined) && !this.needsPacer(frame)) {
+      this.handleNow(frame, exceeded);
       return;
     }
 
-    this.#hold({ frame, exceeded });
-    if (isNext) this.#releaseHeld();
+    const held = this.#held ?? new HeldFrames(this);
+    this.#held = held;
+    held.add({ frame, exceeded });
+    if (isNext) held.handleWaiting();
   }
 
-  #needsPacer(frame: string | Uint8Array): boolean {
+  needsPacer(frame: string | Uint8Array): boolean {
     if (!isLarge(frame) || this.#sink.hasBackpressure !== true) return false;
     return !this.mount.pacer.isFree || needsSteps(this.vsn, frame);
   }
 
-  #handleNow(frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
+  handleNow(frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
     if (exceeded === undefined && !isLarge(frame)) this.#decodeAndHandle(frame, exceeded);
     else this.mount.pacer.count(() => this.#decodeAndHandle(frame, exceeded));
   }
@@ -158,10 +157,21 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
       this.#closeAfterFault(cause, exceeded);
       return;
     }
-    this.#handleMessage(message, frame, exceeded);
+    this.handleMessage(message, frame, exceeded);
   }
 
-  #handleMessage(message: Message, frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
+  *decodeInSteps({ frame, exceeded }: HeldFrame): Steps<Message | undefined> {
+    if (exceeded !== undefined && this.ended) return undefined;
+
+    try {
+      return yield* decodeInSteps(this.vsn, frame);
+    } catch (cause) {
+      this.#closeAfterFault(cause, exceeded);
+      return undefined;
+    }
+  }
+
+  handleMessage(message: Message, frame: string | Uint8Array, exceeded: RateExceeded | undefined): void {
     if (exceeded !== undefined) {
       this.#handleAboveRate(message, frame, exceeded);
       return;
@@ -171,7 +181,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     try {
       this.#route(message, contentOf(this.vsn, frame));
     } catch (cause) {
-      this.#closeAfterError(cause);
+      this.closeAfterError(cause);
     }
   }
 
@@ -187,7 +197,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.close(closeCodes.crashed, badMessage(fault, vsn));
 
     // Nothing that follows an invalid message is handled. A frame above a rate may have overtaken the held ones.
-    if (exceeded === undefined) this.#held = undefined;
+    if (exceeded === undefined) this.#held?.discard();
   }
 
   #route(message: Message, frame: string | Uint8Array): void {
@@ -293,7 +303,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
       this.writer.reply(message, message.ref, new Refusal(reason, { retry_after_ms: retryAfterMs }));
   }
 
-  // Channels, and the frames that wait for a join.
+  // Channels and joins.
 
   get channels(): Iterable<JoinedChannel> {
     return this.writer.channels ?? [];
@@ -327,98 +337,36 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     const running = join.run(frame);
     if (!isPromise(running)) return;
 
-    const answered = running
-      .then(() => {
+    const release = this.holdFrames();
+    const answered = running.then(
+      () => {
         this.#pending = undefined;
-        this.#releaseHeld();
-      })
-      .catch((cause) => this.#closeAfterError(cause));
+        release();
+      },
+      (cause) => this.closeAfterError(cause),
+    );
     this.#pending = { join, answered };
   }
 
-  /** Keeps a frame for later. Reading is paused when too many arrive. */
-  #hold(held: HeldFrame): void {
-    this.#held ??= new HeldFrames();
-    this.#held.push(held);
-    if (this.#isPaused) return;
+  // Held frames.
 
-    const limit = this.#held.reachedLimit(this.mount.limits);
-    if (limit === undefined) return;
+  /** Holds all further frames, until the returned function is called. */
+  holdFrames(): () => void {
+    this.#held ??= new HeldFrames(this);
+    return this.#held.hold();
+  }
 
-    this.#isPaused = true;
+  pauseReading(limit: HeldLimit): void {
     if (this.#pending !== undefined) this.mount.guards.reports.exceeded(limit, { id: this.id });
     this.#sink.pause();
   }
 
-  /** Holds all further frames, until the returned function is called. */
-  holdFrames(): () => void {
-    this.#held ??= new HeldFrames();
-    this.#holders++;
+  onHeldHandled(isDone: boolean): void {
+    const wasPaused = this.#held?.isPaused === true;
+    if (isDone) this.#held = undefined;
 
-    return () => {
-      this.#holders--;
-      try {
-        this.#releaseHeld();
-      } catch (cause) {
-        this.#closeAfterError(cause);
-      }
-    };
-  }
-
-  /** Handles the held frames, until the next one has to wait. */
-  #releaseHeld(): void {
-    while (this.#pending === undefined && this.#holders === 0 && this.#held !== undefined) {
-      const first = this.#held.peek();
-
-      if (first === undefined) this.#held = undefined;
-      else if (this.#needsPacer(first.frame)) this.#handleFirstLater(this.#held, first);
-      else this.#handleFirst();
-    }
-
-    if (this.ended) {
-      this.#finishUnlessHolding();
-    } else if (this.#isPaused && this.#pending === undefined && this.#holders === 0) {
-      this.#isPaused = false;
-      this.#sink.resume();
-    }
-  }
-
-  #handleFirst(): void {
-    const held = this.#held?.shift();
-    if (held !== undefined) this.#handleNow(held.frame, held.exceeded);
-  }
-
-  #handleFirstLater(held: HeldFrames, { frame }: HeldFrame): void {
-    const { pacer } = this.mount;
-    const release = this.holdFrames();
-
-    const handled = needsSteps(this.vsn, frame)
-      ? pacer.runSteps(this.#handleFirstInSteps())
-      : pacer.later(() => this.#handleFirst());
-
-    held.firstHandled = handled
-      .catch((cause) => this.#closeAfterError(cause))
-      .then(() => {
-        held.firstHandled = undefined;
-        release();
-      });
-  }
-
-  /** The frame stays held until it is decoded, so that it counts as a buffer, and a disconnect waits for it. */
-  *#handleFirstInSteps(): Steps<void> {
-    const held = this.#held?.peek();
-    if (held === undefined) return;
-
-    const { frame, exceeded } = held;
-    let message: Message | undefined;
-    try {
-      if (exceeded === undefined || !this.ended) message = yield* decodeInSteps(this.vsn, frame);
-    } catch (cause) {
-      this.#closeAfterFault(cause, exceeded);
-    }
-
-    const isStillWanted = this.#held?.shift() === held;
-    if (isStillWanted && message !== undefined) this.#handleMessage(message, frame, exceeded);
+    if (this.ended) this.#finishUnlessHolding();
+    else if (isDone && wasPaused) this.#sink.resume();
   }
 
   // Attachments.
@@ -533,7 +481,7 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   closeForBuffers(): void {
-    this.#held = undefined;
+    this.#held?.discard();
     if (this.ended) {
       this.#finishUnlessHolding();
       return;
@@ -565,16 +513,16 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
     this.writer.close(code, reason);
     this.#reportClose("server", code, reason);
     // The sink must still read the close frame of the client.
-    if (this.#isPaused) this.#sink.resume();
+    if (this.#held?.isPaused === true) this.#sink.resume();
 
     // Not at once: the caller may be one of the channels, or a dispatch.
     queueMicrotask(() => this.#disconnected());
   }
 
   /** The state of the connection is unknown after an error of this library, so it is closed. */
-  #closeAfterError(cause: unknown): void {
+  closeAfterError(cause: unknown): void {
     this.mount.logger.error("message could not be handled", { id: this.id, error: stackOf(cause) });
-    this.#held = undefined;
+    this.#held?.discard();
 
     if (this.ended) this.#finishUnlessHolding();
     else this.close(closeCodes.crashed, "server error");
@@ -621,12 +569,11 @@ export class Session implements Connection, JoiningSession, SinkHandler, Subscri
   }
 
   /**
-   * Ends the channels, and abandons a join that waits. But if frames are held, that join continues, and `#releaseHeld` calls this
+   * Ends the channels, and abandons a join that waits. But if frames are held, that join continues, and `onHeldHandled` calls this
    * method again: messages that arrived before the disconnect are handled.
    */
   #finishUnlessHolding(): void {
-    const isHolding = this.#held !== undefined && this.#held.length > 0;
-    if (isHolding) return;
+    if (this.#held?.isEmpty === false) return;
 
     this.#pending?.join.abandon();
     this.#pending = undefined;
