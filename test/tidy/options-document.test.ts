@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { optionTables } from "../../src/options/option-tables.js";
-import { roomDefaults } from "../../src/options/room-options.js";
 import { sizeLimitsOf } from "../../src/rooms/limits/size-limits.js";
 import { readText } from "./repository.js";
 
