@@ -57,7 +57,7 @@ export class RoomReporter {
     const seconds = Math.max(1, (nowMs - this.#lastPeriodFromMs) / 1_000);
     const all: Figures[] = [];
 
-    for (const maintenance of this.#rooms.openRooms()) {
+    for (const maintenance of this.#rooms.served?.openRooms() ?? []) {
       const { topic, record } = maintenance.room;
       if (record?.status !== "open" || endedTopicOf(topic) !== undefined) continue;
 
@@ -82,7 +82,7 @@ export class RoomReporter {
     this.#lastPeriodFromMs = hasPaused ? nowMs : this.#thisPeriodFromMs;
     this.#thisPeriodFromMs = nowMs;
 
-    for (const maintenance of this.#rooms.openRooms()) {
+    for (const maintenance of this.#rooms.served?.openRooms() ?? []) {
       const figures = this.#figuresOf(maintenance);
       figures.beforeLastPeriod = hasPaused ? maintenance.operations : figures.beforeThisPeriod;
       figures.beforeThisPeriod = maintenance.operations;

@@ -147,7 +147,8 @@ function presenceMetrics({ presences }: EndpointCore): readonly Metric[] {
 }
 
 function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
-  const stats = rooms && { ...rooms.stats(), ...rooms.dueWorkStats(), dead_versions: rooms.deadVersions };
+  const gauges = rooms?.served?.gauges() ?? { tasks_waiting: 0, overdue_seconds: 0, dead_versions: 0 };
+  const stats = rooms && { ...rooms.stats(), ...gauges };
   const samplesOf = (name: keyof NonNullable<typeof stats>) =>
     stats === undefined ? [] : [{ value: stats[name] }];
 

@@ -212,7 +212,7 @@ export class EndpointCore {
     );
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
-    const hasOtherRooms = (node: string) => this.rooms?.hasOtherStore(node) === true;
+    const hasOtherRooms = (node: string) => this.rooms?.served?.host.peers.hasOtherStore(node) === true;
     const storelessNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
     pubsub.history = createHistory(
       () => this.mounts,
@@ -399,7 +399,7 @@ export class EndpointCore {
 
   /** Whether the node is fenced off from the cluster's rooms, or still waits for the stored revocations. */
   get #lacksStore(): boolean {
-    return this.rooms?.isFenced === true || (this.#acceptsTokens && !this.auth.admitsTokens());
+    return this.rooms?.served?.isFenced === true || (this.#acceptsTokens && !this.auth.admitsTokens());
   }
 
   get #acceptsTokens(): boolean {
@@ -493,7 +493,7 @@ export class EndpointCore {
     if (this.#draining !== undefined) return this.#draining.done;
 
     this.#state = "draining";
-    this.rooms?.setDraining(true);
+    this.rooms?.served?.setDraining(true);
     this.#draining = new Drain({
       options: this.#drainOptions,
       statuses: this.statuses,
@@ -513,7 +513,7 @@ export class EndpointCore {
     this.#draining.cancel();
     this.#draining = undefined;
     this.#state = "ready";
-    this.rooms?.setDraining(false);
+    this.rooms?.served?.setDraining(false);
     this.statuses?.publish();
     this.logger.info("drain cancelled", { connections: this.counters.connections });
     return true;
@@ -529,7 +529,7 @@ export class EndpointCore {
     this.#isLeaving = true;
     for (const session of this.#connections()) session.close(closeCodes.draining, "stopped");
     // Without another node, a request may wait for a task that only this one can run.
-    if (this.rooms?.hasSuccessor) this.rooms.handOverTasks();
+    if (this.rooms?.served?.hasSuccessor) this.rooms.served.handOverTasks();
   }
 
   behind(balancer: FrontBalancer): void {

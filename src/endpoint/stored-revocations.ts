@@ -161,7 +161,7 @@ export class StoredRevocations implements RevocationStorage {
   async #syncOnce(): Promise<void> {
     if (this.#state === "stopped") return;
 
-    const store = this.#context.rooms?.roomStore ?? this.#ownStore ?? (await this.#openOwnStore());
+    const store = this.#context.rooms?.served?.host.store ?? this.#ownStore ?? (await this.#openOwnStore());
     if (this.#mustLoad) await this.#load(store);
 
     const callers = [...this.#callers];

@@ -1,7 +1,6 @@
 import { bytesOf, toJson } from "../channels/delivery/payload.js";
 import type { PubSub } from "../channels/delivery/pubsub.js";
 import { Refusal } from "../channels/delivery/refusal.js";
-import type { RoomRoute } from "../channels/room-definition.js";
 import type { NodeHistory } from "../history/node-history.js";
 import type { Cancel } from "../shared/clock.js";
 import { SimurghError } from "../shared/errors.js";
@@ -12,23 +11,20 @@ import type { AdminHost } from "./admin/admin-host.js";
 import { nodesOf } from "./admin/admin-requests.js";
 import { ClientLimits } from "./channel/client-limits.js";
 import { ExpiredCalls } from "./cluster/expired-calls.js";
-import { Peers, type Requirements } from "./cluster/peers.js";
+import { Peers } from "./cluster/peers.js";
 import { Uptime } from "./cluster/uptime.js";
-import { type RequestListener, RequestMessenger } from "./cluster/wire.js";
+import { RequestMessenger } from "./cluster/wire.js";
 import { GroupCommit } from "./commit/group-commit.js";
-import { DueWorkMonitor } from "./due-work-monitor.js";
 import { failures } from "./failures.js";
-import { horizonMsOf, SEARCHING_NODES, staggeredAtMs, TICK_MS } from "./jobs/due-work.js";
-import { StoreWatch, type Watched } from "./jobs/store-watch.js";
 import type { RoomMemory } from "./limits/memory.js";
-import { RoomMaintenance } from "./maintenance.js";
-import { LostProcesses } from "./members/lost-processes.js";
+import type { RoomMaintenance } from "./maintenance.js";
 import { RoomsWithMembers } from "./members/rooms-with-members.js";
 import type { OpenRoom } from "./open-room.js";
-import type { ActionCall, Forwardable } from "./operations.js";
+import type { ActionCall } from "./operations.js";
 import type { RoomContext, RoomCounters } from "./room-context.js";
-import type { RoomHost } from "./room-host.js";
+import { keepClusterLease, type RoomHost } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
+import { ServedRooms } from "./served-rooms.js";
 import { copyOf, isNewerThanCode, migratedStateOf } from "./state/state.js";
 import { ClusterLease } from "./storage/cluster-lease.js";
 import { EndedRooms } from "./storage/ended-rooms.js";
@@ -37,9 +33,6 @@ import { ProcessLeases } from "./storage/process-leases.js";
 import { StoreFormat } from "./storage/store-format.js";
 import { StoreHealth } from "./storage/store-health.js";
 import type { RoomStore, Store } from "./store.js";
-
-/** No more due rooms are opened while this many are waiting for the store, as after an outage of all nodes. */
-const BUSY_ROOMS_MAX = 2_000;
 
 /** The longest time that a stopping node waits for its last commits. */
 const STOP_MS = 2_000;
@@ -68,33 +61,27 @@ export interface RoomStats extends Readonly<Omit<RoomCounters, "given_up_total">
   readonly tasks_running: number;
 }
 
-/** The rooms of one node. It opens a room when something needs it, and closes it afterwards. */
-export class NodeRooms implements Watched, RequestListener {
+/** The rooms of one node, before, during and after its run. It starts and stops `ServedRooms`, and passes calls to them. */
+export class NodeRooms {
   readonly context: RoomContext;
   readonly routes: RoomRoutes;
   readonly clientLimits: ClientLimits;
   readonly expiredCalls: ExpiredCalls;
   readonly memory: RoomMemory;
+  /** Undefined before the start, and after the stop. */
+  served: ServedRooms | undefined = undefined;
   readonly #store: Store;
   readonly #pubsub: PubSub<NodeHistory>;
-  readonly #rooms = new Map<string, RoomMaintenance>();
   /** Subscriptions that began before the start, by a function that begins them for real. */
-  readonly #earlyFollowers = new Set<() => void>();
+  readonly #earlyFollowers = new Set<(served: ServedRooms) => void>();
 
-  /** Undefined before the start, and after the stop. */
-  #host: RoomHost | undefined = undefined;
-  #dueWorkMonitor: DueWorkMonitor | undefined = undefined;
   #opening: Promise<RoomStore> | undefined = undefined;
   #starting: Promise<void> | undefined = undefined;
-  #isStopping = false;
-  readonly #cancels: Cancel[] = [];
-  /** The rooms that were busy at the last tick, plus those that were opened since. */
-  #busyRooms = 0;
-  #isTickingRooms = false;
+  #stopTicks: Cancel | undefined = undefined;
 
   constructor(routes: RoomRoutes, store: Store, pubsub: PubSub<NodeHistory>, context: RoomContext) {
     this.routes = routes;
-    this.clientLimits = new ClientLimits(context, (topic) => this.#rooms.get(topic)?.bytes);
+    this.clientLimits = new ClientLimits(context, (topic) => this.served?.bytesOf(topic));
     this.expiredCalls = new ExpiredCalls(context);
     this.memory = context.memory;
     this.#store = store;
@@ -106,11 +93,6 @@ export class NodeRooms implements Watched, RequestListener {
   async openStore(): Promise<void> {
     this.#opening = openStore(this.#store, this.context);
     await this.#opening;
-  }
-
-  /** For other records of the node, which share the connections. Undefined before the start, and after the stop. */
-  get roomStore(): RoomStore | undefined {
-    return this.#host?.store;
   }
 
   async closeStore(): Promise<void> {
@@ -129,11 +111,32 @@ export class NodeRooms implements Watched, RequestListener {
   }
 
   async #start(): Promise<void> {
-    const context = this.context;
-    const pubsub = this.#pubsub;
     const store = await this.#opening;
     if (store === undefined)
       throw new SimurghError("endpoint_state", "start failed: the endpoint is stopped");
+
+    const host = this.#createHost(store);
+    const served = new ServedRooms(host, this);
+    this.served = served;
+
+    const { clock } = this.context;
+    clock.follow(store);
+    // Nothing is written until the store has told its time.
+    await clock.refresh().catch((cause: unknown) => host.storeHealth.failed(cause));
+    this.expiredCalls.now();
+
+    await host.requestMessenger.open(served);
+    await host.peers.start();
+    await keepClusterLease(host);
+    for (const begin of this.#earlyFollowers) begin(served);
+    this.#earlyFollowers.clear();
+
+    this.#stopTicks = served.startTicks();
+  }
+
+  #createHost(store: RoomStore): RoomHost {
+    const { context } = this;
+    const pubsub = this.#pubsub;
 
     const storeHealth = new StoreHealth(this.#store.name, context);
     const uptime = new Uptime(context, storeHealth);
@@ -144,18 +147,14 @@ export class NodeRooms implements Watched, RequestListener {
       this.routes.all,
       uptime,
     );
-    const requestMessenger = new RequestMessenger(pubsub, context.logger, this);
-
-    const format = new StoreFormat(store, context);
     const leases = new ProcessLeases(store, context);
-    const isStopping = (): boolean => this.#isStopping;
-    const groupCommit = new GroupCommit(context, this.hasCostlyCommits);
-    const host = {
+
+    return {
       context,
       store,
-      groupCommit,
+      groupCommit: new GroupCommit(context, this.hasCostlyCommits),
       storeHealth,
-      format,
+      format: new StoreFormat(store, context),
       leases,
       clusterLease: new ClusterLease(store, context, {
         node: pubsub.nodeName,
@@ -168,80 +167,37 @@ export class NodeRooms implements Watched, RequestListener {
       uptime,
       pubsub,
       peers,
-      requestMessenger,
-      isStopping,
-      runDueWork: (room: string) => this.#openStored(room)?.runDueWork(),
+      requestMessenger: new RequestMessenger(pubsub, context.logger),
+      isStopping: () => this.served?.isStopping ?? true,
+      runDueWork: (room) => this.served?.openStored(room)?.runDueWork(),
     };
-    this.#host = host;
-
-    context.clock.follow(store);
-    // Nothing is written until the store has told its time.
-    await context.clock.refresh().catch((cause: unknown) => storeHealth.failed(cause));
-    this.expiredCalls.now();
-
-    await requestMessenger.open();
-    await peers.start();
-    await keepClusterLease(host);
-    for (const begin of this.#earlyFollowers) begin();
-    this.#earlyFollowers.clear();
-
-    this.#dueWorkMonitor = new DueWorkMonitor(host, this.routes);
-    const watch = new StoreWatch(host, this, this.#dueWorkMonitor);
-    const lostProcesses = new LostProcesses(host, this.routes, (topic) => {
-      if (host.clusterLease.isSecondaryFor(this.routes.require(topic).pattern)) return undefined;
-
-      const opened = this.open(topic);
-      return opened instanceof Reply ? undefined : opened.memberConnections;
-    });
-
-    this.#cancels.push(
-      context.clock.every(TICK_MS, () => this.#tick(host, watch, lostProcesses)),
-      pubsub.watch(() => watch.onClusterChanged()),
-    );
-  }
-
-  /** A draining node comes last in the choice of owners. It runs its tasks until it stops. */
-  setDraining(isDraining: boolean): void {
-    this.#host?.peers.setStage(isDraining ? "draining" : "ready");
-  }
-
-  /** Whether another node could take the tasks now. */
-  get hasSuccessor(): boolean {
-    return this.#host?.peers.haveReadyNode === true;
-  }
-
-  /** Offers the running tasks to the other nodes, and begins no more. Calls of actions still work. */
-  handOverTasks(): void {
-    this.#isStopping = true;
-    for (const { room } of this.#rooms.values()) room.tasks.stop();
   }
 
   /** Call it before the history and the PubSub engine stop. */
   async stop(): Promise<void> {
     // A start that has failed has told its caller.
     await this.#starting?.catch(() => {});
-    const host = this.#host;
-    if (host === undefined) return this.closeStore();
+    const { served } = this;
+    if (served === undefined) return this.closeStore();
 
-    for (const cancel of this.#cancels.splice(0)) cancel();
+    const { host } = served;
+    this.#stopTicks?.();
     host.peers.setStage("stopped");
-    this.handOverTasks();
-    await this.#lastCommits(host);
-    if (this.#store.name === "memory") this.#warnOfLostJobs();
+    served.handOverTasks();
+    await this.#lastCommits(served);
+    if (this.#store.name === "memory") this.#warnOfLostJobs(served);
 
-    this.#host = undefined;
-    this.#dueWorkMonitor = undefined;
+    this.served = undefined;
     host.peers.close();
     host.requestMessenger.close();
     host.storeHealth.close();
-    for (const room of this.#rooms.values()) room.close();
-    this.#rooms.clear();
+    served.close();
     await this.closeStore();
   }
 
   /** Jobs that are never given up are those that must not be lost, such as the `save` of a document. */
-  #warnOfLostJobs(): void {
-    const lost = [...this.#rooms.values()].flatMap(({ room: { topic, definition, record } }) =>
+  #warnOfLostJobs(served: ServedRooms): void {
+    const lost = [...served.openRooms()].flatMap(({ room: { topic, definition, record } }) =>
       (record?.jobs ?? [])
         .filter(({ name }) => definition.retryMs.get(name) === Number.POSITIVE_INFINITY)
         .map(({ name }) => ({ topic, name })),
@@ -255,10 +211,11 @@ export class NodeRooms implements Watched, RequestListener {
     });
   }
 
-  async #lastCommits(host: RoomHost): Promise<void> {
+  async #lastCommits(served: ServedRooms): Promise<void> {
+    const { host } = served;
     const { clock } = this.context;
     const untilMs = clock.monotonic() + STOP_MS;
-    await this.#waitWhile(() => [...this.#rooms.values()].some(({ isBusy }) => isBusy), untilMs);
+    await this.#waitWhile(() => [...served.openRooms()].some(({ isBusy }) => isBusy), untilMs);
 
     let isReleasing = true;
     void Promise.all([releaseProcessLease(host), host.clusterLease.release(() => !host.peers.haveReadyNode)])
@@ -278,23 +235,9 @@ export class NodeRooms implements Watched, RequestListener {
     await pauseWhile(clock, untilMs - clock.monotonic(), isBusy);
   }
 
-  /** Whether this node serves no rooms, because an older node has another store. */
-  get isFenced(): boolean {
-    return this.#host?.peers.haveCommonStore === false;
-  }
-
-  hasOtherStore(node: string): boolean {
-    return this.#host?.peers.hasOtherStore(node) === true;
-  }
-
   /** Whether it pays to delay an action, so that it shares its commit. */
   get hasCostlyCommits(): boolean {
     return this.#store.name !== "memory";
-  }
-
-  /** See {@link RoomStore.deadVersions}. */
-  get deadVersions(): number {
-    return this.#host?.store.deadVersions ?? 0;
   }
 
   get hasTasks(): boolean {
@@ -302,49 +245,18 @@ export class NodeRooms implements Watched, RequestListener {
   }
 
   stats(): Required<RoomStats> {
-    let tasks = 0;
-    for (const { room } of this.#activeRooms()) tasks += room.tasks.size;
-
-    return { ...this.context.counters, open: this.#rooms.size, tasks_running: tasks };
+    return { ...this.context.counters, open: 0, tasks_running: 0, ...this.served?.stats() };
   }
 
-  /** The work that is due and has not begun. */
-  dueWorkStats(): { readonly tasks_waiting: number; readonly overdue_seconds: number } {
-    return {
-      tasks_waiting: this.#dueWorkMonitor?.countWaitingTasks(this.#activeRooms()) ?? 0,
-      overdue_seconds: Math.round(this.#dueWorkMonitor?.overdueMs ?? 0) / 1_000,
-    };
+  #requireServed(): ServedRooms {
+    if (this.served === undefined)
+      throw new SimurghError("endpoint_state", "rooms require a started endpoint");
+    return this.served;
   }
 
-  /** A room with tasks is never quiet. */
-  *#activeRooms(): Generator<RoomMaintenance> {
-    for (const maintenance of this.#rooms.values()) if (maintenance.quietUntilMs === 0) yield maintenance;
-  }
-
-  /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
+  /** Like `ServedRooms.open`. Also throws if the node isn't running. */
   open(topic: string): RoomMaintenance | Reply {
-    const host = this.#host;
-    if (host === undefined) throw new SimurghError("endpoint_state", "rooms require a started endpoint");
-
-    const route = this.routes.require(topic);
-    if (!host.peers.haveCommonStore) return failures.noCommonStore;
-
-    const { memory } = this.context;
-    if (this.#rooms.has(topic) || memory.takesStates) return this.#openAt(topic, route, host);
-
-    memory.reportRefusal();
-    return failures.busy;
-  }
-
-  #openAt(topic: string, route: RoomRoute, host: RoomHost): RoomMaintenance {
-    const known = this.#rooms.get(topic);
-    known?.markUsed();
-    if (known !== undefined) return known;
-
-    const room = new RoomMaintenance(topic, route, host);
-    this.#rooms.set(topic, room);
-    this.#busyRooms++;
-    return room;
+    return this.#requireServed().open(topic);
   }
 
   /** Resolves with the reply of an action. Rejects if the payload or the assigns are not JSON. */
@@ -368,7 +280,7 @@ export class NodeRooms implements Watched, RequestListener {
   /** Calls as many of the actions as fit into one group, and at least the first. Returns their replies, which never reject. */
   callGroup(topic: string, actions: readonly EncodedAction[]): Promise<Reply>[] {
     // The node may have stopped while these actions were waiting for earlier ones.
-    const opened = this.#host === undefined ? failures.unavailable : this.open(topic);
+    const opened = this.served?.open(topic) ?? failures.unavailable;
     if (opened instanceof Reply) return [Promise.resolve(opened)];
 
     const deadlineMs = this.#nextDeadlineMs();
@@ -425,9 +337,8 @@ export class NodeRooms implements Watched, RequestListener {
 
   /** What the commands of operators need of this node. */
   adminHost(): AdminHost {
-    const host = this.#host;
-    if (host === undefined) throw new SimurghError("endpoint_state", "rooms require a started endpoint");
-    if (this.isFenced) throw new SimurghError("room_unavailable", "an older node has another store");
+    const { host, isFenced } = this.#requireServed();
+    if (isFenced) throw new SimurghError("room_unavailable", "an older node has another store");
 
     const { clock, ids, pacer } = this.context;
     return { store: host.store, clock, ids, pacer, nodes: nodesOf(host) };
@@ -436,14 +347,12 @@ export class NodeRooms implements Watched, RequestListener {
   /** Delivers the broadcasts of a topic's room on this node, even without clients, until the returned function is called. */
   follow(topic: string): Cancel {
     let cancel: Cancel | undefined;
-    const begin = (): void => {
-      const route = this.routes.find(topic);
-      if (route !== undefined && this.#host !== undefined)
-        cancel = this.#openAt(topic, route, this.#host).follow();
+    const begin = (served: ServedRooms): void => {
+      cancel = served.follow(topic);
     };
 
-    if (this.#host === undefined) this.#earlyFollowers.add(begin);
-    else begin();
+    if (this.served === undefined) this.#earlyFollowers.add(begin);
+    else begin(this.served);
 
     return () => {
       this.#earlyFollowers.delete(begin);
@@ -459,138 +368,8 @@ export class NodeRooms implements Watched, RequestListener {
 
   /** Whether a linked node has code for a room that this node is too old for. */
   hasNewerPeer(room: OpenRoom): boolean {
-    return (this.#host?.peers.rank(room.requirements()).length ?? 0) > 0;
+    return (this.served?.host.peers.rank(room.requirements()).length ?? 0) > 0;
   }
-
-  #tick(host: RoomHost, watch: StoreWatch, lostProcesses: LostProcesses): void {
-    const { roomsWithMembers, leases, peers, storeHealth, uptime } = host;
-    if (peers.haveReadyNode) uptime.markServing();
-    this.expiredCalls.now();
-    this.#tickRooms();
-
-    const { memory, taskBudget } = this.context;
-    memory.forgetExpired();
-    this.clientLimits.forgetRested();
-
-    const onFailure = (cause: unknown): void => storeHealth.failed(cause);
-    leases
-      .keep(taskBudget.count > 0 || roomsWithMembers.isStored || peers.haveOtherVersions)
-      .catch(onFailure);
-    roomsWithMembers.removeIfUnused().catch(onFailure);
-    void keepClusterLease(host);
-    lostProcesses.tick();
-    void watch.round();
-  }
-
-  /** A pass over many rooms yields to the event loop. Until it has finished, later ticks start no new pass. */
-  #tickRooms(): void {
-    if (this.#isTickingRooms) return;
-
-    this.#busyRooms = 0;
-    this.#tickEach(this.#rooms.values());
-  }
-
-  #tickEach(rooms: Iterator<RoomMaintenance>): void {
-    const { clock, pacer, restMs } = this.context;
-    // A room learns of a rest only from its tick.
-    const nowMs = restMs() > 0 ? Number.POSITIVE_INFINITY : clock.now();
-
-    const isDone = pacer.forOneSlice(rooms, (room) => {
-      if (room.quietUntilMs <= nowMs) this.#tickRoom(room);
-    });
-    if (isDone) return;
-
-    this.#isTickingRooms = true;
-    void pacer.later(() => {
-      this.#isTickingRooms = false;
-      this.#tickEach(rooms);
-    });
-  }
-
-  #tickRoom(maintenance: RoomMaintenance): void {
-    const { room } = maintenance;
-
-    if (maintenance.isUnused) {
-      maintenance.close();
-      this.#rooms.delete(room.topic);
-      this.clientLimits.roomClosed(room.topic);
-      return;
-    }
-
-    maintenance.tick();
-    if (room.isBusy) this.#busyRooms++;
-  }
-
-  // For the requests of other nodes.
-
-  onOperations(topic: string, operations: readonly Forwardable[]): boolean {
-    if (!this.#rooms.has(topic) && !this.context.memory.takesStates) return false;
-
-    // A node that serves no rooms stays silent, so that the caller tries the next one.
-    return this.#openStored(topic)?.submit(operations) ?? true;
-  }
-
-  onRefused(topic: string, ids: readonly string[]): void {
-    this.#rooms.get(topic)?.room.refused(ids);
-  }
-
-  /** Opening reads the record, which sets the alarm for tasks and checks the members. A standby also needs the recent replies. */
-  onAskedToOpen(topic: string): void {
-    this.#openStored(topic)?.prepareToWrite();
-  }
-
-  #openStored(topic: string): OpenRoom | undefined {
-    const route = this.routes.findStored(topic);
-    const host = this.#host;
-    if (route === undefined || host === undefined || !host.peers.haveCommonStore) return undefined;
-
-    return this.#openAt(topic, route, host).room;
-  }
-
-  // For the watch of the store.
-
-  openRooms(): Iterable<RoomMaintenance> {
-    return this.#rooms.values();
-  }
-
-  onDue(topic: string, dueAtMs: number): boolean {
-    const horizonMs = horizonMsOf(this.context);
-    return this.#check(
-      topic,
-      dueAtMs,
-      (host, requirements) => staggeredAtMs(host, requirements, dueAtMs) <= horizonMs,
-    );
-  }
-
-  onSuspected(topic: string, dueAtMs: number): boolean {
-    return this.#check(topic, dueAtMs, ({ peers, pubsub }, requirements) =>
-      peers.rank(requirements).slice(0, SEARCHING_NODES).includes(pubsub.nodeName),
-    );
-  }
-
-  /** Opens a room that the store lists, if this node should look at it now. Returns false if the node is too busy for that. */
-  #check(
-    topic: string,
-    dueAtMs: number,
-    shouldOpen: (host: RoomHost, requirements: Requirements) => boolean,
-  ): boolean {
-    const route = this.routes.findStored(topic);
-    const host = this.#host;
-    if (route === undefined || host === undefined || !host.peers.haveCommonStore) return true;
-
-    // The list does not tell whether the room is migrated.
-    const { pattern, definition } = route;
-    if (!shouldOpen(host, { topic, pattern, stateVersion: definition.stateVersion })) return true;
-    if (this.#busyRooms >= BUSY_ROOMS_MAX) return false;
-
-    this.#openAt(topic, route, host).compareDueTime(dueAtMs);
-    return true;
-  }
-}
-
-/** Never rejects. */
-async function keepClusterLease({ clusterLease, peers, storeHealth }: RoomHost): Promise<void> {
-  if (peers.haveCommonStore) await clusterLease.keep().catch((cause: unknown) => storeHealth.failed(cause));
 }
 
 /** If a task or a member could not be released, the lease must run out, so that another node finds it. */

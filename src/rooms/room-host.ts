@@ -32,3 +32,8 @@ export interface RoomHost {
   /** Opens another room on this node, and commits what is due in it. */
   runDueWork(room: string): void;
 }
+
+/** Never rejects. */
+export async function keepClusterLease({ clusterLease, peers, storeHealth }: RoomHost): Promise<void> {
+  if (peers.haveCommonStore) await clusterLease.keep().catch((cause: unknown) => storeHealth.failed(cause));
+}

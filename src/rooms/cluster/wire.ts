@@ -145,19 +145,22 @@ interface RequestPayload {
 }
 
 /** What nodes ask of one other node: to commit operations, or to stand by. */
-export class RequestMessenger implements Subscriber {
+export class RequestMessenger {
   readonly #pubsub: PubSub;
   readonly #logger: Logger;
-  readonly #listener: RequestListener;
+  #unsubscribe: (() => void) | undefined = undefined;
 
-  constructor(pubsub: PubSub, logger: Logger, listener: RequestListener) {
+  constructor(pubsub: PubSub, logger: Logger) {
     this.#pubsub = pubsub;
     this.#logger = logger;
-    this.#listener = listener;
   }
 
-  async open(): Promise<void> {
-    await this.#pubsub.subscribe(requestsTopic(this.#pubsub.nodeName), this);
+  async open(listener: RequestListener): Promise<void> {
+    const topic = requestsTopic(this.#pubsub.nodeName);
+    const subscriber: Subscriber = { receive: (request) => this.#receive(request, listener) };
+
+    this.#unsubscribe = () => this.#pubsub.unsubscribe(topic, subscriber);
+    await this.#pubsub.subscribe(topic, subscriber);
   }
 
   /** The operations arrive in order, and all or none. If they do not arrive, their node sends them elsewhere after a while. */
@@ -178,19 +181,19 @@ export class RequestMessenger implements Subscriber {
     this.#pubsub.broadcast(requestsTopic(node), "standby", { room });
   }
 
-  receive({ event, payload }: Broadcast): void {
+  #receive({ event, payload }: Broadcast, listener: RequestListener): void {
     // Only nodes can publish on this topic. A later kind of request gets another event.
     const { room, operation, operations, from, ids } = payload as unknown as RequestPayload;
 
-    if (event === "action" || event === "use") this.#passOn(room, [operation], from);
-    else if (event === "group") this.#passOn(room, operations, from);
-    else if (event === "refused") this.#pubsub.afterDispatch(() => this.#listener.onRefused(room, ids));
-    else if (event === "standby") this.#pubsub.afterDispatch(() => this.#listener.onAskedToOpen(room));
+    if (event === "action" || event === "use") this.#passOn(room, [operation], from, listener);
+    else if (event === "group") this.#passOn(room, operations, from, listener);
+    else if (event === "refused") this.#pubsub.afterDispatch(() => listener.onRefused(room, ids));
+    else if (event === "standby") this.#pubsub.afterDispatch(() => listener.onAskedToOpen(room));
   }
 
-  #passOn(room: string, operations: readonly Forwardable[], from: string): void {
+  #passOn(room: string, operations: readonly Forwardable[], from: string, listener: RequestListener): void {
     this.#pubsub.afterDispatch(() => {
-      const isTaken = this.#listener.onOperations(room, operations);
+      const isTaken = listener.onOperations(room, operations);
       if (isTaken) return;
 
       this.#pubsub.broadcast(requestsTopic(from), "refused", { room, ids: operations.map(({ id }) => id) });
@@ -198,6 +201,6 @@ export class RequestMessenger implements Subscriber {
   }
 
   close(): void {
-    this.#pubsub.unsubscribe(requestsTopic(this.#pubsub.nodeName), this);
+    this.#unsubscribe?.();
   }
 }
