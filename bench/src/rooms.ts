@@ -8,12 +8,13 @@ import { WORKLOADS } from "./rooms/actions/workloads.js";
 import { benchActions, benchGuarded } from "./rooms/actions.js";
 import { byHandTable, SCHEMA } from "./rooms/auctions.js";
 import { type Bidder, joinAll } from "./rooms/bidder.js";
-import { cpuBetween, postgresCpu } from "./rooms/cpu.js";
 import { benchDiffs } from "./rooms/diffs.js";
 import { benchLists } from "./rooms/lists.js";
-import { Nodes, until } from "./rooms/nodes.js";
+import { Nodes } from "./rooms/nodes.js";
 import { benchKeys, benchSizes } from "./rooms/sizes.js";
 import { figure, median, sum, table } from "./stats.js";
+import { postgresCpuS } from "./support/cpu.js";
+import { until } from "./support/until.js";
 
 const NODES = 3;
 const ROUNDS = 3;
@@ -164,7 +165,7 @@ function requireAccepted(bidders: readonly Bidder[], stored: unknown): void {
 
 async function measureRound(nodes: Nodes, admin: pg.Client, bidders: readonly Bidder[]): Promise<Round> {
   const nodesBeforeS = sum(await nodes.ask<number>("cpu"));
-  const databaseBefore = await postgresCpu(admin);
+  const databaseBeforeS = await postgresCpuS(admin);
   const repliesBefore = repliesOf(bidders);
   const beganAtMs = performance.now();
 
@@ -173,8 +174,7 @@ async function measureRound(nodes: Nodes, admin: pg.Client, bidders: readonly Bi
   const durationS = (performance.now() - beganAtMs) / 1_000;
   const bids = repliesOf(bidders) - repliesBefore;
   const nodesS = sum(await nodes.ask<number>("cpu")) - nodesBeforeS;
-  const databaseS =
-    databaseBefore.size === 0 ? Number.NaN : cpuBetween(databaseBefore, await postgresCpu(admin));
+  const databaseS = (await postgresCpuS(admin)) - databaseBeforeS;
 
   return { bidsPerS: bids / durationS, nodesUs: (nodesS / bids) * 1e6, databaseUs: (databaseS / bids) * 1e6 };
 }

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { show } from "./figures.js";
-import { freePorts } from "./free-ports.js";
 import { BenchProcess, type Usage } from "./process.js";
 import { figure, median, table } from "./stats.js";
+import { freePorts } from "./support/free-ports.js";
 import type { LongestTurn } from "./turns.js";
 import { OWN_VERSION, VERSIONS, type Version } from "./versions.js";
 

@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { processStat } from "./process-stat.js";
+import { processCpuS } from "../support/cpu.js";
+import { freePorts } from "../support/free-ports.js";
 
 /** A broker process. */
 export interface Broker {
@@ -17,15 +18,6 @@ export interface Broker {
 export function findProgram(name: string): string | undefined {
   const folders = (process.env.PATH ?? "").split(delimiter);
   return [...folders, "/usr/local/sbin", "/usr/sbin"].map((folder) => join(folder, name)).find(existsSync);
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" && address !== null ? address.port : 0));
-    });
-  });
 }
 
 function acceptsConnections(port: number): Promise<boolean> {
@@ -42,7 +34,7 @@ function acceptsConnections(port: number): Promise<boolean> {
 
 /** Starts a broker on a free port: NATS with JetStream, and Redis without persistence. */
 export async function startBroker(kind: "nats" | "redis", program: string): Promise<Broker> {
-  const port = await freePort();
+  const [port = 0] = await freePorts(1);
   const folder = mkdtempSync(join(tmpdir(), "simurgh-bench-"));
   const args = {
     nats: ["-a", "127.0.0.1", "-p", String(port), "--jetstream", "--store_dir", folder],
@@ -56,7 +48,7 @@ export async function startBroker(kind: "nats" | "redis", program: string): Prom
   }
   return {
     url: `${kind}://127.0.0.1:${port}`,
-    cpuS: async () => processStat(child.pid)?.cpuS ?? Number.NaN,
+    cpuS: async () => processCpuS(child.pid),
     stop: async () => {
       child.kill("SIGKILL");
       await exited;

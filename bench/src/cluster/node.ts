@@ -3,6 +3,7 @@ import { nats } from "simurgh/nats";
 import { postgresEngine } from "simurgh/postgres";
 import { redis } from "simurgh/redis";
 import { serve } from "../process.js";
+import { until } from "../support/until.js";
 import { benchHost } from "./host.js";
 import { watchWire } from "./wire.js";
 
@@ -15,7 +16,6 @@ const PROGRESS_TOPIC = "bench:progress";
 const TURN_MESSAGES = 256;
 const FLOOD_TOPICS = Array.from({ length: 16 }, (_, i) => `room:flood:${i}`);
 const PACED_TOPIC = "room:paced";
-const WAIT_MS = 60_000;
 
 const wire = watchWire();
 let name = "";
@@ -60,14 +60,6 @@ async function start(request: Record<string, unknown>): Promise<string> {
   return meshed?.address === undefined ? "" : `${meshed.address.host}:${meshed.address.port}`;
 }
 
-async function until(condition: () => boolean, what: string): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS;
-  while (!condition()) {
-    if (performance.now() > deadlineMs) throw new Error(`timeout on ${name}: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
 async function subscribeTo(topics: readonly string[]): Promise<void> {
   await Promise.all(topics.map((topic) => engine().subscribe(topic)));
 }
@@ -102,8 +94,8 @@ async function flood(count: number, receivers: number): Promise<number> {
   let sent = 0;
   await new Promise<void>((resolve) => {
     const step = (): void => {
-      const until = Math.min(count, sent + TURN_MESSAGES, slowest() + WINDOW);
-      for (; sent < until; sent++) engine().publish(FLOOD_TOPICS[sent % FLOOD_TOPICS.length] ?? "", message);
+      const end = Math.min(count, sent + TURN_MESSAGES, slowest() + WINDOW);
+      for (; sent < end; sent++) engine().publish(FLOOD_TOPICS[sent % FLOOD_TOPICS.length] ?? "", message);
       if (sent < count) setImmediate(step);
       else resolve();
     };

@@ -2,9 +2,9 @@ import { randomBytes } from "node:crypto";
 import { connect, history } from "simurgh/client";
 import { WebSocket } from "ws";
 import { show } from "../figures.js";
-import { freePorts } from "../free-ports.js";
 import { BenchProcess } from "../process.js";
 import { figure, median, table } from "../stats.js";
+import { freePorts } from "../support/free-ports.js";
 import { type Broker, findProgram, startBroker } from "./broker.js";
 import type { App } from "./store-node.js";
 

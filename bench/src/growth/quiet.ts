@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { WebSocket } from "ws";
 import type { BenchStore } from "../rooms/actions/stores.js";
-import { until } from "../rooms/nodes.js";
 import { median } from "../stats.js";
+import { until } from "../support/until.js";
 import { type Row, report, type Side, withSides } from "./sides.js";
 
 const ROOM_COUNTS = [10_000, 100_000];
@@ -62,7 +62,7 @@ async function joinRooms(port: number, first: number): Promise<WebSocket> {
 
   for (let room = first; room < first + ROOMS_PER_CONNECTION; room++)
     socket.send(JSON.stringify(["1", "1", `quiet:${room}`, "phx_join", {}]));
-  await until(async () => states === ROOMS_PER_CONNECTION, "a client is in all its rooms");
+  await until(() => states === ROOMS_PER_CONNECTION, "a client is in all its rooms");
   return socket;
 }
 

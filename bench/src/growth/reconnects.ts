@@ -9,8 +9,8 @@ import { releaseClient } from "../last-release.js";
 import { Client } from "../rooms/actions/client.js";
 import { repeatableRandom } from "../rooms/actions/model.js";
 import type { BenchStore } from "../rooms/actions/stores.js";
-import { until } from "../rooms/nodes.js";
 import { figure, median } from "../stats.js";
+import { until } from "../support/until.js";
 import { type Row, report, type Side, withSides } from "./sides.js";
 
 const CROWD = 1_000;
@@ -105,7 +105,7 @@ async function comeBack(
   way.isOpen = true;
 
   const hasState = (): boolean => way.frames.some((frame) => frame.includes("phx_room_diffs"));
-  await until(async () => hasState() && (provider?.isSynced ?? true), "the client is back");
+  await until(() => hasState() && (provider?.isSynced ?? true), "the client is back");
   if (contentOf(room.state) !== expected) throw new Error(`a client of ${topic} has a wrong state`);
 
   const { bytesRead = Number.NaN, bytesWritten = Number.NaN } = way.socket ?? {};
@@ -122,7 +122,7 @@ async function change(side: Side, topic: string, changes: number): Promise<strin
 
   if (topic.startsWith("doc:")) {
     const provider = documentProvider(client, topic);
-    await until(async () => provider.isSynced, "the writer has the document");
+    await until(() => provider.isSynced, "the writer has the document");
     provider.doc.getText().insert(50_000, "a".repeat(changes));
     await provider.whenSaved();
     provider.destroy();
@@ -162,7 +162,7 @@ async function replay(side: Side, frames: readonly string[]): Promise<number> {
     });
     return socket;
   });
-  await until(async () => states === CROWD, "all clients have a state");
+  await until(() => states === CROWD, "all clients have a state");
 
   const cpuMs = ((await side.cpuSeconds()) - beforeS) * 1_000;
   await Promise.all(sockets.map(close));

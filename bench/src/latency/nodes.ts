@@ -1,5 +1,5 @@
-import { freePorts } from "../free-ports.js";
 import { BenchProcess } from "../process.js";
+import { freePorts } from "../support/free-ports.js";
 import type { Version } from "../versions.js";
 
 export interface Node {

@@ -1,14 +1,13 @@
 /** A node. The topic `room:*` is an ordinary channel, and `latest:*` is the same with `latest`. */
-import { setTimeout as pause } from "node:timers/promises";
+
 import { Piscina } from "piscina";
 import type { Endpoint } from "simurgh";
 import { cpuSeconds, serve } from "../process.js";
+import { until } from "../support/until.js";
 import { importVersion } from "../versions.js";
 import compute from "./compute.js";
 
 const { channel, createEndpoint, lineLogger, mesh, socket } = await importVersion();
-
-const LINK_MS_MAX = 10_000;
 
 /** Created by its first task, so that the other measurements have no further thread. */
 let pool: Piscina<number, void> | undefined;
@@ -49,16 +48,8 @@ async function listen(meshPorts: readonly number[]): Promise<number> {
   });
 
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
-  await untilLinked(endpoint, peers.length);
+  await until(() => endpoint.nodes().length >= peers.length, "the nodes are linked");
   return port;
-}
-
-async function untilLinked(endpoint: Endpoint, others: number): Promise<void> {
-  const untilMs = performance.now() + LINK_MS_MAX;
-  while (endpoint.nodes().length < others) {
-    if (performance.now() > untilMs) throw new Error("the nodes have not found each other");
-    await pause(10);
-  }
 }
 
 const meshPorts = process.argv.slice(3).map(Number);

@@ -1,22 +1,11 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { BenchProcess } from "../process.js";
-
-const WAIT_MS = 60_000;
+import { until } from "../support/until.js";
 
 export interface RoomNode {
   readonly process: BenchProcess;
   readonly port: number;
   /** Its address in the mesh. */
   readonly mesh: string;
-}
-
-export async function until(condition: () => Promise<boolean>, what: string): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS;
-
-  while (!(await condition())) {
-    if (performance.now() > deadlineMs) throw new Error(`timeout: ${what}`);
-    await pause(50);
-  }
 }
 
 /** Nodes with the same rooms. */

@@ -3,11 +3,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { freePorts } from "../free-ports.js";
 import type { Usage } from "../process.js";
+import { processCpuS } from "../support/cpu.js";
+import { freePorts } from "../support/free-ports.js";
 
-/** Linux counts CPU time in these units. */
-const TICKS_PER_S = 100;
 const RETRY_MS = 20;
 
 /** A server that knows nothing of the bench. It listens at `PORT`, and is measured from outside. Needs Linux. */
@@ -45,14 +44,11 @@ export class ServerProcess {
 
   /** The CPU time of all its threads, and its resident memory. */
   usage(): Usage {
-    const folder = `/proc/${this.#child.pid}`;
-    const stat = readFileSync(`${folder}/stat`, "utf8");
-    // The name of the program is in parentheses, and may have spaces.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    const kilobytes = /^VmRSS[^\d]+(\d+)/m.exec(readFileSync(`${folder}/status`, "utf8"))?.[1];
+    const { pid } = this.#child;
+    const kilobytes = /^VmRSS[^\d]+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
 
     return {
-      cpuS: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_S,
+      cpuS: processCpuS(pid),
       rssBytes: Number(kilobytes) * 1_024,
       heapBytes: Number.NaN,
     };

@@ -1,5 +1,6 @@
 import type { Endpoint } from "simurgh";
 import { cpuSeconds, serve, usage } from "../process.js";
+import { until } from "../support/until.js";
 import { type LongestTurn, watchTurns } from "../turns.js";
 import { importVersion } from "../versions.js";
 
@@ -16,14 +17,6 @@ let longestTurn: (() => LongestTurn) | undefined;
 function started(): Endpoint {
   if (endpoint === undefined) throw new Error("the node has not started");
   return endpoint;
-}
-
-async function until(isDone: () => boolean, what: string): Promise<void> {
-  const untilMs = performance.now() + OPEN_MS_MAX;
-  while (!isDone()) {
-    if (performance.now() > untilMs) throw new Error(`timeout: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }
 
 /** Rooms without history, and topics that keep `said`. */
@@ -56,14 +49,14 @@ async function burst(count: number): Promise<{ readonly cpuMs: number; readonly 
     said += 1;
   });
   started().broadcast(topic, "said", { n: -1 });
-  await until(() => said === 1, "the first message is kept");
+  await until(() => said === 1, "the first message is kept", OPEN_MS_MAX);
 
   const fromS = cpuSeconds();
   for (let n = 0; n < count; n++) started().broadcast(topic, "said", { n });
   // The loop is the application's, and no node could interrupt it.
   const longest = watchTurns();
 
-  await until(() => said === count + 1, "all messages are kept");
+  await until(() => said === count + 1, "all messages are kept", OPEN_MS_MAX);
   const cpuMs = 1_000 * (cpuSeconds() - fromS);
   await new Promise((resolve) => setTimeout(resolve, 20));
   end();
@@ -75,7 +68,7 @@ serve((request) => {
   // The bench sends requests of these types.
   if (ask === "listen") return listen(String(name), Number(meshPort), peers as readonly string[]);
   if (ask === "linked")
-    return until(() => started().nodes().length === Number(others), "all nodes are linked");
+    return until(() => started().nodes().length === Number(others), "all nodes are linked", OPEN_MS_MAX);
   if (ask === "burst") return burst(Number(count));
   if (ask === "topics") {
     for (let at = 0; at < Number(count); at++) started().subscribe(`kept:idle ${at}`, () => {});

@@ -2,8 +2,7 @@
 
 import * as Y from "yjs";
 import type { BenchStore } from "../rooms/actions/stores.js";
-import { cpuBetween } from "../rooms/cpu.js";
-import { until } from "../rooms/nodes.js";
+import { until } from "../support/until.js";
 import { areEqual, writersDoc } from "./documents.js";
 import type { Editor, OpenEditor } from "./editors.js";
 import type { Server } from "./server.js";
@@ -50,12 +49,12 @@ export async function measureSession({ server, open }: Contestant, store: BenchS
   }
 
   async function addCosts(work: () => Promise<void>): Promise<void> {
-    const before = { bytes: reader.line.bytes, database: await store.cpu(), cpuS: await server.cpuS() };
+    const before = { bytes: reader.line.bytes, databaseS: await store.cpuS(), cpuS: await server.cpuS() };
     await work();
     await untilEqual(reader, writer);
 
     costs.serverCpuS += (await server.cpuS()) - before.cpuS;
-    costs.databaseCpuS += cpuBetween(before.database, await store.cpu());
+    costs.databaseCpuS += (await store.cpuS()) - before.databaseS;
     costs.readerBytes += reader.line.bytes - before.bytes;
   }
 
@@ -101,6 +100,6 @@ async function measureReconnect(reader: Editor, writer: Editor): Promise<number>
 }
 
 async function untilEqual(reader: Editor, writer: Editor): Promise<void> {
-  await until(async () => areEqual(reader.doc, writer.doc), "the reader has the writer's document");
+  await until(() => areEqual(reader.doc, writer.doc), "the reader has the writer's document");
   await reader.saved();
 }

@@ -7,9 +7,9 @@ import pg from "pg";
 import { installSql } from "simurgh/postgres";
 import { WebSocket } from "ws";
 import { show } from "../../figures.js";
-import { freePorts } from "../../free-ports.js";
 import { ServerProcess } from "../../servers/server-process.js";
 import { figure, sum, table } from "../../stats.js";
+import { freePorts } from "../../support/free-ports.js";
 import { describeDatabase, openDatabase } from "../database.js";
 
 const APP = fileURLToPath(new URL("./idle-app.js", import.meta.url));

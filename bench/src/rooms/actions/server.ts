@@ -1,12 +1,10 @@
-import type { CpuTimes } from "../cpu.js";
-
 /** Nodes of Simurgh with their store, or workerd. Both speak the protocol of `simurgh/client`. */
 export interface Server {
   start(): Promise<void>;
   /** The port of each node. */
   ports(): readonly number[];
   /** The CPU time of the nodes, and of the store's server. */
-  cpu(): Promise<CpuTimes>;
+  cpuS(): Promise<number>;
   /** Kills the nodes and starts a new one, which knows only what is stored. Does nothing with the memory store. */
   restart(): Promise<void>;
   /** The number of actions that these rooms have counted. */

@@ -1,3 +1,4 @@
+import { sum } from "../../stats.js";
 import { Nodes } from "../nodes.js";
 import type { Server } from "./server.js";
 import type { BenchStore } from "./stores.js";
@@ -14,12 +15,7 @@ export function simurghServer(entry: string, store: BenchStore, nodeCount: numbe
 
     ports: () => nodes.all.map(({ port }) => port),
 
-    async cpu() {
-      const times = new Map(await store.cpu());
-      for (const [index, cpuS] of (await nodes.ask<number>("cpu")).entries())
-        times.set(`node ${index}`, cpuS);
-      return times;
-    },
+    cpuS: async () => (await store.cpuS()) + sum(await nodes.ask<number>("cpu")),
 
     async restart() {
       if (store.name === "memory") return;

@@ -5,7 +5,7 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
-import { type CpuTimes, listenersAt, postgresCpu, processesCpu } from "../cpu.js";
+import { listenersAt, postgresCpuS, processCpuS } from "../../support/cpu.js";
 
 export const STORE_NAMES = ["postgres", "files", "memory", "redis", "nats"] as const;
 
@@ -18,8 +18,8 @@ export interface BenchStore {
   /** Names an unused schema, prefix or folder. So each version creates its store, in its own format. */
   newPlace(): string;
   removePlace(place: string): Promise<unknown>;
-  /** The CPU time of the store's server. */
-  cpu(): Promise<CpuTimes>;
+  /** The CPU time of the store's server. NaN if that runs elsewhere. */
+  cpuS(): Promise<number>;
   close(): Promise<void>;
 }
 
@@ -31,7 +31,7 @@ const defaults: Omit<BenchStore, "name"> = {
   url: "",
   newPlace: newName,
   removePlace: async () => {},
-  cpu: async () => new Map(),
+  cpuS: async () => 0,
   close: async () => {},
 };
 
@@ -42,8 +42,7 @@ export async function withStore<Result>(
   const store = await openStore(name);
 
   try {
-    const isMeasurable = store.url === "" || (await store.cpu()).size > 0;
-    if (!isMeasurable)
+    if (Number.isNaN(await store.cpuS()))
       throw new Error(`the CPU time of ${name} is unknown: run its server on this machine, with Linux`);
 
     return await use(store);
@@ -81,7 +80,7 @@ async function openPostgres(url: string): Promise<BenchStore> {
     url,
     newPlace: newName,
     removePlace: (schema) => admin.query(`drop schema if exists ${schema} cascade`),
-    cpu: () => postgresCpu(admin),
+    cpuS: () => postgresCpuS(admin),
     close: () => admin.end(),
   };
 }
@@ -89,9 +88,9 @@ async function openPostgres(url: string): Promise<BenchStore> {
 /** The rooms stay in the broker after the run. */
 function openBroker(name: StoreName, url: string, defaultPort: number): BenchStore {
   const { hostname, port } = new URL(url);
-  const pids = LOOPBACK.includes(hostname) ? listenersAt(port === "" ? defaultPort : Number(port)) : [];
+  const [pid] = LOOPBACK.includes(hostname) ? listenersAt(port === "" ? defaultPort : Number(port)) : [];
 
-  return { ...defaults, name, url, cpu: async () => processesCpu(pids) };
+  return { ...defaults, name, url, cpuS: async () => processCpuS(pid) };
 }
 
 function urlIn(variable: string): string {

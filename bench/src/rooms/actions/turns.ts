@@ -1,6 +1,5 @@
 /** Measures in turns, so that a ratio compares the same conditions of the machine. */
 
-import { cpuBetween } from "../cpu.js";
 import { Crowd } from "./crowd.js";
 import type { Server } from "./server.js";
 import type { Workload } from "./workloads.js";
@@ -39,10 +38,10 @@ export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][
 }
 
 async function measureTurn(crowd: Crowd): Promise<number> {
-  const cpuBefore = await crowd.server.cpu();
+  const beforeS = await crowd.server.cpuS();
   const acceptedBefore = crowd.accepted;
 
   await crowd.act(TURN_MS);
 
-  return cpuBetween(cpuBefore, await crowd.server.cpu()) / (crowd.accepted - acceptedBefore);
+  return ((await crowd.server.cpuS()) - beforeS) / (crowd.accepted - acceptedBefore);
 }

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { sum } from "../../stats.js";
-import { processesCpu } from "../cpu.js";
+import { processCpuS } from "../../support/cpu.js";
 import { numberAt } from "./model.js";
 import type { Server } from "./server.js";
 
@@ -75,7 +75,7 @@ export function workerdServer(program: string): Server {
   return {
     start,
     ports: () => [port],
-    cpu: async () => processesCpu(running?.pid === undefined ? [] : [running.pid]),
+    cpuS: async () => processCpuS(running?.pid),
     count: async (topics) => sum(await Promise.all(topics.map(countOf))),
 
     async restart() {
