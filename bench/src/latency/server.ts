@@ -1,7 +1,6 @@
 /** A node. The topic `room:*` is an ordinary channel, and `latest:*` is the same with `latest`. */
 
 import { Piscina } from "piscina";
-import type { Endpoint } from "simurgh";
 import { cpuSeconds, serve } from "../process.js";
 import { until } from "../support/until.js";
 import { importVersion } from "../versions.js";
