@@ -7,7 +7,7 @@ import { socket } from "../../src/index.js";
 import { metricsText } from "../../src/metrics/text.js";
 import { MemoryLogger, startNodeOn, turn } from "../support/channels/node.js";
 import { FakeAdapter } from "../support/engines/fake-adapter.js";
-import { FakeLan } from "../support/engines/fake-lan.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { deferred } from "../support/wait.js";
 
@@ -15,8 +15,8 @@ const sockets = { "/socket": socket() };
 
 /** Nodes `n1`, `n2` … with a shared network and clock. */
 async function startFleet(size: number) {
-  const lan = new FakeLan();
   const clock = new FakeClock();
+  const lan = new FakeCluster(clock, { latencyMs: 0 });
   const busy = new Map<string, number>();
   const logger = new MemoryLogger();
   const nodes: EndpointCore[] = [];
@@ -26,7 +26,7 @@ async function startFleet(size: number) {
       name,
       host: undefined,
       sockets,
-      adapter: lan.adapter(),
+      adapter: lan.createAdapter(),
       drain: { noticeMs: 0, clientsPerSecond: 40, timeoutMs: 3_600_000 },
       fleet: { processLoad: { eventLoop: () => busy.get(name) ?? 0, rssBytes: () => 1_000_000 } },
       signerFor: undefined,
@@ -112,7 +112,7 @@ describe("the nodes of a fleet", () => {
     await clock.advance(1_000, turn);
     lan.crash("n2@test");
     expect(names(first)).toEqual(["n1@test", "n3@test"]);
-    lan.cut("n1@test", "n3@test", true);
+    lan.cutOff(["n3@test"], false);
     await clock.advance(9_000, turn);
     expect(names(first)).toEqual(["n1@test", "n3@test"]);
     expect(first.statuses?.takingClients()).toEqual([]);

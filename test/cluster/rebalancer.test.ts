@@ -5,7 +5,7 @@ import { channel, socket } from "../../src/index.js";
 import type { FleetOptions } from "../../src/options/option-groups.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { type FakeClient, MemoryLogger, openClient, turn } from "../support/channels/node.js";
-import { FakeLan } from "../support/engines/fake-lan.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
 
 const users = socket();
@@ -19,7 +19,7 @@ const sockets = {
 /** Nodes with a shared network and clock, and their clients. */
 class Nodes {
   readonly clock = new FakeClock();
-  readonly lan = new FakeLan();
+  readonly lan = new FakeCluster(this.clock, { latencyMs: 0 });
   readonly logger = new MemoryLogger();
   /** Event loop utilization of each node. */
   readonly busy = new Map<string, number>();
@@ -37,7 +37,7 @@ class Nodes {
       name,
       host: undefined,
       sockets,
-      adapter: this.lan.adapter(),
+      adapter: this.lan.createAdapter(),
       drain: { noticeMs: 60_000 },
       fleet: { ...fleet, processLoad },
       signerFor: undefined,

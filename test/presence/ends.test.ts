@@ -66,12 +66,12 @@ describe("a presence", () => {
     const [n1] = [await cluster.start("n1@test"), await cluster.start("n2@test")];
     await (await n1.connect()).join("p:1", "1", { who: "ann" });
     await cluster.pass(25);
-    cluster.lan.cut("n1@test", "n2@test");
+    cluster.lan.cutOff(["n2@test"]);
     await cluster.pass(4_000);
     expect(cluster.keys("p:1")).toEqual(["ann", "ann"]);
     await cluster.pass(3_000);
     expect(cluster.keys("p:1")).toEqual(["ann", ""]);
-    cluster.lan.heal("n1@test", "n2@test");
+    cluster.lan.heal();
     await cluster.pass(1_000);
     expect(cluster.keys("p:1")).toEqual(["ann", "ann"]);
   });

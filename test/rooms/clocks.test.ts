@@ -7,6 +7,9 @@ import { FakeClock } from "../support/fake-clock.js";
 
 const fleet = { processLoad: { eventLoop: () => 0, rssBytes: () => 0 } };
 
+/** A node with rooms would wait at its start for the nodes that its engine lists. */
+const withoutListedNodes = (cluster: FakeCluster) => ({ ...cluster.createAdapter(), nodes: () => [] });
+
 it.each([300_000, -300_000])(
   "has the time of most nodes in room.now if one is %d ms ahead",
   async (aheadMs) => {
@@ -22,7 +25,7 @@ it.each([300_000, -300_000])(
     const store = memoryStore();
     const start = (name: string, ahead: number) =>
       startNodeOn(
-        cluster.createAdapter(),
+        withoutListedNodes(cluster),
         routes,
         { name, fleet, store, checkOrigin: false, aheadMs: () => ahead },
         clock,
@@ -113,7 +116,7 @@ it("fires no timer early on a node that starts with a wrong clock, before it has
   const start = (name: string, aheadMs: number) => {
     // With the same random numbers, the nodes would take each other for one process.
     const options = { name, store, random: systemRandom, checkOrigin: false, aheadMs: () => aheadMs };
-    return startNodeOn(cluster.createAdapter(), socket().channel("room:*", room), options, clock);
+    return startNodeOn(withoutListedNodes(cluster), socket().channel("room:*", room), options, clock);
   };
 
   const right = Promise.all([start("a", 0), start("b", 0)]);

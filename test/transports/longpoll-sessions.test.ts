@@ -10,7 +10,7 @@ import type { LongPoll } from "../../src/transports/long-poll/long-poll.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { handshake, signerFor, turn } from "../support/channels/node.js";
 import { replyFrame as answer } from "../support/clients/channel-client.js";
-import { FakeLan } from "../support/engines/fake-lan.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
 
 const windowMs = 10_000;
@@ -235,9 +235,10 @@ describe("a long-poll session", () => {
   });
 
   it("also waits for a join if the post arrives at another node", async () => {
-    const [lan, clock] = [new FakeLan(), new FakeClock()];
-    const own = await startCore(lan.adapter(), clock, "n1@test");
-    const other = await startCore(lan.adapter(), clock, "n2@test");
+    const clock = new FakeClock();
+    const lan = new FakeCluster(clock, { latencyMs: 0 });
+    const own = await startCore(lan.createAdapter(), clock, "n1@test");
+    const other = await startCore(lan.createAdapter(), clock, "n2@test");
     const { token } = await startSession(own);
     const posted = peek(sendRequest(other, "POST", token, join("room:wait")));
     await other.advance(windowMs - 1);
@@ -248,9 +249,10 @@ describe("a long-poll session", () => {
   });
 
   it("handles all messages of a post to another node if it ends meanwhile", async () => {
-    const [lan, clock] = [new FakeLan(), new FakeClock()];
-    const own = await startCore(lan.adapter(), clock, "n1@test");
-    const other = await startCore(lan.adapter(), clock, "n2@test");
+    const clock = new FakeClock();
+    const lan = new FakeCluster(clock, { latencyMs: 0 });
+    const own = await startCore(lan.createAdapter(), clock, "n1@test");
+    const other = await startCore(lan.createAdapter(), clock, "n2@test");
     const { token } = await startSession(own);
     const lines = [join("room:wait"), ...["a", "b"].map((text) => `["1","2","room:wait","ping","${text}"]`)];
     const posted = peek(sendRequest(other, "POST", token, lines.join("\n")));
@@ -264,9 +266,10 @@ describe("a long-poll session", () => {
   });
 
   it("gets messages of several sizes in order through another node", async () => {
-    const [lan, clock] = [new FakeLan(), new FakeClock()];
-    const own = await startCore(lan.adapter(), clock, "n1@test");
-    const other = await startCore(lan.adapter(), clock, "n2@test");
+    const clock = new FakeClock();
+    const lan = new FakeCluster(clock, { latencyMs: 0 });
+    const own = await startCore(lan.createAdapter(), clock, "n1@test");
+    const other = await startCore(lan.createAdapter(), clock, "n2@test");
     const { token, poll } = await startSession(own);
     const sizes = [1, 200_000, 1, 100_000, 300_000, 1, 1];
     const pings = sizes.map((size, at) => JSON.stringify(["1", `${at}`, "room:1", "ping", "x".repeat(size)]));

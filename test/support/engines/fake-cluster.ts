@@ -1,15 +1,19 @@
 import type { PubSubAdapter, PubSubHost } from "../../../src/cluster/pubsub-adapter.js";
 import type { FakeClock } from "../fake-clock.js";
 
-/** Milliseconds until a message arrives. */
-const LATENCY_MS = 2;
+interface Member {
+  readonly host: PubSubHost;
+  readonly topics: ReadonlySet<string>;
+}
 
-/** Engines of several nodes with a shared fake clock and simulated partitions. */
+/** The engines of several nodes in memory. A test can crash nodes, cut links and lose messages. */
 export class FakeCluster {
   readonly clock: FakeClock;
-  readonly #hosts = new Set<PubSubHost>();
-  readonly #topics = new Map<PubSubHost, Set<string>>();
-  /** Nodes in the other partition. */
+  /** How long a message takes. With 0, it arrives before `publish` returns. */
+  readonly #latencyMs: number;
+  /** By node name. */
+  readonly #members = new Map<string, Member>();
+  /** Nodes that are cut off from all nodes outside this set. */
   readonly #away = new Set<string>();
   /** Returns whether the message with this number is lost. */
   loses: (message: number) => boolean = () => false;
@@ -20,69 +24,100 @@ export class FakeCluster {
   publishedBytes = 0;
   #passed = 0;
 
-  constructor(clock: FakeClock) {
+  constructor(clock: FakeClock, { latencyMs = 2 } = {}) {
     this.clock = clock;
+    this.#latencyMs = latencyMs;
+  }
+
+  /** Adds a node and returns its engine. */
+  createAdapter(): PubSubAdapter {
+    const topics = new Set<string>();
+    let own: Member | undefined;
+
+    return {
+      engine: "fake-cluster",
+      healthy: true,
+      start: async (host) => {
+        own = { host, topics };
+        this.#members.set(host.nodeName, own);
+        for (const other of this.reportsStarts ? this.#reachableFrom(own) : []) {
+          other.host.changed({ type: "node_up", node: host.nodeName });
+          host.changed({ type: "node_up", node: other.host.nodeName });
+        }
+      },
+      stop: async () => {
+        if (own !== undefined && this.#isMember(own)) this.crash(own.host.nodeName, "left");
+      },
+      subscribe: (topic) => void topics.add(topic),
+      unsubscribe: (topic) => void topics.delete(topic),
+      publish: (topic, data) => {
+        if (own !== undefined && this.#isMember(own)) this.#publish(own, topic, data);
+      },
+      nodes: () => (own === undefined ? [] : this.#reachableFrom(own).map(({ host }) => host.nodeName)),
+      stats: () => ({}),
+    };
+  }
+
+  /** Removes a node. The other engines report it. */
+  crash(node: string, reason = "lost"): void {
+    const member = this.#members.get(node);
+    if (member === undefined) return;
+
+    this.#members.delete(node);
+    for (const { host } of this.#reachableFrom(member)) host.changed({ type: "node_down", node, reason });
   }
 
   /** Starts a partition. If `report` is true, the engines report it. */
   cutOff(names: readonly string[], report = true): void {
     for (const name of names) this.#away.add(name);
-    if (report) this.#reportPartition("node_down");
+    if (!report) return;
+
+    for (const [host, node] of this.#cutLinks()) host.changed({ type: "node_down", node, reason: "cut off" });
   }
 
   /** Ends the partition. */
   heal(report = true): void {
-    if (report) this.#reportPartition("node_up");
+    const links = report ? this.#cutLinks() : [];
     this.#away.clear();
+    for (const [host, node] of links) host.changed({ type: "node_up", node });
   }
 
-  #reportPartition(type: "node_up" | "node_down"): void {
-    for (const host of this.#hosts) {
-      for (const { nodeName: node } of this.#hosts) {
-        if (this.#away.has(host.nodeName) === this.#away.has(node)) continue;
-        host.changed(type === "node_up" ? { type, node } : { type, node, reason: "cut off" });
-      }
-    }
+  #cutLinks(): [from: PubSubHost, to: string][] {
+    const names = [...this.#members.keys()];
+
+    return [...this.#members.values()].flatMap(({ host }) =>
+      names
+        .filter((name) => this.#isCut(host.nodeName, name))
+        .map((name): [PubSubHost, string] => [host, name]),
+    );
   }
 
-  #publish(from: PubSubHost, topic: string, data: Uint8Array): void {
+  #isCut(a: string, b: string): boolean {
+    return this.#away.has(a) !== this.#away.has(b);
+  }
+
+  #isMember(member: Member): boolean {
+    return this.#members.get(member.host.nodeName) === member;
+  }
+
+  #reachableFrom(from: Member): Member[] {
+    return [...this.#members.values()].filter(
+      (to) => to !== from && !this.#isCut(from.host.nodeName, to.host.nodeName),
+    );
+  }
+
+  #publish(from: Member, topic: string, data: Uint8Array): void {
     this.published++;
     this.publishedBytes += data.length;
-    for (const to of this.#hosts) {
-      if (to === from || this.#away.has(to.nodeName) !== this.#away.has(from.nodeName)) continue;
-      this.#passed++;
-      if (this.loses(this.#passed) || this.#topics.get(to)?.has(topic) !== true) continue;
-      const copy = data.slice();
-      this.clock.after(LATENCY_MS, () => this.#hosts.has(to) && to.deliver(topic, copy));
-    }
-  }
 
-  /** Adds a node and returns its engine. */
-  createAdapter(): PubSubAdapter {
-    let own: PubSubHost | undefined;
-    const topics = new Set<string>();
-    return {
-      engine: "fake-cluster",
-      start: async (host) => {
-        own = host;
-        for (const other of this.reportsStarts ? this.#hosts : []) {
-          other.changed({ type: "node_up", node: host.nodeName });
-          host.changed({ type: "node_up", node: other.nodeName });
-        }
-        this.#hosts.add(host);
-        this.#topics.set(host, topics);
-      },
-      stop: async () => {
-        if (own !== undefined) this.#hosts.delete(own);
-      },
-      subscribe: (topic) => void topics.add(topic),
-      unsubscribe: (topic) => void topics.delete(topic),
-      publish: (topic, data) => {
-        if (own !== undefined) this.#publish(own, topic, data);
-      },
-      nodes: () => [],
-      healthy: true,
-      stats: () => ({}),
-    };
+    for (const to of this.#reachableFrom(from)) {
+      this.#passed++;
+      if (this.loses(this.#passed) || !to.topics.has(topic)) continue;
+
+      const copy = data.slice();
+      const deliver = () => this.#isMember(to) && to.host.deliver(topic, copy);
+      if (this.#latencyMs === 0) deliver();
+      else this.clock.after(this.#latencyMs, deliver);
+    }
   }
 }

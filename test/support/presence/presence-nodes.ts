@@ -8,7 +8,7 @@ import { stop } from "../../../src/shared/result.js";
 import { type AnySocket, socket } from "../../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../channels/any-events.js";
 import { type FakeClient, MemoryLogger, openClient } from "../channels/node.js";
-import { FakeLan } from "../engines/fake-lan.js";
+import { FakeCluster } from "../engines/fake-cluster.js";
 import { FakeClock } from "../fake-clock.js";
 
 /** A channel with any types. */
@@ -67,7 +67,7 @@ export interface PresenceNodeUnderTest {
 /** Nodes with an in-memory engine and one fake clock. */
 export class PresenceCluster {
   readonly clock = new FakeClock();
-  readonly lan = new FakeLan();
+  readonly lan = new FakeCluster(this.clock, { latencyMs: 0 });
   readonly nodes: PresenceNodeUnderTest[] = [];
   readonly seen: Seen = { results: [], channels: [] };
   readonly people: AnyPresence;
@@ -96,7 +96,7 @@ export class PresenceCluster {
         "/socket": { socket: this.#routes, limits: { channelsMax: 100_000, nameLengthMax: 100_000 } },
       },
       presence: [this.people],
-      adapter: this.lan.adapter(),
+      adapter: this.lan.createAdapter(),
       drain: { noticeMs: 0 },
       signerFor: undefined,
       clock: this.clock,
