@@ -3,7 +3,8 @@ import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import type { ClusterClock } from "./cluster-clock.js";
-import { logOutdatedPeer, type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
+import { logIfSkipped, logOutdatedPeer, RELEASE } from "./releases.js";
+import { type NodeStatus, readStatus, STATUS_TOPIC } from "./status-message.js";
 
 const EVENT = "status";
 
@@ -186,6 +187,7 @@ export class NodeStatuses implements Subscriber {
         sentAtMs,
         clockMs: clock.now(),
         echoes,
+        release: RELEASE,
         // Without it, a node of 0.4.0 takes this one for a node of 0.2.0.
         scopesIds: true,
         storesHistory: this.#context.storesHistory(),
@@ -204,14 +206,16 @@ export class NodeStatuses implements Subscriber {
       return;
     }
 
-    const { sentAtMs, clockMs, echoes, scopesIds, storesHistory: _, ...status } = message;
+    const { sentAtMs, clockMs, echoes, release, scopesIds, storesHistory: _, ...status } = message;
     const { name } = status;
     if (name === pubsub.nodeName) return;
 
-    if (!scopesIds && !this.#others.has(name)) logOutdatedPeer(logger, name);
+    const isNew = !this.#others.has(name);
+    if (isNew && !scopesIds) logOutdatedPeer(logger, name);
+    if (isNew) logIfSkipped(logger, name, release);
 
     // That node may have started after the last status of this one, and should not wait for an idle period.
-    if (pubsub.idlePeriodMs > 0 && !this.#others.has(name)) this.#publishSoon();
+    if (isNew && pubsub.idlePeriodMs > 0) this.#publishSoon();
 
     if (clockMs !== undefined) clusterClock.report(name, clockMs);
     const nowMs = clock.monotonic();

@@ -1,5 +1,4 @@
 import { isRecord } from "../shared/json.js";
-import type { Logger } from "../shared/logger.js";
 import { isNodeStage, type NodeReport, readSignalValues, type SignalValues } from "./node-report.js";
 
 export const STATUS_TOPIC = "phx_fleet:status";
@@ -13,14 +12,6 @@ export interface NodeStatus extends NodeReport {
   readonly connectsTotal: number;
   /** Set if the node has no secret, and its tokens depend on a key that it has made up: the time of its start. */
   readonly madeUpKeySinceMs?: number;
-}
-
-/** For a peer of 0.3.0 or older. The mesh refuses such a node, but a broker lets it in. */
-export function logOutdatedPeer(logger: Logger, peer: string): void {
-  logger.error("peer runs Simurgh 0.3 or older, so messages and changes of rooms can be lost", {
-    peer,
-    fix: "upgrade all nodes to 0.4 first, one release at a time, or stop the old nodes before you start the new ones",
-  });
 }
 
 /**
@@ -47,6 +38,8 @@ export function readStatus(payload: unknown) {
     sentAtMs,
     /** The wall clock of the sender. */
     clockMs: typeof clockMs === "number" ? clockMs : undefined,
+    /** See `RELEASE`. Undefined if the sender runs 0.6 or older. */
+    release: typeof payload.release === "number" ? payload.release : undefined,
     /** False if the sender runs 0.2.0 or older. */
     scopesIds: payload.scopesIds === true,
     /** Whether the history of the sender is in its store. */

@@ -42,7 +42,6 @@ export function nodeReporter(core: EndpointCore): () => Omit<NodeDetails, "canRe
         messages: { received: counters.messages_in_total, sent: counters.messages_out_total },
         rooms: roomStats && roomTotals(roomStats),
       },
-      openRooms: roomStats?.open,
       roomsInUse: roomReporter?.report(),
       rooms: topicsOf(),
       slowTopics: slowTopics(core),

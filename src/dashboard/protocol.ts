@@ -74,8 +74,7 @@ export interface NodeDetails {
     /** Undefined: no channel of the node has state. */
     readonly rooms?: Totals | undefined;
   };
-  /** As `simurgh_rooms_open`. Only pages of 0.4.0 read it. Undefined, as is the next one: no channel of the node has state. */
-  readonly openRooms?: number | undefined;
+  /** Undefined: no channel of the node has state. */
   readonly roomsInUse?: RoomsInUse | undefined;
   /** The busiest topics, with or without state. Earlier releases send and expect this name. */
   readonly rooms: readonly BusyTopic[];

@@ -1,5 +1,7 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { SignalValues } from "../../src/cluster/node-report.js";
+import { RELEASE } from "../../src/cluster/releases.js";
 import { readStatus } from "../../src/cluster/status-message.js";
 import { EndpointCore } from "../../src/endpoint/endpoint.js";
 import { listMetrics } from "../../src/endpoint/endpoint-metrics.js";
@@ -125,6 +127,42 @@ describe("the nodes of a fleet", () => {
     first.pubsub.broadcast("phx_fleet:status", "status", Buffer.from("nonsense"));
     first.pubsub.broadcast("phx_fleet:status", "status", {});
     expect(logger.at("warn")).toEqual(Array(2).fill("invalid status message ignored"));
+  });
+});
+
+describe("a peer's release", () => {
+  it("follows the version of the package", () => {
+    const { version } = JSON.parse(readFileSync("package.json", "utf8"));
+    expect(version).toMatch(new RegExp(`^0\\.${RELEASE}\\.`));
+  });
+
+  it("is in each status", async () => {
+    const { first, second } = await startFleet(2);
+    const releases: unknown[] = [];
+    first.pubsub.subscribe("phx_fleet:status", {
+      receive: ({ payload }) => releases.push(readStatus(payload)?.release),
+    });
+
+    second.statuses?.publish();
+    expect(releases).toEqual([RELEASE]);
+  });
+
+  it.each([
+    [RELEASE - 2, 1],
+    [RELEASE - 1, 0],
+    [RELEASE + 1, 0],
+    [RELEASE + 2, 1],
+    [undefined, 0],
+  ])("of %s is reported %d times", async (release, times) => {
+    const { lan, first, second, logger } = await startFleet(2);
+    const status = { name: "other", stage: "ready", values: {}, connectsTotal: 0, sentAtMs: 0, echoes: {} };
+    lan.crash(second.name);
+
+    for (const _period of [1, 2])
+      first.pubsub.broadcast("phx_fleet:status", "status", { ...status, scopesIds: true, release });
+    expect(logger.at("error")).toEqual(
+      Array(times).fill(expect.stringContaining("more than one release away")),
+    );
   });
 });
 

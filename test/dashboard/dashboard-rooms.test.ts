@@ -37,7 +37,7 @@ describe("the rooms of the dashboard", () => {
     await second.join("room:1");
     await third.join("room:1");
     const { reports, rooms } = openDashboard();
-    const copies = () => reports().filter(({ openRooms }) => openRooms === 1).length;
+    const copies = () => cluster().live.filter(({ endpoint }) => endpoint.stats().rooms?.open === 1).length;
     const one = { count: 1, isEstimate: false, largest: [{ topic: "room:1", value: 17 }] };
     expect([copies(), rooms()]).toMatchObject([3, one]);
     expect(JSON.stringify(reports())).not.toContain("secret");

@@ -1,6 +1,6 @@
 import type { PubSub } from "../../channels/delivery/pubsub.js";
 import type { RoomDefinition, RoomRoute } from "../../channels/room-definition.js";
-import { logOutdatedPeer } from "../../cluster/status-message.js";
+import { logOutdatedPeer } from "../../cluster/releases.js";
 import type { Cancel } from "../../shared/clock.js";
 import type { Operation } from "../operations.js";
 import type { Job } from "../record.js";
