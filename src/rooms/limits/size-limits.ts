@@ -1,5 +1,4 @@
 import { roomDefaults } from "../../options/room-options.js";
-import type { RoomFormat } from "../storage/store-format.js";
 
 /** Format 2 writes only the changes of a large state, so its default is higher. */
 const FORMAT_2_STATE_BYTES_MAX = 1_000_000;
@@ -15,7 +14,7 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** Everything that `rooms.stateBytesMax` controls. Sizes are bytes of JSON. */
 export interface SizeLimits {
   /** By the store's format, which can change while the node runs. */
-  readonly stateBytesMax: Readonly<Record<RoomFormat, number>>;
+  readonly stateBytesMax: { readonly 1: number; readonly 2: number };
   /** One action's broadcasts and reply. */
   readonly outputBytesMax: number;
   readonly membersBytesMax: number;
