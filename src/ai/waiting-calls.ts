@@ -76,7 +76,7 @@ export function refuseClosedTool(
   const call = closed.find((part) => outputOf(part, parts, outputs) !== undefined);
   if (call === undefined) return undefined;
 
-  const fix = "add it to browserTools of withAnswers";
+  const fix = "add it to browserTools in withAnswers";
   return error({ reason: `addToolOutput is not supported for the tool ${toolNameOf(call)}: ${fix}` });
 }
 

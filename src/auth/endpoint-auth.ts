@@ -253,6 +253,7 @@ export class EndpointAuth implements Subscriber {
     if (this.revocations.fold()) {
       this.#context.logger.warn("too many revocations: the oldest now revoke all tokens issued before them", {
         everyoneBeforeS: this.revocations.everyoneBeforeS,
+        fix: "use shorter-lived tokens, or revoke users instead of individual tokens",
       });
     }
     if (changed) this.#schedule(SWEEP_GAP_MS, this.#sweep);

@@ -89,7 +89,11 @@ export function mountAuth(
       const fault = permissionListFault(granted, user);
       if (fault === undefined) return granted;
 
-      logger.warn("permissions of a token are invalid", { path, fault });
+      logger.warn("permissions of a token are invalid", {
+        path,
+        fault,
+        fix: "correct the token's claim, or what auth.permissions returns",
+      });
     } catch (cause) {
       logger.error("permissions crashed", { path, error: stackOf(cause) });
       reportError(cause, { kind: "auth", topic, user });
@@ -118,7 +122,11 @@ export function mountAuth(
     const hasPatterns = permissions !== undefined && typeof permitted !== "function";
     const fault = hasPatterns ? permissionFault(permitted, token?.subject) : undefined;
     if (fault !== undefined) {
-      logger.warn("permissions of a token are invalid", { path, fault });
+      logger.warn("permissions of a token are invalid", {
+        path,
+        fault,
+        fix: "correct the token's claim, or what auth.permissions returns",
+      });
       return { ok: false, reason: "wrong_claim" };
     }
 

@@ -107,7 +107,10 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
     call?.begin("info", event);
     if (info !== undefined) return info(this, message);
 
-    session.mount.logger.warn("message for a channel without info callback", { topic: this.topic });
+    session.mount.logger.warn("message for a channel without info callback", {
+      topic: this.topic,
+      fix: "add .info(…) to the channel",
+    });
     return undefined;
   }
 
@@ -135,7 +138,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
 
   /** Otherwise a handler that takes its first argument for the payload would send the assigns to the client. */
   toJSON(): never {
-    throw new TypeError("a channel cannot be sent: the arguments of a handler are (ch, payload)");
+    throw new TypeError("a channel cannot be sent: a handler's arguments are (ch, payload)");
   }
 }
 

@@ -7,7 +7,7 @@ import { LOGGED_LENGTH_MAX } from "./joinable-topics.js";
 const EVENTS_MAX = 100;
 
 const FIX =
-  "if the event must arrive, list it in .history(…) of the channel that receives it, or broadcast it from an action";
+  "if the event must arrive, list it in the receiving channel's .history(…), or broadcast it from an action";
 
 /** Counts a broadcast that is dropped because its push is late, and warns once for each route and event. */
 export function reportLateBroadcast({ pattern, metrics }: Route, event: string, logger: Logger): void {

@@ -218,7 +218,7 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
       const state = { isListening: () => isListening, longestTurnMs: () => this.#turns.longestMs() };
       this.#health = await openHealthPort(this, { host: host ?? "::", port: healthPort }, apiKeys, state);
     } else if (apiKeys.length > 0)
-      throw invalid("apiKeys require a healthPort: the HTTP API is served there");
+      throw invalid("apiKeys requires a healthPort, because the HTTP API is served there");
 
     await this.start(this.#health);
     this.#dashboard?.start();
@@ -261,11 +261,13 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
   async attach(server: Server): Promise<void> {
     if (bunApi() !== undefined) {
       const fix = "on Bun call listen and pass your request listener as the http option";
-      throw invalid(`attach needs the HTTP server of Node: ${fix}`);
+      throw invalid(`attach needs Node's HTTP server: ${fix}`);
     }
     // An Express application has the methods of a server, but never emits its events.
     if (!(server instanceof NetServer))
-      throw invalid("attach needs the HTTP server, not the application: pass createServer(app) of node:http");
+      throw invalid(
+        "attach needs the HTTP server, not the application: pass createServer(app) from node:http",
+      );
 
     this.#host?.onAttach?.();
     new NodeHttp(server, this, this.#app);
@@ -392,12 +394,14 @@ class NodeEndpoint extends EndpointCore implements Endpoint {
 }
 
 const LISTENERS =
-  "a request listener: app.routing of Fastify, app.callback() of Koa, getRequestListener for Hono";
+  "a request listener: app.routing for Fastify, app.callback() for Koa, getRequestListener for Hono";
 
 /** The client would wait for ever: a listener must write the response that it is given. */
 function refuseFetch(returned: unknown): void {
   if (returned instanceof Response)
-    throw new TypeError("http returned a Response: pass getRequestListener(app.fetch) of @hono/node-server");
+    throw new TypeError(
+      "http returned a Response: pass getRequestListener(app.fetch) from @hono/node-server",
+    );
 }
 
 /** Creates the HTTP server for the current runtime. Node does not load the one for Bun. */

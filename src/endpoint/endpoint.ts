@@ -592,7 +592,12 @@ export class EndpointCore {
     await pauseWhile(this.clock, handlersMs, () => countWaiting() > 0);
 
     const waiting = countWaiting();
-    if (waiting > 0) this.logger.warn("stopped with running callbacks", { waiting, handlersMs });
+    if (waiting > 0)
+      this.logger.warn("stopped with running callbacks", {
+        waiting,
+        handlersMs,
+        fix: "make the callbacks finish sooner, or raise drain.handlersMs",
+      });
   }
 
   broadcast(topic: string, event: string, payload: object): void {

@@ -29,7 +29,8 @@ export async function openHealthPort(
   apiKeys: readonly (string | ApiKey)[],
   { isListening, longestTurnMs }: NodeState,
 ): Promise<EndpointHealthPort> {
-  const api = apiKeys.length > 0 ? httpApi(core, "/api", apiKeys) : undefined;
+  const api =
+    apiKeys.length > 0 ? httpApi(core, "/api", { keys: apiKeys, keysOption: "apiKeys" }) : undefined;
   const server = await startHealthServer({
     address,
     isReady: () => isListening() && core.ready,

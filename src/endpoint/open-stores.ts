@@ -45,7 +45,11 @@ export async function openStores(users: readonly StoreUser[], context: StoreCont
       if (attempt === 0) wait.onWaiting?.();
       const reason = plainMessageOf(cause);
       if (reason !== loggedReason)
-        logger.warn("waiting for the store", { reason, limitS: wait.limitMs / 1_000 });
+        logger.warn("waiting for the store", {
+          reason,
+          limitS: wait.limitMs / 1_000,
+          fix: "check the store's address, and that it's running",
+        });
       loggedReason = reason;
     }
 

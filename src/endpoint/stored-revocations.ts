@@ -126,7 +126,10 @@ export class StoredRevocations implements RevocationStorage {
         this.#sync().then(() => this.#sync()),
       );
     if (this.#hasUnsaved)
-      logger.warn("stopped with revocations that are not stored", { reason: this.#failure?.reason });
+      logger.warn("stopped with revocations that are not stored", {
+        reason: this.#failure?.reason,
+        fix: "if no other node is running, repeat your recent revocations once the store is back",
+      });
 
     this.#state = "stopped";
     for (const caller of [...this.#callers]) caller.settle(this.#notStored());
@@ -239,12 +242,20 @@ export class StoredRevocations implements RevocationStorage {
 
     const { store, logger } = this.#context;
     if (this.#hasLoaded) {
-      logger.warn("revocations are not in sync with the store", { store: store.name, reason });
+      logger.warn("revocations are not in sync with the store", {
+        store: store.name,
+        reason,
+        fix: "check the store; the node keeps trying",
+      });
       return;
     }
 
     const effect = admitsTokens ? "tokens that were revoked earlier may be admitted" : "tokens get 503";
-    logger.warn("stored revocations cannot be read", { store: store.name, reason: `${reason}; ${effect}` });
+    logger.warn("stored revocations cannot be read", {
+      store: store.name,
+      reason: `${reason}; ${effect}`,
+      fix: "check the store; the node keeps trying",
+    });
   }
 
   #notStored(): SimurghError {

@@ -93,6 +93,6 @@ function historyId({ keyDigest, contentDigest }: KeyedRequest, index: number): s
 function notKept(): ApiFailure {
   const message =
     "the history has not confirmed all messages: repeat the request with the same Idempotency-Key. " +
-    "If that also fails, the store may be full, or a message too large for it; the log of the node has the reason";
+    "If that also fails, the store may be full, or a message too large for it; the node's log has the reason";
   return new ApiFailure(503, "not_kept", message);
 }

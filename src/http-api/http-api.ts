@@ -34,18 +34,25 @@ const routes: Readonly<Record<ApiAction, Route>> = {
 
 const BODY_BYTES_MAX = 1_000_000;
 
+interface ApiSettings {
+  readonly keys: readonly (string | ApiKey)[];
+  /** The name of the option that has the keys, for errors. */
+  readonly keysOption: string;
+  readonly findUser?: UserFinder | undefined;
+  /** The message for a path that has no route. */
+  readonly unknownPathHint?: string;
+}
+
 /**
  * The HTTP API for programs in any language, below the path `base`. docs/http-api.md describes it. The returned function never
- * rejects. Throws `endpoint_config_invalid` for invalid keys. `unknownPathHint` is the message for a path that has no route.
+ * rejects. Throws `endpoint_config_invalid` for invalid keys.
  */
 export function httpApi(
   core: EndpointCore,
   base: string,
-  keys: readonly (string | ApiKey)[],
-  findUser?: UserFinder,
-  unknownPathHint?: string,
+  { keys, keysOption, findUser, unknownPathHint }: ApiSettings,
 ): (request: ApiRequest) => Promise<HttpAnswer> {
-  const findServer = keyFinder(keys);
+  const findServer = keyFinder(keysOption, keys);
   const idempotencyKeys = new IdempotencyKeys(core.pubsub);
 
   async function findCaller(request: ApiRequest): Promise<Caller | undefined> {
@@ -65,7 +72,11 @@ export function httpApi(
     const path = pathOf(request.target).slice(base.length);
     const caller = await findCaller(request);
     if (caller === undefined) {
-      core.logger.warn("http api refused a request", { reason: refusalOf(request), keys: keys.length });
+      core.logger.warn("http api refused a request", {
+        reason: refusalOf(request),
+        keys: keys.length,
+        fix: "if the caller is yours, send a valid key or token as Authorization: Bearer",
+      });
       throw unauthorized(hasRoute(path) ? undefined : unknownPathHint);
     }
 

@@ -19,9 +19,12 @@ const KEY_BYTES_MIN = 20;
 const VISIBLE_ASCII = /^[\x21-\x7e]+$/;
 
 /** Returns a function that finds the server with a key. Throws `endpoint_config_invalid`, without the key in the message. */
-export function keyFinder(keys: readonly (string | ApiKey)[]): (secret: string) => ServerCaller | undefined {
-  const servers = requireList("apiKeys", keys).map((key, index) => {
-    const server = readKey(`apiKeys[${index}]`, key);
+export function keyFinder(
+  option: string,
+  keys: readonly (string | ApiKey)[],
+): (secret: string) => ServerCaller | undefined {
+  const servers = requireList(option, keys).map((key, index) => {
+    const server = readKey(`${option}[${index}]`, key);
     return { server, digest: digestOf(server.secret) };
   });
 

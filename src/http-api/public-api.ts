@@ -43,7 +43,12 @@ export function publicApi(core: EndpointCore, options: PublicApiOptions): Public
   const limiters = new UserLimiters(core, limits);
   const findUser = authorize && userFinder(core, authorize, limiters);
   const fix = `Simurgh's HTTP API handles every path under ${base}. If your application has routes there, set api.path to another path`;
-  const api = httpApi(core, base, keys ?? [], findUser, fix);
+  const api = httpApi(core, base, {
+    keys: keys ?? [],
+    keysOption: "api.keys",
+    findUser,
+    unknownPathHint: fix,
+  });
 
   return (request) => {
     const { path, method, target, headers } = request;

@@ -118,7 +118,11 @@ export class Fetcher {
   }
 
   #failed(topic: string, fallback: Fetched, error: string): Fetched {
-    this.#context.logger.warn("presence fetch failed", { topic, error });
+    this.#context.logger.warn("presence fetch failed", {
+      topic,
+      error,
+      fix: "check the presence's fetch function",
+    });
     return fallback;
   }
 }

@@ -114,7 +114,7 @@ export class PresenceDefinition {
   /** The node of an endpoint or a channel. Throws `endpoint_state` if the endpoint does not have this presence. */
   at(endpoint: object): NodePresence {
     const node = presencesOf(endpoint)?.get(this);
-    if (node === undefined) throw this.#unavailable("the endpoint does not have it in its option `presence`");
+    if (node === undefined) throw this.#unavailable("it is missing from the endpoint's `presence` option");
     return node;
   }
 

@@ -263,7 +263,11 @@ export class Tracker implements Subscriber {
     const isRunning = known !== undefined && !known.hasEnded && !known.isLost;
     if (id === this.#self || (isRunning && id < known.id)) return undefined;
     if (name === this.#context.pubsub.nodeName) {
-      this.#context.logger.warn("presence replica ignored", { replica: id, reason: "name_conflict" });
+      this.#context.logger.warn("presence replica ignored", {
+        replica: id,
+        reason: "name_conflict",
+        fix: "give each node a unique name",
+      });
       return undefined;
     }
 

@@ -107,7 +107,7 @@ export class DueWorkMonitor {
     context.logger.warn("timer or task without code", {
       topic: endedTopicOf(room) ?? room,
       name,
-      fix: "add its channel again, or run simurgh rooms erase",
+      fix: "add its channel back, or run simurgh rooms erase",
     });
   }
 }

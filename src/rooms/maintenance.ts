@@ -159,7 +159,7 @@ export class RoomMaintenance {
 
     const name = findUnknownJob(record, definition, clock.now() - OVERDUE_MS);
     if (name === undefined) return;
-    logger.warn("timer or task without code", { topic, name, fix: "add it to the channel again" });
+    logger.warn("timer or task without code", { topic, name, fix: "add it back to the channel" });
   }
 
   tick(): void {

@@ -52,7 +52,7 @@ export class Router {
       topic: this.#room.topic,
       storedVersion: this.#replica.record?.stateVersion,
       version: this.#room.definition.stateVersion,
-      fix: "deploy code with the stored version of the state, or with a higher one whose migrate converts it back",
+      fix: "deploy code with the stored state version, or with a higher one whose migrate converts it back",
     });
     return failures.outdatedNode;
   }

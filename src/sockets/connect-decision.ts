@@ -56,7 +56,7 @@ function refuseAndLog({ logger, path }: Mount, reason: string, decision = FORBID
 function fixOf(reason: TokenRefusal, cookie: string | undefined): string | undefined {
   switch (reason) {
     case "revoked":
-      return "the user must sign in again; a new token needs an issue time: iat, or issuedAtS of the verifier";
+      return "the user must sign in again; a new token needs an issue time: iat, or the verifier's issuedAtS";
     case "invalid":
       return "the user may have signed out; otherwise check the verifier's secret and session store";
     case "too_large":

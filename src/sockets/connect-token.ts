@@ -71,8 +71,7 @@ export function findToken(
   return auth.required === false ? { value: undefined } : { reason: "missing" };
 }
 
-const IN_URL =
-  'the URL has a token: set param: "token" in the auth of the socket, or authToken in the client';
+const IN_URL = 'the URL has a token: set param: "token" in the socket\'s auth, or authToken in the client';
 
 const REVOCATIONS_UNKNOWN: TokenCheck = {
   ok: false,

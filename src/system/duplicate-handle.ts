@@ -42,9 +42,7 @@ export function duplicateHandle(server: Server, { count, onHandle, onError }: Du
   function checkStart(): void {
     if (hasStarted) return;
     end();
-    onError(
-      new Error(`a helper process did not start within ${START_MS_MAX} ms: check the limit of threads`),
-    );
+    onError(new Error(`a helper process did not start within ${START_MS_MAX} ms: check the thread limit`));
   }
 
   function end(): void {

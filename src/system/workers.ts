@@ -2,7 +2,7 @@ import cluster from "node:cluster";
 import type { Logger } from "../shared/logger.js";
 
 const fix =
-  'connect them with the option pubsub: mesh({ secret, listen: { host: "127.0.0.1" }, discover: [gossip()] }), or run simurgh up';
+  'connect them with pubsub: mesh({ secret, listen: { host: "127.0.0.1" }, discover: [gossip()] }), or run simurgh up';
 
 /**
  * Logs a warning in the workers of `node:cluster`, which pm2 also uses. They share a port, but without an engine each has rooms

@@ -71,7 +71,7 @@ export function withDocument<
   if (Y.decodeUpdate === undefined) throw tooOld("yjs");
   if (callbacks.join === undefined) throw invalid("withDocument needs a channel with join");
   if (callbacks.room !== undefined)
-    throw invalid("withDocument gives the channel its state: remove .state(…), and use the option load");
+    throw invalid("withDocument gives the channel its state: remove .state(…), and use the load option");
   if (callbacks.presence !== undefined)
     throw invalid("a document has its own presence: remove .presence(…), and use the provider's awareness");
 

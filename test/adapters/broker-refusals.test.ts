@@ -34,6 +34,6 @@ describe("a broker that refuses commands for a while", () => {
 
     driver.last.refuse("publish simurgh.n");
 
-    expect(JSON.stringify(lines)).toContain("check the quota");
+    expect(JSON.stringify(lines)).toContain("check the broker's quota");
   });
 });

@@ -190,7 +190,7 @@ describe("log lines that a client can cause", () => {
           path: "/socket",
           topic: "room:1",
           event: "unknown 0",
-          fix: "handle it with on or onOther of the channel",
+          fix: "add .on(…) or .onOther(…) to the channel",
         },
       },
     ]);

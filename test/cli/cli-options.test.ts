@@ -79,7 +79,7 @@ describe("an argument of a command", () => {
   });
 
   it("cannot be a folder instead of an application", () => {
-    expect(() => appPath({ app: ".", folder: tmpdir() })).toThrow("is a folder; name the module in it");
+    expect(() => appPath({ app: ".", folder: tmpdir() })).toThrow("is a folder; pass the module inside it");
   });
 });
 

@@ -24,7 +24,7 @@ it("names the method that a history lacks to erase, but only for a topic with hi
   await core.start();
 
   await expect(core.pubsub.history?.erase("other:1")).resolves.toBeUndefined();
-  await expect(core.pubsub.history?.erase("room:1")).rejects.toThrow(/^store_unusable: .* method erase/);
+  await expect(core.pubsub.history?.erase("room:1")).rejects.toThrow(/^store_unusable: .* erase method/);
 });
 
 it("erases a topic in an application without rooms, also through the HTTP API", async () => {

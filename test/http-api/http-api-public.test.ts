@@ -138,7 +138,7 @@ describe("the HTTP API beside the sockets", () => {
   it("refuses invalid options", () => {
     const create = (api: object) => () => createEndpoint({ sockets: { "/socket": app }, api });
     expect(create({ path: "/" })).toThrow("api.path");
-    expect(create({ keys: ["short"] })).toThrow("apiKeys[0]");
+    expect(create({ keys: ["short"] })).toThrow("api.keys[0]");
   });
 });
 

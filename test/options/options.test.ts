@@ -111,7 +111,7 @@ it.each([{ url: { host: null } }, { api: null }, { pubsub: false }, { outbox: ""
 it.each([
   [{ pubsub: mesh }, "pubsub must be a PubSub engine, such as mesh({ … })"],
   [{ outbox: "postgresql://127.0.0.1" }, "outbox must be postgres({ … })"],
-  [{ http: { fetch: () => {} } }, "http must be a request listener: app.routing of Fastify"],
+  [{ http: { fetch: () => {} } }, "http must be a request listener: app.routing for Fastify"],
   [mounted({ socket: socket({ auth: { verifier: jwt } } as never) }), "auth.verifier of /socket must be"],
 ])("a value that cannot be used is refused, with what to pass: %o", (options, message) => {
   expect(() => warningsOf(options)).toThrow(message);

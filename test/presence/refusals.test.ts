@@ -187,7 +187,7 @@ describe("a presence call without a node", () => {
   it("throws for a channel of an endpoint without this presence, and for other objects", async () => {
     const { channel } = await oneChannel(presence<object>());
     const other = presence<object>({ name: "other" });
-    expect(() => other.track(channel, "ann", {})).toThrow("does not have it in its option");
+    expect(() => other.track(channel, "ann", {})).toThrow("is missing from the endpoint's `presence` option");
     expect(() => other.track({} as AnyChannel, "ann", {})).toThrow(TypeError);
     expect(() => other.list("p:1")).toThrow("no endpoint");
   });

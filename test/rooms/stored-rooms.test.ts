@@ -570,7 +570,7 @@ describe("export and import", () => {
       'in a member, the field "name" is none of',
       lineWith('"members":[{"id":"a","name":"Ada","assigns":{},"leavesAtMs":null}]'),
     ],
-    ['the field "jobs" is there twice', lineWith('"jobs":[{"name":"ring","atMs":1}], "j\\u006fbs" :[]')],
+    ['the field "jobs" appears twice', lineWith('"jobs":[{"name":"ring","atMs":1}], "j\\u006fbs" :[]')],
     [
       'two jobs have the name "ring" and the key ""',
       lineWith('"jobs":[{"name":"ring","atMs":1},{"name":"ring","atMs":2}]'),

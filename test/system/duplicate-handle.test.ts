@@ -50,6 +50,6 @@ it.skipIf(isSkipped)(
 
     vi.advanceTimersByTime(5_000);
     await until(() => !isRunning(pid), "the process has ended");
-    expect(String(onError.mock.calls)).toContain("check the limit of threads");
+    expect(String(onError.mock.calls)).toContain("check the thread limit");
   },
 );

@@ -400,7 +400,7 @@ describe("a mistake of the application", () => {
   it("is named when the channel is defined", () => {
     expect(() => withDocument(channel())).toThrow("needs a channel with join");
     // @ts-expect-error The channel has a state.
-    expect(() => withDocument(writable.state(() => ({})))).toThrow("use the option load");
+    expect(() => withDocument(writable.state(() => ({})))).toThrow("use the load option");
   });
 
   it("is named when another room is read as a document", async () => {

@@ -152,6 +152,7 @@ export class BrokerEngine implements PubSubAdapter {
       this.#counters.dropped_messages += 1;
       host.logger.warn(`${this.engine} queue full, messages are dropped`, {
         queued_bytes: link.pendingBytes,
+        fix: "check the broker's load and the network, or raise the engine's limits.queueBytesMax",
       });
       return;
     }
@@ -266,7 +267,10 @@ export class BrokerEngine implements PubSubAdapter {
     run.cancelTick();
     this.#interest.detach();
 
-    host.logger.warn(`${this.engine} connection lost, messages to other nodes are dropped`, { reason });
+    host.logger.warn(`${this.engine} connection lost, messages to other nodes are dropped`, {
+      reason,
+      fix: "check the broker and the network; the node reconnects automatically",
+    });
     host.changed({ type: "engine_down", reason });
     membership.links?.stall();
     membership.clear("engine down");
@@ -286,7 +290,7 @@ export class BrokerEngine implements PubSubAdapter {
     if (this.#run === run) run.access.onRefused();
     const fix = /NOPERM|permission/i.test(reason)
       ? `grant this user access to all names that start with ${this.#membershipName.slice(0, -1)}`
-      : "check the quota and the limits of the broker; this node is ready again when the broker accepts its commands";
+      : "check the broker's quota and limits; this node becomes ready again once the broker accepts its commands";
     run.host.logger.error(message, { operation, reason, fix });
   }
 

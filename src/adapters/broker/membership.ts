@@ -127,7 +127,10 @@ export class Membership {
     const text = data.length > announcementBytesMax ? "" : Buffer.from(data).toString();
     const { kind, node, incarnation, history, idlePeriodMs, isNew } = readRecord(text);
     if (typeof node !== "string" || typeof incarnation !== "string") {
-      this.#host.logger.warn("invalid announcement of a node ignored", { bytes: data.length });
+      this.#host.logger.warn("invalid announcement of a node ignored", {
+        bytes: data.length,
+        fix: "check that only this cluster publishes under its prefix",
+      });
       return;
     }
     if (incarnation === this.incarnation) return;

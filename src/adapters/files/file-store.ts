@@ -226,6 +226,7 @@ class FileRooms implements RoomStore {
       this.#host.logger.warn("files of a failed write not removed", {
         folder: this.#root,
         error: stackOf(cause),
+        fix: "check the folder's permissions and the disk",
       });
     }
   }
@@ -333,7 +334,11 @@ class FileRooms implements RoomStore {
     try {
       for (const key of await this.#logs.removeExpired()) await this.#folderOf(key).tidy();
     } catch (cause) {
-      logger.warn("old files of the store not removed", { folder: this.#root, error: stackOf(cause) });
+      logger.warn("old files of the store not removed", {
+        folder: this.#root,
+        error: stackOf(cause),
+        fix: "check the folder's permissions and the disk",
+      });
     }
   }
 }

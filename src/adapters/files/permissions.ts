@@ -11,7 +11,7 @@ export function explainPermission(error: unknown): string | undefined {
 
   const fix = isWindows
     ? "check the folder's permissions, and keep it out of synced folders such as OneDrive"
-    : "give the folder and its files to the user of the nodes, as with chown -R";
+    : "make the user who runs the nodes the owner of the folder and its files, for example with chown -R";
   return `${message}; ${fix}`;
 }
 

@@ -251,7 +251,7 @@ export class LinkManager implements LinkOwner {
     counters.links_lost += 1;
     // On a network that drops large packets, each new link falls silent with its first large message.
     const dropsLarge = reason === "silent" && lastedMs < 2 * settings.timing.heartbeatTimeoutMs;
-    const fix = "if this repeats, large packets may be lost: check the MTU of the network";
+    const fix = "if this repeats, large packets may be getting lost: check the network's MTU";
     logger.warn("mesh node lost", { node, remote, reason, fix: dropsLarge ? fix : undefined });
   }
 

@@ -127,7 +127,11 @@ class Mesh implements MeshAdapter {
   async #waitForDiscovery({ clock, logger }: PubSubHost): Promise<void> {
     const { aloneAfterMs } = this.#settings.timing;
     const hasAnswered = await settlesWithin(clock, aloneAfterMs, this.#discovery.answered);
-    if (!hasAnswered) logger.warn("starting before discovery has answered", { aloneAfterMs });
+    if (!hasAnswered)
+      logger.warn("starting before discovery has answered", {
+        aloneAfterMs,
+        fix: "check the discovery settings and the name server, or raise the mesh's timing.aloneAfterMs",
+      });
   }
 
   stop(): Promise<void> {

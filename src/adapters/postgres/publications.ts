@@ -6,5 +6,5 @@ export const publishedWarning =
   "the new tables of Simurgh are published, which stops each subscriber that lacks them";
 
 export function publishedFix(schema: string): string {
-  return `create them on each subscriber, too: npx simurgh postgres --schema ${schema} | psql SUBSCRIBER_URL`;
+  return `also create them on each subscriber: npx simurgh postgres --schema ${schema} | psql SUBSCRIBER_URL`;
 }

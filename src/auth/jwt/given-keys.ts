@@ -74,7 +74,7 @@ function readKey(given: PublicKey, index: number): KeyObject {
   }
 
   if (publicKey.asymmetricKeyType === "rsa-pss")
-    throw fault("has the type RSASSA-PSS: give an RSA key, which also verifies PS256");
+    throw fault("has the type RSASSA-PSS: pass an RSA key, which also verifies PS256");
   const { modulusLength = rsaBitsMin } = publicKey.asymmetricKeyDetails ?? {};
   if (modulusLength < rsaBitsMin) throw fault(`has fewer than ${rsaBitsMin} bits`);
   return publicKey;

@@ -22,7 +22,7 @@ export function createJwtVerifier(rules: JwtRules, around: JwtSurroundings): Tok
       const isSecret = isSecretAlgorithm(header.alg);
       if (!algorithms.has(header.alg)) {
         const hasKey = isSecret ? secrets.length > 0 : findPublic !== undefined;
-        const fix = hasKey ? "add it to the option algorithms" : "the verifier has no key for it";
+        const fix = hasKey ? "add it to the algorithms option" : "the verifier has no key for it";
         return refused("invalid", `it is signed with ${header.alg}: ${fix}`);
       }
 
@@ -45,25 +45,25 @@ export function createJwtVerifier(rules: JwtRules, around: JwtSurroundings): Tok
 }
 
 const NOT_A_TOKEN =
-  'the client must send a JSON Web Token: no opaque access token, and no "Bearer" before it';
+  'the client must send a JSON Web Token: not an opaque access token, and without "Bearer" in front';
 const ENCRYPTED =
   "it is encrypted, like Auth.js sessions: decrypt it in a custom verifier, or send a signed one";
-const UNSIGNED = "it has no signature, as those of the Firebase emulator: read it in a custom verifier";
+const UNSIGNED = "it has no signature, like the Firebase emulator's tokens: read it in a custom verifier";
 const WRONG_KEY = "none of the verifier's keys signed it: check publicKeys or jwksUrl";
 
 function wrongSecret(secrets: readonly KeyObject[]): string {
   const hasStrayCharacter = secrets.some((key) => /^["'\s]|["'\s]$/.test(key.export().toString("latin1")));
   if (hasStrayCharacter)
-    return "the option secret begins or ends with a quote, a space or a line end: remove it";
+    return "the secret option starts or ends with a quote, a space or a line break: remove it";
   return 'it was not signed with the configured secret; if the issuer decodes its secret, use Buffer.from(secret, "base64")';
 }
 
 const fixes: { readonly [Reason in TokenRefusal]?: string } = {
   wrong_issuer: "the issuer option must equal the iss claim, including any trailing slash",
-  wrong_audience: "the option audience must be in the claim aud; set it to false to skip this check",
+  wrong_audience: "the aud claim must contain the audience option; set it to false to skip this check",
   wrong_claim:
     "it needs an exp, unless expiryRequired is false; exp, iat and nbf must be numbers, and sub and jti strings",
-  not_yet_valid: "iat and nbf must be in seconds; if they are, the clock of the issuer is ahead",
+  not_yet_valid: "iat and nbf must be in seconds; if they are, the issuer's clock is ahead",
 };
 
 function refused(reason: TokenRefusal, fix = fixes[reason]): Verification {

@@ -57,6 +57,7 @@ export function publishedKeys(
         logger.warn("token keys cannot be fetched", {
           url: url.origin + url.pathname,
           error: reasonOf(cause),
+          fix: "check jwksUrl, and that this node can reach the issuer",
         });
       }
       return undefined;

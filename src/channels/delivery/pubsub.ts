@@ -347,7 +347,11 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     const broadcast = Broadcast.decode(topic, data);
     if (broadcast === undefined) {
       this.#undecodable++;
-      this.#logger.warn("invalid message from another node", { topic, bytes: data.length });
+      this.#logger.warn("invalid message from another node", {
+        topic,
+        bytes: data.length,
+        fix: "check that only this cluster publishes under its prefix",
+      });
       return;
     }
     try {

@@ -136,7 +136,7 @@ async function deploy(app: string | undefined, options: DeployOptions): Promise<
   const names = ignoredByEarlierUp(context.env).join(", ");
   if (names === "") return;
   writeErr(
-    `simurgh: warning: simurgh up is from release 0.4 or older and has ignored any change of ${names}. To apply a change, start simurgh up again\n`,
+    `simurgh: warning: simurgh up is from release 0.4 or older and has ignored any change of ${names}. To apply a change, restart simurgh up\n`,
   );
 }
 

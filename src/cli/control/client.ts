@@ -16,7 +16,7 @@ export async function requestFleet(
   onProgress: (line: string) => void = () => {},
 ): Promise<unknown> {
   const response = await send(controlPath(port), request).catch((cause: unknown) => {
-    const message = `no fleet runs at port ${port} for this user and ${FOLDER_VARIABLE}; start one with: simurgh up --port ${port}`;
+    const message = `no fleet is running on port ${port} for this user and ${FOLDER_VARIABLE}; start one with: simurgh up --port ${port}`;
     throw new SimurghError("fleet_not_found", message, { cause });
   });
 

@@ -36,7 +36,7 @@ export function appPath({ app, folder }: Pick<Release, "app" | "folder">): strin
   const path = resolve(folder, app);
   if (existsSync(path) && !statSync(path).isDirectory()) return path;
   if (existsSync(path))
-    throw new SimurghError("app_load_failed", `${path} is a folder; name the module in it`);
+    throw new SimurghError("app_load_failed", `${path} is a folder; pass the module inside it`);
   throw new SimurghError("app_load_failed", `no application at ${path}`);
 }
 

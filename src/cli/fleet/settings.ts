@@ -67,7 +67,7 @@ function fixedVariables(settings: FleetSettings): Readonly<Record<string, FixedV
     ...(randomSecret !== undefined && {
       [variables.secret]: {
         value: randomSecret,
-        otherwise: () => "start simurgh up again with it, because the secret of this fleet is random",
+        otherwise: () => "restart simurgh up with it, because this fleet's secret is random",
       },
     }),
     [FLEET_FOLDER_VARIABLE]: {
@@ -80,11 +80,11 @@ function fixedVariables(settings: FleetSettings): Readonly<Record<string, FixedV
     [variables.balancer]: { value: settings.balancerName, otherwise: onlyForOwnNodes },
     [variables.signals]: {
       value: JSON.stringify(settings.signals) ?? "",
-      otherwise: () => "start simurgh up again with another --policy",
+      otherwise: () => "restart simurgh up with a different --policy",
     },
     [variables.local]: {
       value: settings.isLocal ? "1" : "",
-      otherwise: () => "start simurgh up again with another --host",
+      otherwise: () => "restart simurgh up with a different --host",
     },
   };
 }
@@ -109,7 +109,7 @@ export function unappliedVariables(settings: FleetSettings, release: Release): s
     const wanted = read?.(given, release) ?? given;
     if (wanted === value) return [];
 
-    const fix = otherwise?.(wanted) ?? "start simurgh up again with the new value";
+    const fix = otherwise?.(wanted) ?? "restart simurgh up with the new value";
     return `${name} differs from what the fleet uses, and a deploy cannot change that. Unset the variable, or ${fix}`;
   });
 }
@@ -117,7 +117,7 @@ export function unappliedVariables(settings: FleetSettings, release: Release): s
 function howToChangeStore(store: StoreChoice, wanted: string): string {
   if (findName(wanted, storeChoices) === undefined) return `set it to ${store}`;
   if (store === "memory" || wanted === "memory")
-    return `start simurgh up again with --store ${wanted}, without its rooms`;
+    return `restart simurgh up with --store ${wanted}, without its rooms`;
 
   return howToMoveRooms(store, wanted);
 }

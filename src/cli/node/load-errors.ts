@@ -6,16 +6,22 @@ export const loadFailed = (message: string, cause?: unknown) =>
 export const useListen = `add "await endpoint.listen({ port: 4000 })".
 Instead of "endpoint.attach(server)" or "app.listen(…)", pass the request listener: createEndpoint({ http: expressApp, … }).`;
 
-const useTsx = 'Set NODE_OPTIONS="--import tsx" after npm install tsx';
+const useTsx = 'Run npm install tsx and set NODE_OPTIONS="--import tsx"';
+
+let isTsxLoaded = /\btsx\b/.test(`${process.execArgv.join(" ")} ${process.env.NODE_OPTIONS}`);
+
+/** After this, errors no longer suggest loading tsx. */
+export function noteTsxLoaded(): void {
+  isTsxLoaded = true;
+}
 
 /** An error of a program that starts: its message, its first place there, and the fix if that is known. */
 export const explain = (error: unknown): string => describeError(error) + fixOf(error);
 
 function fixOf(cause: unknown): string {
   const { code, message }: { readonly code?: unknown; readonly message?: unknown } = Object(cause);
-  if (code === "ERR_UNKNOWN_FILE_EXTENSION") return `\n${useTsx}, or use Node 22.18 or newer.`;
   if (code === "EADDRINUSE")
-    return `\nNodes cannot share a port of their own. If it is for clients, ${useListen}`;
+    return `\nNodes cannot share a port that the application opens itself. If the port is for clients, ${useListen}`;
   if (/ outside a module|"cjs" output format/.test(String(message)))
     return "\nMake the package an ES module: npm pkg set type=module";
 
@@ -23,9 +29,12 @@ function fixOf(cause: unknown): string {
   const [, missing] = /^Cannot find package '((@\w[^/']*\/)?\w[^']*)'/.exec(String(message)) ?? [];
   if (missing !== undefined) return `\nInstall it: npm install ${missing}`;
 
+  if (isTsxLoaded) return "";
+  if (code === "ERR_UNKNOWN_FILE_EXTENSION") return `\n${useTsx}, or use Node 22.18 or newer.`;
+
   const isTypeScript = /imported from .*\.[cm]?tsx?$/.test(String(message));
   return isTypeScript || code === "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX"
-    ? `\n${useTsx}: Node alone supports no path aliases, no enums and no imports without ".ts".`
+    ? `\n${useTsx}. Node alone doesn't support path aliases, enums, or imports without ".ts".`
     : "";
 }
 

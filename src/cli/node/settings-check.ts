@@ -34,16 +34,27 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
   }
 
   if (isPublic && options.host === undefined && !hasBroker && isLinked(options))
-    logger.warn("only nodes on this machine can connect", { fix: "the mesh listens at --host: set it" });
+    logger.warn("only nodes on this machine can connect", {
+      fix: "set --host to an address that other nodes can reach",
+    });
 
   if (hasBroker && isLinked(options))
-    logger.warn("--discover, --peers and --mesh-port have no effect", { engine: options.engine });
+    logger.warn("--discover, --peers and --mesh-port have no effect", {
+      engine: options.engine,
+      fix: "remove these flags, which only apply to the mesh",
+    });
 
   if (hasBroker && process.env[variables.acceptedSecrets]?.trim())
-    logger.warn(`${variables.acceptedSecrets} has no effect`, { engine: options.engine });
+    logger.warn(`${variables.acceptedSecrets} has no effect`, {
+      engine: options.engine,
+      fix: "unset the variable, which only applies to the mesh",
+    });
 
   if (!hasBroker && options.idlePeriod !== undefined)
-    logger.warn("--idle-period has no effect", { engine: options.engine });
+    logger.warn("--idle-period has no effect", {
+      engine: options.engine,
+      fix: "remove the flag, which doesn't apply to the mesh",
+    });
 }
 
 /** For `simurgh up`, whose nodes have the same names on every instance. */

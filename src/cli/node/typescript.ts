@@ -3,7 +3,7 @@ import Module, { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { ownFolder } from "../own-files.js";
-import { loadFailed } from "./load-errors.js";
+import { loadFailed, noteTsxLoaded } from "./load-errors.js";
 
 /** Loads `tsx` for an application in TypeScript, if its project has it. Rejects with `app_load_failed` if nothing can run it. */
 export async function enableTypeScript(path: string): Promise<void> {
@@ -14,7 +14,7 @@ export async function enableTypeScript(path: string): Promise<void> {
   if (tsx === undefined) {
     if (stripsTypes) return;
     throw loadFailed(
-      `Node ${process.version} does not run ${path}: npm install tsx, or use Node 22.18 or newer`,
+      `Node ${process.version} cannot run ${path}: run npm install tsx, or use Node 22.18 or newer`,
     );
   }
 
@@ -30,6 +30,7 @@ async function loadTsx(tsx: string): Promise<void> {
   const ofNode = extensions[".js"];
 
   await import(pathToFileURL(tsx).href);
+  noteTsxLoaded();
 
   const ofTsx = extensions[".js"];
   extensions[".js"] = (module, file) => (file.startsWith(ownFolder) ? ofNode : ofTsx)(module, file);

@@ -62,7 +62,11 @@ export class Discovery {
     // Only the first failure in a row is logged.
     if (this.#failing.has(strategy)) return;
     this.#failing.add(strategy);
-    logger.warn("discovery fails, known nodes are kept", { strategy: strategy.kind, reason });
+    logger.warn("discovery fails, known nodes are kept", {
+      strategy: strategy.kind,
+      reason,
+      fix: "check the discovery settings and the network; until then, new nodes may not be found",
+    });
     this.#noteAnswer();
   }
 

@@ -62,7 +62,7 @@ function whyAlone(kind: string, name: string, found: ReadonlySet<string>): strin
   if (found.size > 1) return undefined;
   return kind === "kubernetes"
     ? "the service has one address for all pods: set clusterIP: None"
-    : `if this is one address for all nodes, use a name with the address of each: in Docker Swarm tasks.${name}`;
+    : `if this is one address for all nodes, use a name that resolves to each node, such as tasks.${name} in Docker Swarm`;
 }
 
 function warnIfAlone(logger: Logger, kind: string, name: string, nodes: readonly DiscoveredNode[]): void {
@@ -91,7 +91,7 @@ function warnIfOnlyIPv6(
 /** What to do if a name does not exist, by the kind of strategy. */
 const missingFixes: Readonly<Record<string, string>> = {
   dns: "use the full name: search domains and /etc/hosts have no effect",
-  kubernetes: "check the names of the service and its port, and set publishNotReadyAddresses: true",
+  kubernetes: "check the service's name and port name, and set publishNotReadyAddresses: true",
 };
 
 function checkedName(name: string): string {

@@ -53,7 +53,7 @@ const periodsAlone = 30;
 /** What to do if a node that listens at `host` receives no packets. */
 function aloneFix(host: string): string {
   const why = /^(127\.|::1$|localhost$)/.test(host)
-    ? "this node listens only on its own machine: set --host, or listen.host of the mesh, to its address"
+    ? "this node listens only on its own machine: set --host, or the mesh's listen.host, to its address"
     : "this network does not forward multicast, like most clouds and container networks: use dns or peers";
   return `if other nodes are running, ${why}`;
 }

@@ -98,7 +98,11 @@ export class PolledHistory extends StreamHistory {
         if (this.link !== link) return;
 
         this.#state = { kind: "down" };
-        this.#host.logger.warn("store of the history failed, pushes wait", { store: this.#server, reason });
+        this.#host.logger.warn("store of the history failed, pushes wait", {
+          store: this.#server,
+          reason,
+          fix: "check the store and the network; the node keeps trying",
+        });
       },
     };
     return link;

@@ -31,7 +31,7 @@ export function requireExactJson(text: string): void {
       case ":": {
         const fields = fieldsOfOpenObjects.at(-1);
         const field: string = JSON.parse(lastString);
-        if (fields?.has(field)) throw faultAt(text, index, `the field "${shortened(field)}" is there twice`);
+        if (fields?.has(field)) throw faultAt(text, index, `the field "${shortened(field)}" appears twice`);
         fields?.add(field);
         break;
       }

@@ -51,6 +51,7 @@ export class ClientLimits {
       user: session.userId,
       limit: "its share of rooms.memoryBytesMax",
       max: Math.round(this.#context.memory.clientBytesMax),
+      fix: "have the client leave rooms that it doesn't use, or raise rooms.memoryBytesMax",
     });
     return failures.busy;
   }
@@ -89,6 +90,7 @@ export class ClientLimits {
       reason: reply.response.reason,
       limit: "objects, lists and keys of a payload",
       max: payloadPiecesMax,
+      fix: "split the payload into several pushes",
     });
     return reply;
   }
@@ -142,7 +144,8 @@ export class ClientLimits {
   }
 
   #refuse(reason: string, waitMs: number, limit: string, max: number): Reply {
-    this.#context.logger.warn("room refused a client", { reason, limit, max });
+    const fix = `slow the client down, or raise ${limit}`;
+    this.#context.logger.warn("room refused a client", { reason, limit, max, fix });
     return new Refusal(reason, { retry_after_ms: waitMs });
   }
 }

@@ -166,6 +166,7 @@ export class RoomEntry {
         topic,
         limit: "bytes of a member's assigns",
         max: IDENTITY_BYTES_MAX,
+        fix: "keep less data in the assigns",
       });
       return failures.assignsTooLarge;
     }

@@ -215,7 +215,11 @@ export class Calls {
 
   #refuseAsBusy(): Reply {
     const { logger, options } = this.#context;
-    logger.warn("room refused an action", { limit: "rooms.waitingMax", max: options.waitingMax });
+    logger.warn("room refused an action", {
+      limit: "rooms.waitingMax",
+      max: options.waitingMax,
+      fix: "check the store's latency, split the room, or raise rooms.waitingMax",
+    });
     return failures.busy;
   }
 }

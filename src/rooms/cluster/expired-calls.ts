@@ -28,7 +28,10 @@ export class ExpiredCalls {
     const frozenMs = Math.round(this.#pauses.tick(nowMs, WAIT_MS_MAX + restMs()));
 
     if (frozenMs > 0)
-      logger.warn("node was frozen, so rooms refuse the calls that have waited in it", { frozenMs });
+      logger.warn("node was frozen, so rooms refuse the calls that have waited in it", {
+        frozenMs,
+        fix: "check whether the machine was suspended, or a callback blocked the event loop",
+      });
     return nowMs;
   }
 

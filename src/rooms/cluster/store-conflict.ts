@@ -118,7 +118,7 @@ export class StoreConflict {
       store: this.#store,
       peer: rival.node,
       peerStore: rival.store,
-      fix: "give all nodes the same option store, or the same --store, other than memory. To change the store, stop all nodes, and run simurgh rooms export and simurgh rooms import",
+      fix: "give all nodes the same store option or --store flag, other than memory. To change the store, stop all nodes, and run simurgh rooms export and simurgh rooms import",
     });
   }
 }

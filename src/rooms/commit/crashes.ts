@@ -14,7 +14,7 @@ interface Crash {
 
 const OLD_STATE = {
   likelyCause: "the stored state may be from earlier code and lack a field that you have added since",
-  fix: "raise the version of the state and add migrate, or start without stored rooms: simurgh dev --fresh",
+  fix: "raise the state's version and add migrate, or start without stored rooms: simurgh dev --fresh",
 };
 
 const FROZEN_STATE = {

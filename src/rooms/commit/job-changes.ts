@@ -89,6 +89,7 @@ export class JobChanges {
       topic: this.#writer.topic,
       name: job.name,
       reason,
+      fix: "look up the reason in docs/room-limits.md#error-replies",
     });
     this.endTask({ lease, outcome: "failed", error: this.#room.explain(reply) });
     return reply;

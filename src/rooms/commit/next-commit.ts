@@ -352,6 +352,7 @@ export class NextCommit {
         topic: this.#writer.topic,
         event: name,
         issue: checked.issue.slice(0, ISSUE_LENGTH_MAX),
+        fix: "correct the caller's payload or the action's schema",
       });
 
       const refusal = shortened(checked.refusal);

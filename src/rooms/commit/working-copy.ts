@@ -390,7 +390,12 @@ export class WorkingCopy {
   }
 
   refuse(failure: Reply, limit: string, max: number): Reply {
-    this.#context.logger.warn("room refused a change", { topic: this.#next.topic, limit, max });
+    this.#context.logger.warn("room refused a change", {
+      topic: this.#next.topic,
+      limit,
+      max,
+      fix: "store or send less, or raise the limit if it's an option: see docs/room-limits.md#limits",
+    });
     return failure;
   }
 

@@ -1,6 +1,6 @@
 /**
  * Decides which inherited names are hidden from a callback. Hiding `constructor` changes what libraries compute, so a run with a hidden
- * name needs a reason to count. Otherwise the plain run counts, even if it has thrown. Decision 21 has the rule.
+ * name needs a reason to count. Otherwise the plain run counts, even if it has thrown. Decision 29 has the rule.
  */
 
 import { INHERITED_NAMES } from "./inherited-names.js";

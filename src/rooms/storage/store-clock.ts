@@ -109,7 +109,7 @@ export class StoreClock implements Clock {
 
     this.#logger.warn("clock differs from that of the store, which rooms follow", {
       aheadMs,
-      fix: "synchronize the clocks of the nodes and of the store's server",
+      fix: "synchronize the nodes' clocks with the store's server",
     });
   }
 

@@ -241,7 +241,10 @@ export class PollRouter implements Subscriber {
     if (result === "sent") return;
 
     // Each later poll would get the same answer, or skip its messages.
-    if (result === "too large") this.#node.logger.warn("message too large to be polled on another node");
+    if (result === "too large")
+      this.#node.logger.warn("message too large to be polled on another node", {
+        fix: "send smaller messages, or raise the engine's message size limit",
+      });
     session.end("server", `answer to another node: ${result}`);
     this.#answer(request, ENDED);
   }
@@ -257,7 +260,10 @@ export class PollRouter implements Subscriber {
     } catch (cause) {
       if (cause instanceof SimurghError && cause.code === "payload_too_large") return "too large";
 
-      this.#node.logger.warn("long poll cannot reach other nodes", { error: String(cause) });
+      this.#node.logger.warn("long poll cannot reach other nodes", {
+        error: String(cause),
+        fix: "check this node's connection to the engine",
+      });
       return "failed";
     }
   }

@@ -100,7 +100,7 @@ export class AcceptBacklog {
     const turnMs = (nowMs - this.#firstTurnAtMs) / this.#turns;
 
     if (nowMs - this.#queuedAtMs > CALM_MS) {
-      const fix = "if this lasts, add nodes, or shorten the turns: see docs/limits.md#admission";
+      const fix = "if this continues, add nodes or block the event loop less: see docs/limits.md#admission";
       this.#logger.warn("clients wait to connect", { turnMs: Math.round(turnMs), fix });
     }
     this.#queuedAtMs = nowMs;

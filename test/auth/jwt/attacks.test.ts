@@ -233,7 +233,7 @@ describe("invalid JWT options", () => {
     ["text that is not a key", { publicKeys: ["hello"] }, "cannot be read"],
     ["an object that is not a key", { publicKeys: [{ kty: "EC" }] }, "cannot be read"],
     ["a short RSA key", { publicKeys: [rsaPair(1024).pem] }, "2048 bits"],
-    ["a key of the type RSASSA-PSS", { publicKeys: [pssPem] }, "give an RSA key"],
+    ["a key of the type RSASSA-PSS", { publicKeys: [pssPem] }, "pass an RSA key"],
     ["a published key set without an issuer and an audience", { jwksUrl }, "issuer and audience"],
     ["a published key set without an audience", { jwksUrl, issuer: "i" }, "issuer and audience"],
     ["an invalid URL", { jwksUrl: "keys", ...named }, "not a URL"],

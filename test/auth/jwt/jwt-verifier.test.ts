@@ -61,7 +61,7 @@ describe("the log of a refusal", async () => {
     ["a token of a shared secret", hs256(claims), "signed with HS256"],
     ["a token of another tenant", signed({}, rsaPair()), "none of the verifier's keys"],
     ["an issuer without its slash", signed({ iss: "https://id.example" }), "slash"],
-    ["an access token without audience", signed({ aud: undefined }), "option audience"],
+    ["an access token without audience", signed({ aud: undefined }), "audience option"],
     ["a token without expiry", signed({ exp: undefined }), "expiryRequired"],
     ["times in milliseconds", signed({ iat: startS * 1_000 }), "in seconds"],
     ["a session of Auth.js", await encrypted(), "it is encrypted"],
@@ -71,10 +71,10 @@ describe("the log of a refusal", async () => {
   });
 
   it.each([
-    ["with the line end of its file", `${secret}\n`, "HS256", "line end"],
+    ["with the line end of its file", `${secret}\n`, "HS256", "line break"],
     ["with the quotes of its env file", `"${secret}"`, "HS256", "quote"],
     ["in Base64", Buffer.from(secret).toString("base64"), "HS256", '"base64"'],
-    ["for another algorithm", secret, "HS512", "add it to the option algorithms"],
+    ["for another algorithm", secret, "HS512", "add it to the algorithms option"],
   ])("says what to change for a secret %s", async (_what, given, alg, fix) => {
     const text = hs256(goodClaims, { alg });
     expect(await verifier({ secret: given }).verify(text)).toMatchObject({

@@ -47,13 +47,13 @@ describe("a deploy is refused", () => {
     const { refusal, deploy } = await startSecretFleet([...oneNode, "--prefix", "chosen"], overruled);
 
     const fixes = [
-      ["SIMURGH_SECRET", NEW, "the secret of this fleet is random"],
-      ["SIMURGH_ENGINE", "redis", "start simurgh up again"],
-      ["SIMURGH_PREFIX", "other", "start simurgh up again"],
+      ["SIMURGH_SECRET", NEW, "this fleet's secret is random"],
+      ["SIMURGH_ENGINE", "redis", "restart simurgh up"],
+      ["SIMURGH_PREFIX", "other", "restart simurgh up"],
       ["SIMURGH_STORE", `postgresql://ada:${OLD}@localhost`, "set it to files"],
       ["SIMURGH_STORE_FOLDER", testFolder(), "stop simurgh up, move"],
-      ["SIMURGH_MEMORY_MB", "2000", "start simurgh up again"],
-      ["HEALTH_PORT", "4001", "start simurgh up again"],
+      ["SIMURGH_MEMORY_MB", "2000", "restart simurgh up"],
+      ["HEALTH_PORT", "4001", "restart simurgh up"],
       ["SIMURGH_IDLE_PERIOD", "60", "simurgh node"],
       ["SIMURGH_BALANCER", "mine", "simurgh node"],
     ] as const;

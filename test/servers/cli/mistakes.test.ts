@@ -94,13 +94,13 @@ join rom:1: unmatched topic`,
   [
     "a push of an unknown event",
     async () => (await join("room:1")).push("sya", {}),
-    `WARN  event without handler path=/socket topic=room:1 event=sya fix="handle it with on or onOther of the channel"
+    `WARN  event without handler path=/socket topic=room:1 event=sya fix="add .on(…) or .onOther(…) to the channel"
 push sya: unmatched event`,
   ],
   [
     "a payload that does not match the schema",
     async () => (await join("room:1")).push("say", { body: 1 }),
-    `WARN  invalid payload path=/socket topic=room:1 event=say issue="body: Invalid input: expected string, received number"
+    `WARN  invalid payload path=/socket topic=room:1 event=say issue="body: Invalid input: expected string, received number" fix="correct the client's payload or the event's schema"
 push say: invalid payload: body: Invalid input: expected string, received number`,
   ],
   [
@@ -112,7 +112,7 @@ Unexpected server response: 401`,
   [
     "a new token without an issue time, after a revocation",
     () => openSession({ cookie: "session=ada" }),
-    `WARN  handshake refused path=/socket reason="token revoked" fix="the user must sign in again; a new token needs an issue time: iat, or issuedAtS of the verifier"
+    `WARN  handshake refused path=/socket reason="token revoked" fix="the user must sign in again; a new token needs an issue time: iat, or the verifier's issuedAtS"
 Unexpected server response: 401`,
   ],
   [
@@ -126,7 +126,7 @@ Unexpected server response: 401`,
   [
     "attach with the application instead of the server",
     () => makeEndpoint().attach(Object.assign(() => {}, { on: () => {} }) as unknown as Server),
-    "endpoint_config_invalid: attach needs the HTTP server, not the application: pass createServer(app) of node:http",
+    "endpoint_config_invalid: attach needs the HTTP server, not the application: pass createServer(app) from node:http",
   ],
   [
     "a page of another origin",
@@ -182,10 +182,9 @@ Instead of "endpoint.attach(server)" or "app.listen(…)", pass the request list
     at file://FOLDER/throws-app.mjs:1:7`,
   ],
   [
-    "a path alias that only tsx knows",
+    "an unknown path alias, without suggesting tsx when that is loaded",
     async () => seen.push((await runSimurgh(["node", fixture("alias-app.mts"), "--port", "0"])).stderr),
-    `simurgh: app_load_failed: FOLDER/alias-app.mts threw an error during import: Cannot find package '~' imported from FOLDER/alias-app.mts
-Set NODE_OPTIONS="--import tsx" after npm install tsx: Node alone supports no path aliases, no enums and no imports without ".ts".`,
+    `simurgh: app_load_failed: FOLDER/alias-app.mts threw an error during import: Cannot find package '~' imported from FOLDER/alias-app.mts`,
   ],
 ])("Simurgh reports %s", async (_mistake, make, answer) => {
   seen.length = 0;
@@ -203,7 +202,7 @@ test("simurgh node names the fix if a JavaScript application imports a TypeScrip
   // Newer versions of Node run TypeScript. Then the application lacks only its endpoint.
   const canRun = Reflect.get(process.features, "typescript") !== undefined;
   expect(stderr).toContain(
-    canRun ? "starts no endpoint" : 'Set NODE_OPTIONS="--import tsx" after npm install tsx',
+    canRun ? "starts no endpoint" : 'Run npm install tsx and set NODE_OPTIONS="--import tsx"',
   );
 });
 

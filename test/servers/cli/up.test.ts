@@ -186,6 +186,6 @@ describe("the command line", () => {
     const port = await freePort();
     const { code, stdout, stderr } = await runSimurgh(["nodes", "--json", "--port", String(port)]);
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
-    expect(stderr).toContain(`fleet_not_found: no fleet runs at port ${port}`);
+    expect(stderr).toContain(`fleet_not_found: no fleet is running on port ${port}`);
   });
 });

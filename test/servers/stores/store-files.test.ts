@@ -42,7 +42,7 @@ describe.skipIf(!isRoot)("the file store in a folder of another user", () => {
     }
   }
 
-  const fix = expect.stringContaining("give the folder and its files to the user of the nodes");
+  const fix = expect.stringContaining("the owner of the folder and its files");
 
   it("says what to change at the start", async () => {
     const folder = newStoreFolder();

@@ -224,7 +224,7 @@ describe.skipIf(natsServer.missing)("the store in a NATS as people have it", () 
     const { cursor } = await firstPage(rooms, 2);
 
     await store.markRestored?.();
-    await expect(listAll(await openRooms(store), 2, cursor)).rejects.toThrow("begin the list again");
+    await expect(listAll(await openRooms(store), 2, cursor)).rejects.toThrow("restart the listing");
   });
 
   it("compares large quiet rooms and topics without downloading them, and sees each change", async () => {

@@ -279,10 +279,10 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in a PostgreS
     expect(await rooms.write(writeAfter())).toBe(true);
   });
 
-  it("refuses an address that is no URL, without repeating it", async () => {
+  it("refuses an address that is not a URL, without repeating it", async () => {
     const failure = await openRooms(postgresStore({ url: "host=127.0.0.1 password=secret" })).catch(String);
 
-    expect(failure).toContain("is no URL");
+    expect(failure).toContain("is not a URL");
     expect(failure).not.toContain("secret");
   });
 

@@ -150,7 +150,7 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
     await server.restart();
     await until(() => rooms.read("room:1"), "the store answers");
 
-    await expect(rooms.list?.({ ...request, cursor: page?.cursor })).rejects.toThrow("begin the list again");
+    await expect(rooms.list?.({ ...request, cursor: page?.cursor })).rejects.toThrow("restart the listing");
   });
 
   it("serves rooms and history with the documented permissions", async () => {

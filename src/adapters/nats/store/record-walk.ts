@@ -60,6 +60,6 @@ function requireEpoch(epochHash: string, epoch: string): void {
   if (hashOfEpoch(epoch) === epochHash) return;
   throw new SimurghError(
     "store_refused",
-    "the cursor is from before a restart or restore of NATS: begin the list again",
+    "the cursor is from before a restart or restore of NATS: restart the listing",
   );
 }

@@ -117,7 +117,7 @@ function connectionStringOf(given: string | undefined, { ssl }: PostgresClientOp
   // `pg` would take any other text for the name of a database on the host "base".
   if (!/^([a-z][a-z0-9+.-]*:|\/)/i.test(url)) {
     const expected = "postgresql://user:password@host:5432/database";
-    throw new SimurghError("engine_refused", `the address of the database is no URL; expected ${expected}`);
+    throw new SimurghError("engine_refused", `the database address is not a URL; expected ${expected}`);
   }
 
   // Otherwise `pg` ignores the option `ssl`.

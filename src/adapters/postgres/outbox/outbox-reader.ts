@@ -82,7 +82,8 @@ export class OutboxReader {
       if (messages === 0) return;
 
       const reason = "they were written while the outbox trigger was missing or disabled";
-      this.#host.logger.warn("messages of the outbox are sent late", { messages, reason });
+      const fix = "keep the outbox's trigger enabled while the application writes";
+      this.#host.logger.warn("messages of the outbox are sent late", { messages, reason, fix });
     } catch (cause) {
       // A role without permission for this can still relay the other messages. A lost connection fails the next statement, too.
       this.#warnOnce("stranded messages of the outbox not checked", faultOf(cause));

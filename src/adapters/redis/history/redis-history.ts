@@ -65,7 +65,11 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
         void this.#checkEviction(link);
         this.connectStreams();
       },
-      onDown: (reason) => logger.warn("redis connection of the history lost, pushes wait", { reason }),
+      onDown: (reason) =>
+        logger.warn("redis connection of the history lost, pushes wait", {
+          reason,
+          fix: "check Redis and the network; the node reconnects automatically",
+        }),
     });
     this.#cancelEpochCheck = this.#serverEpoch.whenCheckIsDue(() => void this.#checkEpoch());
   }

@@ -33,6 +33,6 @@ export function cursorAfter(previous: ScanCursor | undefined, reply: readonly st
 
   throw new SimurghError(
     "store_refused",
-    "the cursor is from before a restart or failover of Redis: begin the list again",
+    "the cursor is from before a restart or failover of Redis: restart the listing",
   );
 }

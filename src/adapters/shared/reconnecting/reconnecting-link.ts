@@ -192,7 +192,10 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   }
 
   #logUnreachable(error: unknown): void {
-    this.#host.logger.warn(`${this.#driver.engine} unreachable`, { reason: reasonOf(error) });
+    this.#host.logger.warn(`${this.#driver.engine} unreachable`, {
+      reason: reasonOf(error),
+      fix: "check the server's address, and that it's running; the node keeps trying",
+    });
   }
 
   // ---- the link in use
@@ -222,7 +225,10 @@ export class ReconnectingLink<Link extends BrokerLink = BrokerLink> {
   /** Replaces a silent link if the broker answers on another connection. A busy broker answers on neither. */
   async #probe(link: Link): Promise<void> {
     const isStillSilent = () => link === this.current && this.isSilent;
-    this.#host.logger.warn(`${this.#driver.engine} does not answer, messages wait`, { broker: link.remote });
+    this.#host.logger.warn(`${this.#driver.engine} does not answer, messages wait`, {
+      broker: link.remote,
+      fix: "check the server's load and the network",
+    });
 
     while (isStillSilent()) {
       const beganAtMs = this.#host.clock.monotonic();

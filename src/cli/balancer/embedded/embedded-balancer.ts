@@ -57,7 +57,8 @@ export function embeddedBalancer(options: EmbeddedBalancerOptions): EmbeddedBala
   const pool = new Pool(slowStartMs, ({ server, health, failures }) => {
     if (failures < failedChecksMax)
       logger.info("server state changed", { server: server.name, state: health });
-    else logger.warn("server does not respond", { server: server.name });
+    else
+      logger.warn("server does not respond", { server: server.name, fix: "check that node's log and load" });
   });
 
   const throttled = new ThrottledLogger(logger, { monotonic: () => performance.now() });

@@ -125,7 +125,11 @@ export class HaproxyBalancer implements Balancer {
 
     while (!signal.aborted) {
       const delayMs = nextDelay(performance.now() - startedMs);
-      this.#options.logger.warn("haproxy exited, restarting", { reason, delayMs });
+      this.#options.logger.warn("haproxy exited, restarting", {
+        reason,
+        delayMs,
+        fix: "if this repeats, check HAProxy's output, or use --balancer embedded",
+      });
       // Rejects after `stop`.
       await pause(delayMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
