@@ -153,8 +153,14 @@ async function sendToAll(
   return { wallS: (lastMs - sentMs) / 1_000, cpuS: (await cluster.cpuS()) - beforeS };
 }
 
-/** Returns the figures by their names. */
-async function measureClients(count: number, version: Version): Promise<Record<string, number>> {
+/** The figures by their names. */
+interface ClientFigures {
+  readonly costs: Record<string, number>;
+  /** Unless every process has a core of its own, these mostly measure the clients. */
+  readonly waits: Record<string, number>;
+}
+
+async function measureClients(count: number, version: Version): Promise<ClientFigures> {
   const cluster = new Cluster(NODES, version);
   const processes = Math.ceil(count / CLIENTS_PER_PROCESS);
   const each = Math.ceil(count / processes);
@@ -184,32 +190,41 @@ async function measureClients(count: number, version: Version): Promise<Record<s
     const turns = await cluster.all<LongestTurn>("longest turn");
     const wallMs = turns.map((turn) => turn.wallMs);
 
-    return {
+    const costs = {
       clients: total,
-      "new clients a second, each joining two topics": perSecond,
-      "the same for each CPU second of the nodes": perCpuSecond,
+      "new clients per CPU second, each in two topics": perCpuSecond,
       "memory of a client, KB": clientBytes / 1_000,
+      "CPU time of a message to all clients, s": median(messages.map(({ cpuS }) => cpuS)),
+      "clients of a killed node": moved.reduce((sum, one) => sum + one, 0),
+      "a survivor's longest turn afterwards, CPU ms": Math.max(...turns.map((turn) => turn.cpuMs)),
+    };
+    const waits = {
+      "new clients a second": perSecond,
       "the first message to all clients, s": messages[0]?.wallS ?? Number.NaN,
       [`a message to all clients, median of ${MESSAGES}, s`]: median(messages.map(({ wallS }) => wallS)),
-      "its CPU time on all nodes, s": median(messages.map(({ cpuS }) => cpuS)),
-      "clients of a killed node": moved.reduce((sum, one) => sum + one, 0),
-      "all of them are back, s": backS,
+      "a killed node's clients are back, s": backS,
       "meanwhile, the longest turn of any survivor, ms": Math.max(...wallMs),
       "the longest turn of the median survivor, ms": median(wallMs),
-      "the most CPU time in one turn of any survivor, ms": Math.max(...turns.map((turn) => turn.cpuMs)),
     };
+    return { costs, waits };
   } finally {
     await Promise.all([cluster.stop(), ...clients.map((one) => one.stop())]);
   }
 }
 
 async function showClients(count: number): Promise<void> {
-  const columns: Record<string, number>[] = [];
-  for (const version of VERSIONS) columns.push(await measureClients(count, version));
+  const results: ClientFigures[] = [];
+  for (const version of VERSIONS) results.push(await measureClients(count, version));
 
+  show(clientsTable(results.map(({ costs }) => costs)));
+  // These depend on the machine's cores, so they aren't published.
+  console.log(clientsTable(results.map(({ waits }) => waits)));
+}
+
+function clientsTable(columns: readonly Record<string, number>[]): string {
   const names = Object.keys(columns[0] ?? {});
   const rows = names.map((name) => [name, ...columns.map((column) => figure(column[name] ?? Number.NaN))]);
-  show(table([`${NODES} nodes`, ...VERSIONS.map(({ name }) => name)], rows));
+  return table([`${NODES} nodes`, ...VERSIONS.map(({ name }) => name)], rows);
 }
 
 /**
