@@ -118,10 +118,13 @@ describe("an overlay", () => {
     expect(sizeOf(state).heapBytes).toBeGreaterThan(sizeOf(first).heapBytes);
   });
 
-  it("leaves the estimate when the object around it becomes large, and so plain", () => {
-    const first = deepFreeze({ ...cardsOf(498), board: { title: "", cards: cardsOf(600) } });
+  it.each<[string, (board: Loose) => object]>([
+    ["is edited", (board) => board],
+    ["is rebuilt with an undefined integer key", (board) => ({ ...board, 900: undefined })],
+  ])("that %s leaves the estimate when the object around it becomes large, and so plain", (_how, rebuild) => {
+    const first = deepFreeze({ ...cardsOf(498), board: { 1: "", cards: cardsOf(600) } });
     const actions = [
-      (state: Loose) => state.board.cards.c1.y++,
+      (state: Loose) => [state.board.cards.c1.y++, Reflect.set(state, "board", rebuild(state.board))],
       (state: Loose) => Reflect.set(state, "extra", 1),
       (state: Loose) => delete state.extra,
     ];

@@ -139,5 +139,7 @@ export function objectOf(keys: readonly string[], values: readonly (StateValue |
 
   let extraBytes = changed.size * SMALL_OVERLAY_BYTES_PER_KEY;
   for (const value of changed.values()) extraBytes += smallOverlayBytesOf(value);
-  return noteCopy(new Overlay([...changed.keys()], { base: NO_BASE, changed, extraBytes }), keys);
+
+  const keptKeys = [...changed.keys()];
+  return noteCopy(new Overlay(keptKeys, { base: NO_BASE, changed, extraBytes }), keptKeys);
 }
