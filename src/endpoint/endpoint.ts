@@ -234,7 +234,9 @@ export class EndpointCore {
       reportError,
       pacer,
       options: roomOptions,
-      sizeLimits: sizeLimitsOf(options.rooms?.stateBytesMax),
+      sizeLimits: sizeLimitsOf(
+        options.rooms?.stateBytesMax === undefined ? undefined : roomOptions.stateBytesMax,
+      ),
       restMs: clock.restMs,
       clusterId: options.store?.name === "memory" ? undefined : options.clusterId,
     };

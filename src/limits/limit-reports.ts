@@ -1,7 +1,7 @@
 import { CountBy } from "../metrics/count-by.js";
 import type { LogFields, Logger } from "../shared/logger.js";
 
-const FIX = "if the traffic is legitimate, look up this limit in docs/limits.md";
+const FIX = "if the traffic is legitimate, look up this limit in docs/options.md or docs/limits.md";
 
 export class LimitReports {
   readonly exceededBy = new CountBy<string>();
