@@ -90,8 +90,8 @@ describe("a node that waits for its store", () => {
 
     expect(onWaiting).toHaveBeenCalledOnce();
     expect(warn.mock.calls).toEqual([
-      ["waiting for the store", { reason: "refused", limitS: 60 }],
-      ["waiting for the store", { reason: "loading", limitS: 60 }],
+      ["waiting for the store", { reason: "refused", limitS: 60, fix: expect.any(String) }],
+      ["waiting for the store", { reason: "loading", limitS: 60, fix: expect.any(String) }],
     ]);
   });
 

@@ -134,7 +134,11 @@ describe("an unavailable issuer", () => {
         expect.objectContaining({
           level: "warn",
           message: "token keys cannot be fetched",
-          fields: { url: "https://id.example/keys", error: expect.stringContaining(reason) },
+          fields: {
+            url: "https://id.example/keys",
+            error: expect.stringContaining(reason),
+            fix: expect.stringContaining("jwksUrl"),
+          },
         }),
       ]);
       publish(kid(first, "k1"));
