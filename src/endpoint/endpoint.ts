@@ -234,6 +234,7 @@ export class EndpointCore {
       reportError,
       pacer,
       options: roomOptions,
+      // In plain JavaScript, `null` counts as set, with the default value.
       sizeLimits: sizeLimitsOf(
         options.rooms?.stateBytesMax === undefined ? undefined : roomOptions.stateBytesMax,
       ),
