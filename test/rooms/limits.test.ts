@@ -58,6 +58,15 @@ describe("a room refuses", () => {
     expect(reply.response).toEqual({ reason: "state too large" });
   });
 
+  it("a state above 256,000 bytes if plain JavaScript sets the limit to null", async () => {
+    const room = (await cluster().start(note, JSON.parse('{"rooms":{"stateBytesMax":null}}'))).endpoint.room(
+      "room:1",
+    );
+
+    const reply = await settled(room.call("write", { text: "e".repeat(400_000) }));
+    expect(reply.response).toEqual({ reason: "state too large" });
+  });
+
   it("a broadcast that clients would take for the state", async () => {
     const ada = await (await cluster().start(note)).join("room:1");
 
