@@ -87,7 +87,7 @@ describe("the changes between two states", () => {
   it("are as right and as bounded if other diffs have compared their parts", () => {
     fc.assert(
       fc.property(pairs, ([first, second]) => {
-        const common = { has: (part: Json) => part === first || part === second, compared: new Map() };
+        const common = { has: (part: unknown) => part === first || part === second, compared: new Map() };
 
         for (const key of ["a", longText.repeat(9)]) {
           const [before, after] = [{ [key]: first }, { [key]: second }];
