@@ -56,7 +56,18 @@ export const releasesWithRevocations = releases.slice(releases.indexOf("0.6.0"))
 
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
-  return readReleased(version, `stored/${file}`);
+  const text = readReleased(version, `stored/${file}`);
+  return file === "postgres.sql" ? withOptionalCompression(text) : text;
+}
+
+/** The dumps are from PostgreSQL 15. Before 14, a column has no compression method, and the releases don't set one either. */
+function withOptionalCompression(dump: string): string {
+  const isSupported = "current_setting('server_version_num')::int >= 140000";
+
+  return dump.replace(
+    /^(ALTER TABLE .* SET COMPRESSION \w+);$/gm,
+    (_, statement) => `do $$ begin if ${isSupported} then execute '${statement}'; end if; end $$;`,
+  );
 }
 
 /** The address of a release. An earlier one is written where it finds the packages of this repository. */
