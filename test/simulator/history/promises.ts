@@ -21,6 +21,8 @@ export class HistoryPromises {
   #lastOffset = 0;
   /** When the effects of the last split end. */
   #splitUntilMs = 0;
+  /** When a push last timed out on each node because that node was paused. */
+  readonly #timedOutAfterPauseAtMs = new Map<string, number>();
   /** How often a client received `recovered: false`. */
   missed = 0;
 
@@ -42,10 +44,16 @@ export class HistoryPromises {
     if (!this.#deliveredAtMs.has(offset)) this.#deliveredAtMs.set(offset, this.#world.nowMs);
   }
 
-  /** A node answered a push with an error. The message may be lost, or may still arrive. */
-  onTimeout(id: string, ownPauseMs: number): void {
+  /**
+   * A node answered a push with an error. The message may be lost, or may still arrive.
+   *
+   * When a node's oldest push times out, its later ones fail with it, so that they can't overtake a retry.
+   */
+  onTimeout(node: string, id: string, ownPauseMs: number): void {
+    const { nowMs } = this.#world;
+    if (ownPauseMs > ownPauseMsMax) this.#timedOutAfterPauseAtMs.set(node, nowMs);
     this.check(
-      this.#world.nowMs <= this.#splitUntilMs || ownPauseMs > ownPauseMsMax,
+      nowMs <= this.#splitUntilMs || this.#timedOutAfterPauseAtMs.get(node) === nowMs,
       () => `${id} was answered with an error without a split`,
     );
 

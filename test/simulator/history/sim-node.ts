@@ -118,7 +118,7 @@ export class SimNode {
     const data = new Uint8Array(this.#world.chance(0.02) ? largeBytes : 1);
     const suspendedBeforeMs = this.#suspendedMs;
     this.history.publish(topic, { id: this.#world.spoil.id(id), data }, (isKept) => {
-      if (!isKept) this.#world.promises.onTimeout(id, this.#suspendedMs - suspendedBeforeMs);
+      if (!isKept) this.#world.promises.onTimeout(this.name, id, this.#suspendedMs - suspendedBeforeMs);
       session.send({ kind: isKept ? "ok" : "failed", id });
     });
   }

@@ -23,6 +23,16 @@ describe("the history of a simulated cluster", () => {
     expect(missed).toBeGreaterThan(0);
   });
 
+  it("allows an error for the pushes that fail together with one of a paused node, and for no others", () => {
+    const world = new HistoryWorld({ seed: 1 });
+    world.promises.onTimeout("paused", "a", 7_300);
+    world.promises.onTimeout("paused", "b", 0);
+    expect(() => world.promises.onTimeout("other", "c", 0)).toThrow("c was answered with an error");
+
+    world.nowMs += 50;
+    expect(() => world.promises.onTimeout("paused", "d", 0)).toThrow("d was answered with an error");
+  });
+
   it("has the same result for the same seed", () => {
     const run = (seed: number) => {
       const lines: string[] = [];
