@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join, relative } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { watchFolder } from "../../src/cli/dev/watch.js";
+import { noteSkip } from "../support/skips.js";
 import { newStoreFolder } from "../support/stores/room-stores.js";
 import { until } from "../support/wait.js";
 
@@ -53,10 +54,16 @@ describe("the watcher of simurgh dev", () => {
   });
 
   // A link stands in for a short name of Windows: both are another path to the same folder.
-  it("watches the real folders, and reports files by the path that it was given", async () => {
+  it("watches the real folders, and reports files by the path that it was given", async ({ skip }) => {
     const real = realpathSync.native(newStoreFolder());
     const link = join(newStoreFolder(), "LINK~1");
-    symlinkSync(real, link, "junction");
+    try {
+      symlinkSync(real, link, "junction");
+    } catch (error) {
+      if (!(error instanceof Error && "code" in error && error.code === "ENOTSUP")) throw error;
+      noteSkip("this system has no junctions, as under Wine");
+      skip();
+    }
 
     const watch = vi.spyOn(fs, "watch");
     syncBuiltinESMExports();
