@@ -41,6 +41,11 @@ export class Announcer {
     this.onChanged();
   }
 
+  /** Pings, unless there has been a ping after this tick. */
+  pingAfter(tick: number): void {
+    if (this.#ping <= tick) this.ping();
+  }
+
   /** Whether all peers have answered a ping from after this tick. */
   isAnsweredAfter(tick: number): boolean {
     return this.#cluster.links.every((peer) => (this.#cluster.viewOf(peer)?.pong ?? 0) > tick);

@@ -33,9 +33,9 @@ export class Following implements Role {
     return this.isReady;
   }
 
-  /** The leader has sent an admitted follower all that it has. */
+  /** The leader has sent an admitted follower all that it has. But a node that this one isn't linked with may have taken over. */
   mayReceive(): boolean {
-    return false;
+    return !this.#node.cluster.isComplete;
   }
 
   /** Tells the leader what this node has. The log does not change until the leader has answered. */

@@ -30,6 +30,8 @@ export class Leadership implements Role {
   #stage: Election | "copying" | "serving";
   /** The position of the last entry, also if it is in the tail. Undefined during the election. */
   #end: Position | undefined;
+  /** When the last new link opened. Undefined once all peers have answered a later ping. */
+  #linkedAtTick: number | undefined;
 
   constructor(topic: RoleTopic, node: NodeContext) {
     this.leader = node.cluster.self;
@@ -116,8 +118,12 @@ export class Leadership implements Role {
     }
   }
 
-  /** The node may come from a later term: this one can have been paused, or cut off. */
+  /**
+   * The node may come from a later term: this one can have been paused, or cut off. Other nodes may then have closed their links too,
+   * without this node having noticed yet. So their consent counts again only when they have answered a ping.
+   */
   onAnnounced(peer: string): void {
+    this.#linkedAtTick = this.#node.cluster.ticks;
     this.#ask(peer);
   }
 
@@ -129,6 +135,8 @@ export class Leadership implements Role {
 
   /** Takes the steps that need the consent of all nodes. */
   proceed(): void {
+    if (this.#linkedAtTick !== undefined && this.#node.announcer.isAnsweredAfter(this.#linkedAtTick))
+      this.#linkedAtTick = undefined;
     if (!this.#hasConsent) return;
 
     if (this.#election === undefined) this.#replicate();
@@ -149,6 +157,7 @@ export class Leadership implements Role {
   /** Repeats open questions. A node ignores `lead` while its own links name another leader. */
   tick(): void {
     for (const peer of this.#asked) this.#ask(peer);
+    if (this.#linkedAtTick !== undefined) this.#node.announcer.pingAfter(this.#linkedAtTick);
 
     // The followers that confirmed the last entry may have gone. The others have it too, but were not asked.
     const awaitsAck = this.#tail.size > 0 || !this.hasSecondCopy;
@@ -172,7 +181,7 @@ export class Leadership implements Role {
 
   /** Whether every node that can have a copy has reported it, and follows no other leader. */
   get #hasConsent(): boolean {
-    return this.#asked.size === 0 && this.#node.cluster.canLead;
+    return this.#asked.size === 0 && this.#linkedAtTick === undefined && this.#node.cluster.canLead;
   }
 
   get #worksAlone(): boolean {

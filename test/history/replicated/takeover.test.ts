@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Cluster } from "../../../src/history/replicated/cluster.js";
 import type { Follow, NodeFrame, View } from "../../../src/history/replicated/frames.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
@@ -14,21 +14,21 @@ const viewOf = (incarnation: string): View => ({
   pong: 0,
 });
 
-/** A topic that node `a` leads among the nodes `a`, `b` and `c`. */
-function topicOfA(): string {
+/** A topic that this node leads among the nodes `a`, `b` and `c`. */
+function topicOf(leader: string): string {
   const cluster = new Cluster("a", "a", true);
   cluster.state = "available";
   for (const name of ["b", "c"]) cluster.onAnnounced(name, true, viewOf(name));
 
   const topics = Array.from({ length: 50 }, (_, at) => `room:${at}`);
-  return topics.find((name) => cluster.leaderOf(textHash(name)) === "a") ?? expect.fail("no topic");
+  return topics.find((name) => cluster.leaderOf(textHash(name)) === leader) ?? expect.fail("no topic");
 }
 
-const topic = topicOfA();
 const entry = (epoch: string, id: string) => ({ epoch, id, data: new Uint8Array(1) });
 
-/** Node `a`, which has asked `b` and `c` for their consent to the term `new`. */
-function electing() {
+/** Node `a`, linked with `b` and `c`. If it's the leader, it has asked them for their consent to the term `new`. */
+function electing(leader = "a") {
+  const topic = topicOf(leader);
   const sent: NodeFrame[] = [];
   const told: string[] = [];
   const copies = new TopicCopies(
@@ -60,7 +60,13 @@ function electing() {
     const terms = [{ epoch: "old", offset: 1 }];
     receive("b", { kind: "log", epoch: undefined, after, entries: [entry("old", "m1")], terms });
   };
-  return { copies, sent, told, receive, report, sendLog };
+  /** A peer describes its view, and answers the last ping of `a`. */
+  const announce = (peer: string, change: Partial<View> = {}) => {
+    const pong = sent.findLast((frame) => frame.kind === "available")?.view.ping ?? 0;
+    const view = { ...viewOf(peer), pong, ...change };
+    copies.onFrame(peer, "", { kind: "available", isAvailable: true, keeps: "room:*", view });
+  };
+  return { topic, copies, sent, told, receive, report, sendLog, announce };
 }
 
 describe("a new leader", () => {
@@ -98,7 +104,7 @@ describe("a new leader", () => {
   });
 
   it("sends waiting pushes after the log, so that a node without one delivers them", () => {
-    const { copies, sent, report } = electing();
+    const { topic, copies, sent, report } = electing();
     copies.publish(topic, { id: "m1", data: new Uint8Array(1) }, () => {});
     report("b", undefined);
     report("c", undefined);
@@ -108,7 +114,7 @@ describe("a new leader", () => {
   });
 
   it("answers no join before a second node knows the position of its empty log", () => {
-    const { copies, receive, report } = electing();
+    const { topic, copies, receive, report } = electing();
     let isAnswered = false;
     copies.catchUp(topic, undefined, () => {
       isAnswered = true;
@@ -119,5 +125,62 @@ describe("a new leader", () => {
 
     receive("b", { kind: "ack", at: { epoch: "new", offset: 0 } });
     expect(isAnswered).toBe(true);
+  });
+});
+
+describe("a leader that is linked again with one node", () => {
+  const empty = { epoch: "new", offset: 0 };
+
+  /** `b` has returned and consented. The link with `c` seems open, but `c` may have closed it and begun another term. */
+  function returning() {
+    const node = electing();
+    node.report("b", undefined);
+    node.report("c", undefined);
+    node.copies.onLost("b");
+    node.sent.length = 0;
+
+    node.announce("b");
+    node.report("b", empty);
+    node.copies.tick();
+    node.announce("b");
+    return node;
+  }
+
+  it("admits it only after the other nodes have answered a ping", () => {
+    const { sent, announce } = returning();
+    const isAdmitted = () => sent.some((frame) => frame.kind === "log" && frame.isCatchUp);
+    expect(isAdmitted()).toBe(false);
+
+    announce("c");
+    expect(isAdmitted()).toBe(true);
+  });
+
+  it("delivers nothing at a position that another leader has used meanwhile", () => {
+    const { topic, copies, told, receive, report, announce } = returning();
+    copies.publish(topic, { id: "m1", data: new Uint8Array(1) }, () => {});
+    receive("b", { kind: "ack", at: { epoch: "new", offset: 1 } });
+
+    copies.onLost("c");
+    announce("c");
+    report("c", { epoch: "other", offset: 1 });
+    expect(told).toEqual([]);
+  });
+});
+
+describe("a follower", () => {
+  it("lets a client that is ahead wait while its leader is linked with a node that it isn't linked with", () => {
+    const { topic, copies, receive, announce } = electing("b");
+    const after = { epoch: "old", offset: 0 };
+    receive("b", { kind: "log", epoch: "old", after, entries: [], terms: [after], isCatchUp: true });
+    copies.onLost("c");
+
+    const onReady = vi.fn();
+    copies.catchUp(topic, "old-1", onReady);
+    copies.tick();
+    announce("b", { linked: ["c"] });
+    expect(onReady).not.toHaveBeenCalled();
+
+    announce("b", { linked: [] });
+    expect(onReady).toHaveBeenCalledOnce();
   });
 });
