@@ -30,6 +30,8 @@ export class Faults {
   readonly #busyAtMs = new Map<SimNode, number>();
   #fault: Fault | undefined;
   #nextStageAtMs = 0;
+  /** When the last node resumes whose links are dropped. */
+  #droppedUntilMs = 0;
 
   constructor(world: HistoryWorld) {
     this.#world = world;
@@ -126,7 +128,10 @@ export class Faults {
     const { resumesAtMs } = node;
     for (const link of node.links.values()) {
       const atMs = world.nowMs + world.between(...dropMs);
-      if (atMs < resumesAtMs) world.at(atMs, () => link.drop(node));
+      if (atMs >= resumesAtMs) continue;
+
+      world.at(atMs, () => link.drop(node));
+      this.#droppedUntilMs = Math.max(this.#droppedUntilMs, resumesAtMs);
     }
   }
 
@@ -192,9 +197,13 @@ export class Faults {
   }
 
   *#stop(node: SimNode): Fault {
+    const world = this.#world;
     yield* this.#delayOthers(node);
 
-    this.#world.leave(node);
+    world.leave(node);
+    // Two nodes remain, and one of them is about to lose its link.
+    if (world.nodes.length === 3 && world.nowMs < this.#droppedUntilMs)
+      this.#excuseTwoNodes(this.#droppedUntilMs - world.nowMs);
     while (node.state !== "ended") yield 0;
   }
 
