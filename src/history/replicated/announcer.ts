@@ -41,9 +41,11 @@ export class Announcer {
     this.onChanged();
   }
 
-  /** Pings, unless there has been a ping after this tick. */
+  /** Sends a ping at once, if this tick is over and no ping has followed it. */
   pingAfter(tick: number): void {
-    if (this.#ping <= tick) this.ping();
+    if (this.#cluster.ticks <= tick || this.#ping > tick) return;
+    this.ping();
+    this.flush();
   }
 
   /** Whether all peers have answered a ping from after this tick. */

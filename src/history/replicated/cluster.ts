@@ -20,6 +20,8 @@ interface Peer {
   readonly hash: number;
   readonly state: NodeState;
   readonly view: View;
+  /** When its link carried the first announcement. */
+  readonly linkedAtTick: number;
 }
 
 interface Failure {
@@ -67,7 +69,9 @@ export class Cluster {
 
   onAnnounced(name: string, isAvailable: boolean, view: View): void {
     const unavailable = view.isLeaving ? "leaving" : "starting";
-    this.#peers.set(name, { hash: textHash(name), state: isAvailable ? "available" : unavailable, view });
+    const state = isAvailable ? "available" : unavailable;
+    const linkedAtTick = this.linkedAtTickOf(name) ?? this.ticks;
+    this.#peers.set(name, { hash: textHash(name), state, view, linkedAtTick });
     this.#unannounced.delete(name);
     this.#failures.delete(view.incarnation);
     this.#cachedSummary = undefined;
@@ -119,6 +123,10 @@ export class Cluster {
 
   viewOf(name: string): View | undefined {
     return this.#peers.get(name)?.view;
+  }
+
+  linkedAtTickOf(name: string): number | undefined {
+    return this.#peers.get(name)?.linkedAtTick;
   }
 
   /** The incarnations of the linked nodes that can have copies which others rely on. */

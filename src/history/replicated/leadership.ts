@@ -21,6 +21,7 @@ export class Leadership implements Role {
   readonly #topic: RoleTopic;
   readonly #node: NodeContext;
   readonly #epoch: string;
+  readonly #beganAtTick: number;
   /** Linked nodes whose consent is outstanding. */
   readonly #asked = new Set<string>();
   readonly #followers = new Map<string, Follower>();
@@ -30,14 +31,13 @@ export class Leadership implements Role {
   #stage: Election | "copying" | "serving";
   /** The position of the last entry, also if it is in the tail. Undefined during the election. */
   #end: Position | undefined;
-  /** When the last new link opened. Undefined once all peers have answered a later ping. */
-  #linkedAtTick: number | undefined;
 
   constructor(topic: RoleTopic, node: NodeContext) {
     this.leader = node.cluster.self;
     this.#topic = topic;
     this.#node = node;
     this.#epoch = node.host.createEpoch();
+    this.#beganAtTick = node.cluster.ticks;
     this.#stage = new Election(topic);
     for (const peer of node.cluster.peers) this.#ask(peer);
   }
@@ -118,12 +118,8 @@ export class Leadership implements Role {
     }
   }
 
-  /**
-   * The node may come from a later term: this one can have been paused, or cut off. Other nodes may then have closed their links too,
-   * without this node having noticed yet. So their consent counts again only when they have answered a ping.
-   */
+  /** The node may come from a later term: this one can have been paused, or cut off. */
   onAnnounced(peer: string): void {
-    this.#linkedAtTick = this.#node.cluster.ticks;
     this.#ask(peer);
   }
 
@@ -135,8 +131,6 @@ export class Leadership implements Role {
 
   /** Takes the steps that need the consent of all nodes. */
   proceed(): void {
-    if (this.#linkedAtTick !== undefined && this.#node.announcer.isAnsweredAfter(this.#linkedAtTick))
-      this.#linkedAtTick = undefined;
     if (!this.#hasConsent) return;
 
     if (this.#election === undefined) this.#replicate();
@@ -148,7 +142,7 @@ export class Leadership implements Role {
     if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
-      if (follower.isAdmitted) continue;
+      if (follower.isAdmitted || !this.#checkOlderLinks(peer)) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
       if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
@@ -157,7 +151,6 @@ export class Leadership implements Role {
   /** Repeats open questions. A node ignores `lead` while its own links name another leader. */
   tick(): void {
     for (const peer of this.#asked) this.#ask(peer);
-    if (this.#linkedAtTick !== undefined) this.#node.announcer.pingAfter(this.#linkedAtTick);
 
     // The followers that confirmed the last entry may have gone. The others have it too, but were not asked.
     const awaitsAck = this.#tail.size > 0 || !this.hasSecondCopy;
@@ -181,11 +174,24 @@ export class Leadership implements Role {
 
   /** Whether every node that can have a copy has reported it, and follows no other leader. */
   get #hasConsent(): boolean {
-    return this.#asked.size === 0 && this.#linkedAtTick === undefined && this.#node.cluster.canLead;
+    return this.#asked.size === 0 && this.#node.cluster.canLead;
   }
 
   get #worksAlone(): boolean {
     return this.#node.cluster.isAlone && this.#asked.size === 0;
+  }
+
+  /**
+   * Whether the consent of the other nodes still holds for a follower. If its link is newer than this term, this node may have been
+   * paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must answer a ping.
+   */
+  #checkOlderLinks(follower: string): boolean {
+    const { cluster, announcer } = this.#node;
+    const linkedAtTick = cluster.linkedAtTickOf(follower) ?? cluster.ticks;
+    if (linkedAtTick < this.#beganAtTick) return true;
+
+    announcer.pingAfter(linkedAtTick);
+    return announcer.isAnsweredAfter(linkedAtTick);
   }
 
   #ask(peer: string): void {

@@ -72,12 +72,12 @@ export class TopicCopies {
 
   /**
    * Whether this node counts for the guarantees: all peers know that it is available, so none of them works alone, and each of their
-   * logs is on two nodes. It SHOULD NOT accept clients before.
+   * logs is on two nodes. It is also linked with the nodes that started at the same time. It SHOULD NOT accept clients before.
    */
   get isReady(): boolean {
     const cluster = this.#cluster;
-    if (cluster.state !== "available" || !this.#announcer.isAnsweredAfter(this.#startedAfterTick))
-      return false;
+    if (cluster.state !== "available" || !cluster.isComplete) return false;
+    if (!this.#announcer.isAnsweredAfter(this.#startedAfterTick)) return false;
     return !cluster.links.some((peer) => cluster.viewOf(peer)?.isCopying);
   }
 

@@ -167,6 +167,32 @@ describe("a leader that is linked again with one node", () => {
   });
 });
 
+describe("a leader with a silent peer", () => {
+  it("admits a follower whose link is older than the term, while another node starts", () => {
+    const { topic, copies, sent, receive, report } = electing();
+    receive("b", { kind: "follow", epoch: "new", isMember: false, at: undefined, entries: [] });
+    report("c", undefined);
+    copies.onFrame("d", "", { kind: "available", isAvailable: false, keeps: "room:*", view: viewOf("d") });
+    copies.onFrame("d", topic, { kind: "follow", epoch: "new", isMember: false, at: undefined, entries: [] });
+    sent.length = 0;
+
+    report("b", undefined);
+    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
+  });
+});
+
+describe("a new node", () => {
+  it("isn't ready while a peer is linked with a node that it isn't linked with", () => {
+    const { copies, announce } = electing();
+    announce("c");
+    announce("b", { linked: ["c", "d"] });
+    expect(copies.isReady).toBe(false);
+
+    announce("d");
+    expect(copies.isReady).toBe(true);
+  });
+});
+
 describe("a follower", () => {
   it("lets a client that is ahead wait while its leader is linked with a node that it isn't linked with", () => {
     const { topic, copies, receive, announce } = electing("b");

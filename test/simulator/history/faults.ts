@@ -30,7 +30,7 @@ export class Faults {
   readonly #busyAtMs = new Map<SimNode, number>();
   #fault: Fault | undefined;
   #nextStageAtMs = 0;
-  /** When the last node resumes whose links are dropped. */
+  /** Until this time, a node is suspended and loses its links. */
   #droppedUntilMs = 0;
 
   constructor(world: HistoryWorld) {
