@@ -41,11 +41,10 @@ export class Announcer {
     this.onChanged();
   }
 
-  /** Sends a ping at once, if this tick is over and no ping has followed it. */
-  pingAfter(tick: number): void {
-    if (this.#cluster.ticks <= tick || this.#ping > tick) return;
-    this.ping();
-    this.flush();
+  /** Pings once after each new link, because leaders wait for the answers before they admit that peer. */
+  pingAfterNewLinks(): void {
+    const cluster = this.#cluster;
+    for (const peer of cluster.peers) if (cluster.linkedAtTickOf(peer) >= this.#ping) this.ping();
   }
 
   /** Whether all peers have answered a ping from after this tick. */

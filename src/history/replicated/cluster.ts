@@ -25,7 +25,8 @@ interface Peer {
 }
 
 interface Failure {
-  readonly name: string;
+  /** Undefined if this node has never been linked with it. */
+  readonly name: string | undefined;
   atTick: number;
 }
 
@@ -70,7 +71,7 @@ export class Cluster {
   onAnnounced(name: string, isAvailable: boolean, view: View): void {
     const unavailable = view.isLeaving ? "leaving" : "starting";
     const state = isAvailable ? "available" : unavailable;
-    const linkedAtTick = this.linkedAtTickOf(name) ?? this.ticks;
+    const linkedAtTick = this.linkedAtTickOf(name);
     this.#peers.set(name, { hash: textHash(name), state, view, linkedAtTick });
     this.#unannounced.delete(name);
     this.#failures.delete(view.incarnation);
@@ -79,11 +80,22 @@ export class Cluster {
 
   onLost(name: string): void {
     const peer = this.#peers.get(name);
-    if (peer?.state === "available") this.#failures.set(peer.view.incarnation, { name, atTick: this.ticks });
+    if (peer?.state === "available") this.#onFailed(name, peer.view);
 
     this.#peers.delete(name);
     this.#unannounced.delete(name);
     this.#cachedSummary = undefined;
+  }
+
+  /** A node that only the failed one had reached may have a copy, so it counts as missing too. */
+  #onFailed(name: string, { incarnation, linked }: View): void {
+    this.#failures.set(incarnation, { name, atTick: this.ticks });
+
+    const reached = this.#reached;
+    for (const node of linked) {
+      if (reached.has(node) || this.#failures.has(node)) continue;
+      this.#failures.set(node, { name: undefined, atTick: this.ticks });
+    }
   }
 
   tick(): void {
@@ -93,7 +105,10 @@ export class Cluster {
     // While the broker is down, links wait to be opened. The wait for their nodes begins when the links are abandoned. A link can
     // only be for the latest start of its node.
     const latestByName = new Map([...this.#failures.values()].map((failure) => [failure.name, failure]));
-    for (const [name, failure] of latestByName) if (this.#unannounced.has(name)) failure.atTick = this.ticks;
+    for (const name of this.#unannounced) {
+      const failure = latestByName.get(name);
+      if (failure !== undefined) failure.atTick = this.ticks;
+    }
 
     for (const [incarnation, failure] of this.#failures) {
       if (this.ticks - failure.atTick > rememberedTicks) this.#failures.delete(incarnation);
@@ -125,8 +140,9 @@ export class Cluster {
     return this.#peers.get(name)?.view;
   }
 
-  linkedAtTickOf(name: string): number | undefined {
-    return this.#peers.get(name)?.linkedAtTick;
+  /** The current tick until the node has announced itself. */
+  linkedAtTickOf(name: string): number {
+    return this.#peers.get(name)?.linkedAtTick ?? this.ticks;
   }
 
   /** The incarnations of the linked nodes that can have copies which others rely on. */
@@ -220,11 +236,16 @@ export class Cluster {
     return this.#cachedSummary;
   }
 
+  /** The incarnations of this node and its peers. */
+  get #reached(): Set<string> {
+    return new Set([this.incarnation, ...[...this.#peers.values()].map(({ view }) => view.incarnation)]);
+  }
+
   #checkComplete(): boolean {
     if (this.#unannounced.size > 0) return false;
 
     const views = [...this.#peers.values()].map(({ view }) => view);
-    const reached = new Set([this.incarnation, ...views.map(({ incarnation }) => incarnation)]);
+    const reached = this.#reached;
     const reachesAll = views.every(({ linked }) => linked.every((node) => reached.has(node)));
 
     const reportedMissing = [...this.missing, ...views.flatMap(({ missing }) => missing)];

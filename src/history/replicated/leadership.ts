@@ -142,7 +142,7 @@ export class Leadership implements Role {
     if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
-      if (follower.isAdmitted || !this.#checkOlderLinks(peer)) continue;
+      if (follower.isAdmitted || !this.#isConsentCurrentFor(peer)) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
       if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
@@ -185,13 +185,10 @@ export class Leadership implements Role {
    * Whether the consent of the other nodes still holds for a follower. If its link is newer than this term, this node may have been
    * paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must answer a ping.
    */
-  #checkOlderLinks(follower: string): boolean {
+  #isConsentCurrentFor(follower: string): boolean {
     const { cluster, announcer } = this.#node;
-    const linkedAtTick = cluster.linkedAtTickOf(follower) ?? cluster.ticks;
-    if (linkedAtTick < this.#beganAtTick) return true;
-
-    announcer.pingAfter(linkedAtTick);
-    return announcer.isAnsweredAfter(linkedAtTick);
+    const linkedAtTick = cluster.linkedAtTickOf(follower);
+    return linkedAtTick < this.#beganAtTick || announcer.isAnsweredAfter(linkedAtTick);
   }
 
   #ask(peer: string): void {

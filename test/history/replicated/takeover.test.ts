@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { Cluster } from "../../../src/history/replicated/cluster.js";
+import { Cluster, missingTicks } from "../../../src/history/replicated/cluster.js";
 import type { Follow, NodeFrame, View } from "../../../src/history/replicated/frames.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
 import { defaultLimits } from "../../../src/options/history-limits.js";
@@ -168,6 +168,21 @@ describe("a leader that is linked again with one node", () => {
 });
 
 describe("a leader with a silent peer", () => {
+  it("admits a follower at once if its link was checked before that peer fell silent", () => {
+    const { copies, sent, report, announce } = electing();
+    report("b", undefined);
+    report("c", undefined);
+    copies.onLost("b");
+    announce("b");
+    copies.tick();
+    for (const peer of ["b", "c"]) announce(peer);
+    copies.tick();
+    sent.length = 0;
+
+    report("b", undefined);
+    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
+  });
+
   it("admits a follower whose link is older than the term, while another node starts", () => {
     const { topic, copies, sent, receive, report } = electing();
     receive("b", { kind: "follow", epoch: "new", isMember: false, at: undefined, entries: [] });
@@ -182,6 +197,18 @@ describe("a leader with a silent peer", () => {
 });
 
 describe("a new node", () => {
+  it("doesn't work alone after 1 s if its failed peer had reached another node", () => {
+    const cluster = new Cluster("a", "a", true);
+    cluster.state = "available";
+    cluster.onAnnounced("b", true, { ...viewOf("b"), linked: ["a", "c"] });
+    cluster.onLost("b");
+
+    for (let ticks = 0; ticks < missingTicks; ticks++) cluster.tick();
+    expect(cluster.isAlone).toBe(false);
+    cluster.tick();
+    expect(cluster.isAlone).toBe(true);
+  });
+
   it("isn't ready while a peer is linked with a node that it isn't linked with", () => {
     const { copies, announce } = electing();
     announce("c");

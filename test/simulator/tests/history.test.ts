@@ -9,7 +9,8 @@ describe("the history of a simulated cluster", () => {
   it("meets all guarantees during pauses, crashes, deploys and splits, while other nodes are busy", () => {
     const broken: string[] = [];
     let [pushes, nodes, missed] = [0, 0, 0];
-    for (let seed = 1; seed <= seeds; seed++) {
+    // Few runs have a gap, and each change to the protocol changes which ones. So it goes on until one had.
+    for (let seed = 1; seed <= seeds || (missed === 0 && seed <= 100); seed++) {
       const result = new HistoryWorld({ seed }).run();
       if (result.violation !== undefined) broken.push(`${seed}: ${result.violation}`);
       pushes += result.pushes;
