@@ -25,8 +25,7 @@ interface Peer {
 }
 
 interface Failure {
-  /** Undefined if this node has never been linked with it. */
-  readonly name: string | undefined;
+  readonly name: string;
   atTick: number;
 }
 
@@ -80,22 +79,11 @@ export class Cluster {
 
   onLost(name: string): void {
     const peer = this.#peers.get(name);
-    if (peer?.state === "available") this.#onFailed(name, peer.view);
+    if (peer?.state === "available") this.#failures.set(peer.view.incarnation, { name, atTick: this.ticks });
 
     this.#peers.delete(name);
     this.#unannounced.delete(name);
     this.#cachedSummary = undefined;
-  }
-
-  /** A node that only the failed one had reached may have a copy, so it counts as missing too. */
-  #onFailed(name: string, { incarnation, linked }: View): void {
-    this.#failures.set(incarnation, { name, atTick: this.ticks });
-
-    const reached = this.#reached;
-    for (const node of linked) {
-      if (reached.has(node) || this.#failures.has(node)) continue;
-      this.#failures.set(node, { name: undefined, atTick: this.ticks });
-    }
   }
 
   tick(): void {
@@ -105,10 +93,7 @@ export class Cluster {
     // While the broker is down, links wait to be opened. The wait for their nodes begins when the links are abandoned. A link can
     // only be for the latest start of its node.
     const latestByName = new Map([...this.#failures.values()].map((failure) => [failure.name, failure]));
-    for (const name of this.#unannounced) {
-      const failure = latestByName.get(name);
-      if (failure !== undefined) failure.atTick = this.ticks;
-    }
+    for (const [name, failure] of latestByName) if (this.#unannounced.has(name)) failure.atTick = this.ticks;
 
     for (const [incarnation, failure] of this.#failures) {
       if (this.ticks - failure.atTick > rememberedTicks) this.#failures.delete(incarnation);
@@ -236,16 +221,11 @@ export class Cluster {
     return this.#cachedSummary;
   }
 
-  /** The incarnations of this node and its peers. */
-  get #reached(): Set<string> {
-    return new Set([this.incarnation, ...[...this.#peers.values()].map(({ view }) => view.incarnation)]);
-  }
-
   #checkComplete(): boolean {
     if (this.#unannounced.size > 0) return false;
 
     const views = [...this.#peers.values()].map(({ view }) => view);
-    const reached = this.#reached;
+    const reached = new Set([this.incarnation, ...views.map(({ incarnation }) => incarnation)]);
     const reachesAll = views.every(({ linked }) => linked.every((node) => reached.has(node)));
 
     const reportedMissing = [...this.missing, ...views.flatMap(({ missing }) => missing)];

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { Cluster, missingTicks } from "../../../src/history/replicated/cluster.js";
+import { Cluster } from "../../../src/history/replicated/cluster.js";
 import type { Follow, NodeFrame, View } from "../../../src/history/replicated/frames.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
 import { defaultLimits } from "../../../src/options/history-limits.js";
@@ -197,18 +197,6 @@ describe("a leader with a silent peer", () => {
 });
 
 describe("a new node", () => {
-  it("doesn't work alone after 1 s if its failed peer had reached another node", () => {
-    const cluster = new Cluster("a", "a", true);
-    cluster.state = "available";
-    cluster.onAnnounced("b", true, { ...viewOf("b"), linked: ["a", "c"] });
-    cluster.onLost("b");
-
-    for (let ticks = 0; ticks < missingTicks; ticks++) cluster.tick();
-    expect(cluster.isAlone).toBe(false);
-    cluster.tick();
-    expect(cluster.isAlone).toBe(true);
-  });
-
   it("isn't ready while a peer is linked with a node that it isn't linked with", () => {
     const { copies, announce } = electing();
     announce("c");
