@@ -20,8 +20,8 @@ interface Peer {
   readonly hash: number;
   readonly state: NodeState;
   readonly view: View;
-  /** When its link carried the first announcement. */
-  readonly linkedAtTick: number;
+  /** When it was linked again after a failure. Undefined on its first link. */
+  readonly returnedAtTick: number | undefined;
 }
 
 interface Failure {
@@ -70,8 +70,8 @@ export class Cluster {
   onAnnounced(name: string, isAvailable: boolean, view: View): void {
     const unavailable = view.isLeaving ? "leaving" : "starting";
     const state = isAvailable ? "available" : unavailable;
-    const linkedAtTick = this.linkedAtTickOf(name);
-    this.#peers.set(name, { hash: textHash(name), state, view, linkedAtTick });
+    const returnedAtTick = this.#failures.has(view.incarnation) ? this.ticks : this.returnedAtTickOf(name);
+    this.#peers.set(name, { hash: textHash(name), state, view, returnedAtTick });
     this.#unannounced.delete(name);
     this.#failures.delete(view.incarnation);
     this.#cachedSummary = undefined;
@@ -125,9 +125,8 @@ export class Cluster {
     return this.#peers.get(name)?.view;
   }
 
-  /** The current tick until the node has announced itself. */
-  linkedAtTickOf(name: string): number {
-    return this.#peers.get(name)?.linkedAtTick ?? this.ticks;
+  returnedAtTickOf(name: string): number | undefined {
+    return this.#peers.get(name)?.returnedAtTick;
   }
 
   /** The incarnations of the linked nodes that can have copies which others rely on. */

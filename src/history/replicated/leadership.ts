@@ -182,13 +182,14 @@ export class Leadership implements Role {
   }
 
   /**
-   * Whether the consent of the other nodes still holds for a follower. If its link is newer than this term, this node may have been
+   * Whether the consent of the other nodes still holds for a follower. If it has returned during this term, this node may have been
    * paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must answer a ping.
    */
   #isConsentCurrentFor(follower: string): boolean {
     const { cluster, announcer } = this.#node;
-    const linkedAtTick = cluster.linkedAtTickOf(follower);
-    return linkedAtTick < this.#beganAtTick || announcer.isAnsweredAfter(linkedAtTick);
+    const returnedAtTick = cluster.returnedAtTickOf(follower);
+    if (returnedAtTick === undefined || returnedAtTick < this.#beganAtTick) return true;
+    return announcer.isAnsweredAfter(returnedAtTick);
   }
 
   #ask(peer: string): void {

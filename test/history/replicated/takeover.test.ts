@@ -168,6 +168,17 @@ describe("a leader that is linked again with one node", () => {
 });
 
 describe("a leader with a silent peer", () => {
+  it("admits a node on its first link at once, so that its subscribers get the next message", () => {
+    const { topic, copies, sent, report } = electing();
+    report("b", undefined);
+    report("c", undefined);
+    copies.onFrame("d", "", { kind: "available", isAvailable: false, keeps: "room:*", view: viewOf("d") });
+    sent.length = 0;
+
+    copies.onFrame("d", topic, { kind: "follow", epoch: "new", isMember: true, at: undefined, entries: [] });
+    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
+  });
+
   it("admits a follower at once if its link was checked before that peer fell silent", () => {
     const { copies, sent, report, announce } = electing();
     report("b", undefined);
