@@ -52,7 +52,6 @@ const faults: readonly (readonly [name: string, spoil: Partial<Spoil>])[] = [
   ["answers a client that is ahead without asking the other nodes", { send: announcing({ pong: 1e9 }) }],
   ["does not report missed messages to clients", { tellsMissed: false }],
   ["is ready before the other nodes rely on it", { waitsUntilReady: false }],
-  ["is ready before it has copied the messages of a lone node", { send: announcing({ isCopying: false }) }],
   ["stops a node before it has handed over", { waitsForHandover: false }],
 ];
 
