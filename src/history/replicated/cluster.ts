@@ -20,7 +20,7 @@ interface Peer {
   readonly hash: number;
   readonly state: NodeState;
   readonly view: View;
-  /** When it was linked again after a failure. Undefined on its first link. */
+  /** When it was linked again after a failure that this node still remembered. */
   readonly returnedAtTick: number | undefined;
 }
 

@@ -142,7 +142,9 @@ export class Leadership implements Role {
     if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
-      if (follower.isAdmitted || !this.#isConsentCurrentFor(peer)) continue;
+      if (follower.isAdmitted) continue;
+      // A node doesn't deliver the messages of its first log, so its subscribers would miss those that are sent while it waits.
+      if (follower.at !== undefined && !this.#isConsentCurrentFor(peer)) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
       if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
@@ -182,8 +184,9 @@ export class Leadership implements Role {
   }
 
   /**
-   * Whether the consent of the other nodes still holds for a follower. If it has returned during this term, this node may have been
-   * paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must answer a ping.
+   * Whether the consent of the other nodes still holds for a follower. If it has returned since this term's first tick, this node
+   * may have been paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must
+   * answer a ping.
    */
   #isConsentCurrentFor(follower: string): boolean {
     const { cluster, announcer } = this.#node;

@@ -168,6 +168,18 @@ describe("a leader that is linked again with one node", () => {
 });
 
 describe("a leader with a silent peer", () => {
+  it("admits a returning node without a log at once, so that its subscribers get the next message", () => {
+    const { copies, sent, report, announce } = electing();
+    report("b", undefined);
+    report("c", undefined);
+    copies.onLost("b");
+    announce("b");
+    sent.length = 0;
+
+    report("b", undefined);
+    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
+  });
+
   it("admits a node on its first link at once, so that its subscribers get the next message", () => {
     const { topic, copies, sent, report } = electing();
     report("b", undefined);
@@ -190,7 +202,7 @@ describe("a leader with a silent peer", () => {
     copies.tick();
     sent.length = 0;
 
-    report("b", undefined);
+    report("b", { epoch: "new", offset: 0 });
     expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
   });
 
