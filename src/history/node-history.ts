@@ -10,6 +10,7 @@ import { applyLimit, requireLimit } from "./history-limit.js";
 import { parseSince, type Resumed } from "./log/replay.js";
 import { type MessageOrigin, messageId, sentBy } from "./message-ids.js";
 import { type OpenedHistory, openStoreHistory, type StoreHistoryContext } from "./opened-history.js";
+import { LATEST, parsePosition } from "./position.js";
 import { takeSince } from "./resume-params.js";
 import type { HistoryListener, HistoryStore, KeptMessage } from "./store.js";
 
@@ -217,8 +218,10 @@ export class NodeHistory {
     const store = this.#started;
     this.#use(topic);
     await store.resume(topic, since);
-    // The limit may be a position that another node has just reached. Until this node knows it, it would hide nothing.
-    if (limit) await store.resume(topic, limit);
+    if (limit === undefined) return;
+
+    // Another node may be ahead. A position hides nothing until this node knows it, and other limits count from the latest message.
+    await store.resume(topic, parsePosition(limit) === undefined ? LATEST : limit);
   }
 
   #use(topic: string): void {
@@ -298,7 +301,8 @@ export class NodeHistory {
     const { since } = takeSince(from);
     if (limit !== undefined) requireLimit(limit);
 
-    await this.open(topic, since, limit);
+    // Applications save the position of `""` as a limit.
+    await this.open(topic, since ?? LATEST, limit);
     const { recovered, broadcasts, position } = this.missedBy(topic, { since, limit });
     this.close(topic);
 

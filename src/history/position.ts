@@ -8,6 +8,9 @@ export interface Position {
   readonly offset: number;
 }
 
+/** Stands for the position of the latest message in `HistoryStore.resume`. */
+export const LATEST = "";
+
 const positionLengthMax = 32;
 
 const pattern = /^([a-z][0-9a-z]{0,19})-(0|[1-9a-z][0-9a-z]{0,9})$/;

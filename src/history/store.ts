@@ -59,7 +59,10 @@ export interface HistoryStore {
    * with `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
    */
   append(topic: string, message: KeptMessage): Promise<void>;
-  /** Resolves when the node has caught up, and has what a client with this position missed. */
+  /**
+   * Resolves when the node has caught up, and has what a client with this position missed. With `""`, it SHOULD also have the messages
+   * that other nodes have delivered by now, because a limit is measured from the latest one.
+   */
   resume(topic: string, since?: string): Promise<void>;
   /** Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. */
   replay(topic: string, since?: string): Resumed;

@@ -71,6 +71,10 @@ export class Leadership implements Role {
     return this.#worksAlone;
   }
 
+  get endOfTail(): Position | undefined {
+    return this.#tail.size > 0 ? this.#end : undefined;
+  }
+
   mayReceive({ offset }: Position): boolean {
     const endOffset = this.#end?.offset ?? 0;
     const isInTail = offset <= endOffset && offset > endOffset - this.#tail.size;

@@ -3,7 +3,7 @@ import { textHash } from "../../shared/text-hash.js";
 import { readAcrossGaps } from "../log/gaps.js";
 import type { Resumed } from "../log/replay.js";
 import { Retention } from "../log/retention.js";
-import { parsePosition } from "../position.js";
+import { LATEST, parsePosition } from "../position.js";
 import type { KeptMessage } from "../store.js";
 import { Announcer } from "./announcer.js";
 import { Cluster, missingTicks, type NodeState, tickMs } from "./cluster.js";
@@ -152,7 +152,8 @@ export class TopicCopies {
 
   /** Calls `ready` when this node has what a client with this position missed. Then `replay` returns it. */
   catchUp(name: string, since: string | undefined, ready: () => void): void {
-    this.#topics.use(name).catchUp(parsePosition(since ?? ""), ready);
+    const topic = this.#topics.use(name);
+    topic.catchUp(since === LATEST ? topic.lastUnconfirmed : parsePosition(since ?? ""), ready);
   }
 
   /** What a client missed since its position; without a position nothing. */

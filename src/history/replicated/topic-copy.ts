@@ -77,6 +77,11 @@ export class TopicCopy implements RoleTopic {
     return !leadership.hasSecondCopy && !this.#keeper.hasLeft;
   }
 
+  /** The end of the tail, if this node leads and has one. Followers may have delivered it already. */
+  get lastUnconfirmed(): Position | undefined {
+    return this.#leadership?.endOfTail;
+  }
+
   get #isWaiting(): boolean {
     return (this.#pushes?.size ?? 0) > 0 || this.#joins.length > 0;
   }

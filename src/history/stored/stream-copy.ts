@@ -3,7 +3,7 @@ import { isGap } from "../log/gaps.js";
 import type { MessageLog } from "../log/message-log.js";
 import { parseSince } from "../log/replay.js";
 import type { Retention } from "../log/retention.js";
-import { formatPosition, type Position } from "../position.js";
+import { formatPosition, LATEST, type Position } from "../position.js";
 import type { HistoryListener } from "../store.js";
 import { positionMs, type StreamEntry, type StreamLink, type StreamPage } from "./stream-link.js";
 import { StreamPushes } from "./stream-pushes.js";
@@ -187,8 +187,10 @@ export class StreamCopy {
     return this.#isBehind || this.#early.length > 0 || this.#waitingForRead.length > 0;
   }
 
-  /** False if the client may come from a node that knows more of the stream. */
+  /** False if the answer may depend on entries that only other nodes have received. */
   #canAnswer(since: string | undefined): boolean {
+    if (since === LATEST) return false;
+
     const from = parseSince(since);
     return this.log !== undefined && (typeof from !== "object" || this.#isDelivered(from));
   }

@@ -1,9 +1,8 @@
 import { describe, expect, it, vi } from "vitest";
-import { Cluster } from "../../../src/history/replicated/cluster.js";
 import type { Follow, NodeFrame, View } from "../../../src/history/replicated/frames.js";
 import { TopicCopies } from "../../../src/history/replicated/topic-copies.js";
 import { defaultLimits } from "../../../src/options/history-limits.js";
-import { textHash } from "../../../src/shared/text-hash.js";
+import { topicLedBy } from "../../support/history/topic-leader.js";
 
 const viewOf = (incarnation: string): View => ({
   incarnation,
@@ -14,21 +13,11 @@ const viewOf = (incarnation: string): View => ({
   pong: 0,
 });
 
-/** A topic that this node leads among the nodes `a`, `b` and `c`. */
-function topicOf(leader: string): string {
-  const cluster = new Cluster("a", "a", true);
-  cluster.state = "available";
-  for (const name of ["b", "c"]) cluster.onAnnounced(name, true, viewOf(name));
-
-  const topics = Array.from({ length: 50 }, (_, at) => `room:${at}`);
-  return topics.find((name) => cluster.leaderOf(textHash(name)) === leader) ?? expect.fail("no topic");
-}
-
 const entry = (epoch: string, id: string) => ({ epoch, id, data: new Uint8Array(1) });
 
 /** Node `a`, linked with `b` and `c`. If it's the leader, it has asked them for their consent to the term `new`. */
 function electing(leader = "a") {
-  const topic = topicOf(leader);
+  const topic = topicLedBy(leader, ["a", "b", "c"]);
   const sent: NodeFrame[] = [];
   const told: string[] = [];
   const copies = new TopicCopies(

@@ -3,11 +3,13 @@
 import { channel, createEndpoint, type PubSubAdapter, socket } from "simurgh";
 import { nats } from "simurgh/nats";
 import { redis } from "simurgh/redis";
-import { afterAll, describe } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
-import { application, describeHistoryOfUsers, useTwoNodes } from "../../support/auth/two-users.js";
+import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../../support/auth/two-users.js";
 import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
 import type { Listening } from "../../support/channels/endpoints.js";
+import { topicLedBy } from "../../support/history/topic-leader.js";
+import { Relay } from "../../support/relay.js";
 import { requireServer } from "../../support/servers.js";
 
 const engines = [
@@ -25,8 +27,9 @@ const engines = [
   },
 ];
 
-async function startNode(pubsub: PubSubAdapter): Promise<Listening> {
+async function startNode(pubsub: PubSubAdapter, name?: string): Promise<Listening> {
   const endpoint = createEndpoint({
+    name,
     sockets: application({ channel, socket }),
     pubsub,
     logger: silentLogger,
@@ -47,5 +50,47 @@ for (const { name, server, startBroker, connect } of engines) {
     });
 
     describeHistoryOfUsers(cluster);
+
+    describe("a node that hears from the broker late", () => {
+      /** Ada's push is acknowledged on one node before the late node has delivered it. */
+      async function startBehind() {
+        const own = await startBroker(server);
+        onTestFinished(() => own.end());
+        const relay = await Relay.start(`127.0.0.1:${own.port}`);
+        const [early, late] = await linked([
+          await startNode(connect(own.port), "early"),
+          await startNode(connect(Number(relay.address.split(":")[1])), "late"),
+        ] as const);
+        onTestFinished(async () => void (await Promise.all([early.endpoint.stop(), late.endpoint.stop()])));
+
+        const topic = topicLedBy("late", ["early", "late"]);
+        const ada = await cluster.enter(early, { user: "ada" }, topic);
+        await cluster.enter(late, {}, topic);
+
+        relay.delayMs = 200;
+        for (const text of [1, 2]) await ada.push(topic, "say", { text });
+        return { late, topic };
+      }
+
+      it.each([
+        ["", []],
+        ["-1", [2]],
+      ])("counts the limit %j from the last acknowledged message", async (limit, texts) => {
+        const { late, topic } = await startBehind();
+
+        const bob = await cluster.enter(late, { user: "bob" }, topic, { since: "-50", limit });
+
+        expect(await cluster.receivedTexts(bob, late, topic)).toEqual(texts);
+      });
+
+      it("returns a position that hides the last acknowledged message", async () => {
+        const { late, topic } = await startBehind();
+        const { position } = await late.endpoint.history(topic, "");
+
+        const bob = await cluster.enter(late, { user: "bob" }, topic, { since: "-50", limit: position });
+
+        expect(await cluster.receivedTexts(bob, late, topic)).toEqual([]);
+      });
+    });
   });
 }
