@@ -81,6 +81,8 @@ export class NodeHistory {
   readonly #deliveries = new Fifo<() => void>();
   /** Number of channels and other subscribers by topic. */
   readonly #users = new Map<string, number>();
+  /** Each rejects a read that waits for the store. */
+  readonly #waitingReads = new Set<(error: Error) => void>();
   /** Begins the ids of `createId`. It differs for each start of each node. The `Ids` of rooms have another stored format. */
   readonly #idPrefix: string;
   #lastId = 0;
@@ -136,6 +138,10 @@ export class NodeHistory {
 
     await this.closeStore();
     this.#store = undefined;
+
+    for (const reject of this.#waitingReads)
+      reject(new SimurghError("endpoint_state", "the endpoint stopped before the history was read"));
+    this.#waitingReads.clear();
   }
 
   get #started(): HistoryStore {
@@ -302,7 +308,7 @@ export class NodeHistory {
     if (limit !== undefined) requireLimit(limit);
 
     // Applications save the position of `""` as a limit.
-    await this.open(topic, since ?? LATEST, limit);
+    await this.#unlessStopped(this.open(topic, since ?? LATEST, limit));
     const { recovered, broadcasts, position } = this.missedBy(topic, { since, limit });
     this.close(topic);
 
@@ -312,6 +318,14 @@ export class NodeHistory {
       position: after,
     }));
     return { recovered, messages, position: messages.at(-1)?.position ?? position };
+  }
+
+  /** A store that has stopped never answers. */
+  #unlessStopped(opening: Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waitingReads.add(reject);
+      void opening.then(resolve, reject).finally(() => this.#waitingReads.delete(reject));
+    });
   }
 
   /** Removes the messages of a topic on all nodes, if it has history. See `HistoryStore.erase`. */

@@ -183,8 +183,12 @@ export class StreamCopy {
     return link === this.#subscribed ? link : undefined;
   }
 
+  get #lacksEntries(): boolean {
+    return this.#isBehind || this.#early.length > 0;
+  }
+
   get #needsRead(): boolean {
-    return this.#isBehind || this.#early.length > 0 || this.#waitingForRead.length > 0;
+    return this.#lacksEntries || this.#waitingForRead.length > 0;
   }
 
   /** False if the answer may depend on entries that only other nodes have received. */
@@ -228,11 +232,12 @@ export class StreamCopy {
     for (const resolve of waiting) resolve();
     this.#early = this.#early.filter((entry) => !this.#accept(entry));
 
-    if (this.#needsRead) await this.#read();
-    else if (this.log !== undefined) {
+    // Pushes don't wait for the reads that joins ask for, because those may never end.
+    if (this.log !== undefined && !this.#lacksEntries) {
       this.#pushes.sendAll(this.#liveLink);
       this.#pushes.answerDelivered();
     }
+    if (this.#needsRead) void this.#read();
   }
 
   /** Reads and delivers what follows the copy. */

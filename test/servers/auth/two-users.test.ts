@@ -83,6 +83,21 @@ for (const { name, server, startBroker, connect } of engines) {
         expect(await cluster.receivedTexts(bob, late, topic)).toEqual(texts);
       });
 
+      it("stores a broadcast while the position is read again and again", async () => {
+        const { late } = await startBehind();
+        const topic = "room:busy";
+        const reads: Promise<unknown>[] = [];
+        const reading = setInterval(() => reads.push(late.endpoint.history(topic, "")), 20);
+
+        try {
+          const bob = await cluster.enter(late, { user: "bob" }, topic);
+          expect(await bob.push(topic, "say", { text: 1 })).toMatchObject({ status: "ok" });
+        } finally {
+          clearInterval(reading);
+          await Promise.all(reads);
+        }
+      });
+
       it("returns a position that hides the last acknowledged message", async () => {
         const { late, topic } = await startBehind();
         const { position } = await late.endpoint.history(topic, "");

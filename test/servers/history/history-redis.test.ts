@@ -9,6 +9,7 @@ import { useEndpoints } from "../../support/channels/endpoints.js";
 import { startEngineNode } from "../../support/engines/engine-node.js";
 import { useHistoryNodes } from "../../support/history/history-nodes.js";
 import { ResumingClient } from "../../support/history/resuming-client.js";
+import { Relay } from "../../support/relay.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -16,6 +17,7 @@ const server = requireServer("redis-server");
 
 describe.skipIf(server.missing)("a topic with history in Redis", () => {
   const { start, startBusy, ends } = useHistoryNodes();
+  const startEndpoint = useEndpoints();
   let broker: Broker;
   let clusters = 0;
   beforeAll(async () => {
@@ -45,6 +47,18 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
     }
     expect(await check()).toEqual([]);
     expect(clients[0]?.received).toEqual(clients[1]?.received);
+  });
+
+  test("rejects a read that still waits for Redis when the endpoint has stopped", async () => {
+    const relay = await Relay.start(`127.0.0.1:${broker.port}`);
+    const sockets = { "/socket": socket().channel("*", channel().history("said").join()) };
+    const { endpoint } = await startEndpoint({ sockets, pubsub: redis({ url: `redis://${relay.address}` }) });
+    relay.silence();
+
+    const rejected = expect(endpoint.history("room:1", "")).rejects.toMatchObject({ code: "endpoint_state" });
+    await endpoint.stop();
+
+    await rejected;
   });
 
   test("reports missing messages to all clients after Redis lost its data, and keeps waiting pushes", async () => {
