@@ -41,12 +41,10 @@ export class Announcer {
     this.onChanged();
   }
 
-  /** Pings once after a lost peer has returned, because leaders wait for the answers before they admit it. */
-  pingAfterReturns(): void {
-    for (const peer of this.#cluster.peers) {
-      const returnedAtTick = this.#cluster.returnedAtTickOf(peer);
-      if (returnedAtTick !== undefined && returnedAtTick >= this.#ping) this.ping();
-    }
+  /** Pings once after each new link, because leaders wait for the answers before they admit that peer. */
+  pingAfterNewLinks(): void {
+    const cluster = this.#cluster;
+    for (const peer of cluster.peers) if (cluster.linkedAtTickOf(peer) >= this.#ping) this.ping();
   }
 
   /** Whether all peers have answered a ping from after this tick. */

@@ -20,8 +20,8 @@ interface Peer {
   readonly hash: number;
   readonly state: NodeState;
   readonly view: View;
-  /** When it was linked again after a failure that this node still remembered. */
-  readonly returnedAtTick: number | undefined;
+  /** When its link carried the first announcement. */
+  readonly linkedAtTick: number;
 }
 
 interface Failure {
@@ -70,8 +70,7 @@ export class Cluster {
   onAnnounced(name: string, isAvailable: boolean, view: View): void {
     const unavailable = view.isLeaving ? "leaving" : "starting";
     const state = isAvailable ? "available" : unavailable;
-    const returnedAtTick = this.#failures.has(view.incarnation) ? this.ticks : this.returnedAtTickOf(name);
-    this.#peers.set(name, { hash: textHash(name), state, view, returnedAtTick });
+    this.#peers.set(name, { hash: textHash(name), state, view, linkedAtTick: this.linkedAtTickOf(name) });
     this.#unannounced.delete(name);
     this.#failures.delete(view.incarnation);
     this.#cachedSummary = undefined;
@@ -125,8 +124,9 @@ export class Cluster {
     return this.#peers.get(name)?.view;
   }
 
-  returnedAtTickOf(name: string): number | undefined {
-    return this.#peers.get(name)?.returnedAtTick;
+  /** The current tick until the node has announced itself. */
+  linkedAtTickOf(name: string): number {
+    return this.#peers.get(name)?.linkedAtTick ?? this.ticks;
   }
 
   /** The incarnations of the linked nodes that can have copies which others rely on. */

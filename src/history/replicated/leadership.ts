@@ -10,6 +10,8 @@ interface Follower {
   at: Position | undefined;
   /** It has been sent what it lacked, and gets each new entry. */
   isAdmitted: boolean;
+  /** The offset before the first entry that was published while it waited. */
+  waitedAfter?: number;
 }
 
 /** The number of followers that are asked to confirm each entry. One confirmation is enough. */
@@ -90,8 +92,11 @@ export class Leadership implements Role {
     this.#addToTail(after, entry);
 
     let confirming = 0;
-    for (const [peer, { isAdmitted }] of this.#followers) {
-      if (!isAdmitted) continue;
+    for (const [peer, follower] of this.#followers) {
+      if (!follower.isAdmitted) {
+        follower.waitedAfter ??= after.offset;
+        continue;
+      }
       const isConfirmed = this.#isAvailable(peer) && ++confirming <= confirmingFollowers;
       this.#topic.send(peer, { kind: "log", epoch: this.#epoch, after, entries: [entry], isConfirmed });
     }
@@ -146,9 +151,7 @@ export class Leadership implements Role {
     if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
-      if (follower.isAdmitted) continue;
-      // A node doesn't deliver the messages of its first log, so its subscribers would miss those that are sent while it waits.
-      if (follower.at !== undefined && !this.#isConsentCurrentFor(peer)) continue;
+      if (follower.isAdmitted || !this.#isConsentCurrentFor(peer)) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
       if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
@@ -188,15 +191,14 @@ export class Leadership implements Role {
   }
 
   /**
-   * Whether the consent of the other nodes still holds for a follower. If it has returned since this term's first tick, this node
+   * Whether the consent of the other nodes still holds for a follower. If its link has opened since this term's first tick, this node
    * may have been paused or cut off, and may not know yet that the others have closed their links and begun another term. So they must
    * answer a ping.
    */
   #isConsentCurrentFor(follower: string): boolean {
     const { cluster, announcer } = this.#node;
-    const returnedAtTick = cluster.returnedAtTickOf(follower);
-    if (returnedAtTick === undefined || returnedAtTick < this.#beganAtTick) return true;
-    return announcer.isAnsweredAfter(returnedAtTick);
+    const linkedAtTick = cluster.linkedAtTickOf(follower);
+    return linkedAtTick < this.#beganAtTick || announcer.isAnsweredAfter(linkedAtTick);
   }
 
   #ask(peer: string): void {
@@ -243,7 +245,7 @@ export class Leadership implements Role {
     this.#topic.tail = undefined;
     for (const entry of tail) this.#addToTail(this.#end, entry);
 
-    // Followers come first: a node that gets its first log does not deliver the messages in it.
+    // Followers come first, so that they get the waiting pushes as new entries.
     this.#replicate();
     this.#topic.onReady();
   }
@@ -251,13 +253,13 @@ export class Leadership implements Role {
   // ---- copies
 
   /** Sends a follower what it lacks. From then on it gets each new entry. */
-  #admit(peer: string, { at }: Follower): void {
+  #admit(peer: string, { at, waitedAfter }: Follower): void {
     const { log } = this.#topic;
     if (log === undefined) return;
 
     this.#followers.set(peer, { at, isAdmitted: true });
     for (const frame of catchUpFrames(this.#epoch, log, at, this.#tail.values()))
-      this.#topic.send(peer, frame);
+      this.#topic.send(peer, frame.isCatchUp ? { ...frame, waitedAfter } : frame);
   }
 
   #onAck(peer: string, at: Position): void {

@@ -65,7 +65,7 @@ export class TopicCopies {
     this.#retention.expire(this.#host.now());
     this.#topics.tick();
     this.#setUncopied(this.#uncopied.filter(({ awaitsCopy }) => awaitsCopy));
-    this.#announcer.pingAfterReturns();
+    this.#announcer.pingAfterNewLinks();
     this.#announcer.flush();
   }
 

@@ -237,7 +237,12 @@ export class TopicCopy implements RoleTopic {
 
     const replacement = this.replaceLog(frame.after, frame.terms);
     const { host, retention } = this.#node;
-    for (const entry of frame.entries) retention.append(replacement, entry, host.now());
+    const { waitedAfter } = frame;
+    for (const entry of frame.entries) {
+      const isNew = log === undefined && waitedAfter !== undefined && replacement.last.offset >= waitedAfter;
+      if (isNew) this.deliver(entry);
+      else retention.append(replacement, entry, host.now());
+    }
     if (log !== undefined) this.reportGap();
     return replacement.last;
   }

@@ -156,30 +156,31 @@ describe("a leader that is linked again with one node", () => {
   });
 });
 
-describe("a leader with a silent peer", () => {
-  it("admits a returning node without a log at once, so that its subscribers get the next message", () => {
-    const { copies, sent, report, announce } = electing();
+describe("a leader whose link with a node without a log is new", () => {
+  it.each(["b", "d"])("admits %s after a ping, and tells it what was published meanwhile", (peer) => {
+    const { topic, copies, sent, report, announce } = electing();
+    const publish = (id: string) => copies.publish(topic, { id, data: new Uint8Array(1) }, () => {});
+    const catchUps = () => sent.filter((frame) => frame.kind === "log" && frame.isCatchUp);
     report("b", undefined);
     report("c", undefined);
+    publish("m1");
     copies.onLost("b");
-    announce("b");
     sent.length = 0;
 
-    report("b", undefined);
-    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
+    const view = viewOf(peer);
+    copies.onFrame(peer, "", { kind: "available", isAvailable: peer === "b", keeps: "room:*", view });
+    report(peer, undefined);
+    publish("m2");
+    copies.tick();
+    announce(peer);
+    expect(catchUps()).toEqual([]);
+
+    announce("c");
+    expect(catchUps()).toMatchObject([{ entries: [{ id: "m1" }, { id: "m2" }], waitedAfter: 1 }]);
   });
+});
 
-  it("admits a node on its first link at once, so that its subscribers get the next message", () => {
-    const { topic, copies, sent, report } = electing();
-    report("b", undefined);
-    report("c", undefined);
-    copies.onFrame("d", "", { kind: "available", isAvailable: false, keeps: "room:*", view: viewOf("d") });
-    sent.length = 0;
-
-    copies.onFrame("d", topic, { kind: "follow", epoch: "new", isMember: true, at: undefined, entries: [] });
-    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
-  });
-
+describe("a leader with a silent peer", () => {
   it("admits a follower at once if its link was checked before that peer fell silent", () => {
     const { copies, sent, report, announce } = electing();
     report("b", undefined);
@@ -221,6 +222,30 @@ describe("a new node", () => {
 });
 
 describe("a follower", () => {
+  it.each([
+    [undefined, []],
+    [1, ["m2 at old-2", "m3 at old-3"]],
+  ])(
+    "delivers only the part of its first log that it has waited for (after %s)",
+    (waitedAfter, delivered) => {
+      const { told, receive } = electing("b");
+      const after = { epoch: "old", offset: 0 };
+      const entries = ["m1", "m2", "m3"].map((id) => entry("old", id));
+
+      receive("b", {
+        kind: "log",
+        epoch: "old",
+        after,
+        entries,
+        terms: [after],
+        isCatchUp: true,
+        waitedAfter,
+      });
+
+      expect(told).toEqual(delivered);
+    },
+  );
+
   it("lets a client that is ahead wait while its leader is linked with a node that it isn't linked with", () => {
     const { topic, copies, receive, announce } = electing("b");
     const after = { epoch: "old", offset: 0 };
