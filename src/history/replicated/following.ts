@@ -87,10 +87,15 @@ export class Following implements Role {
   #onLog(frame: Log): void {
     const isOfTerm = frame.epoch !== undefined && frame.epoch === (this.#epoch ?? frame.epoch);
     const log = isOfTerm ? this.#assembler.add(frame) : undefined;
-    // The answer to a report repeats the entries that were sent before the report arrived.
-    if (log === undefined || (this.#stage === "reported" && !log.isCatchUp)) return;
+    if (log === undefined) return;
 
     const topic = this.#topic;
+    // The answer to a report repeats the entries that were sent before the report arrived.
+    if (this.#stage === "reported" && !log.isCatchUp) {
+      topic.waitedAfter ??= log.after.offset;
+      return;
+    }
+
     const last = topic.merge(log);
     if (last === undefined) {
       this.report();

@@ -72,8 +72,6 @@ export interface Log extends Segment {
   readonly hasMore?: boolean;
   /** This completes the answer to a `follow` or a `fetch`. */
   readonly isCatchUp?: boolean;
-  /** The entries after this offset were published while the receiver waited. It delivers them even if this is its first log. */
-  readonly waitedAfter?: number | undefined;
   /** The receiver answers with an `ack`. */
   readonly isConfirmed?: boolean;
 }

@@ -10,8 +10,6 @@ interface Follower {
   at: Position | undefined;
   /** It has been sent what it lacked, and gets each new entry. */
   isAdmitted: boolean;
-  /** The offset before the first entry that was published while it waited. */
-  waitedAfter?: number;
 }
 
 /** The number of followers that are asked to confirm each entry. One confirmation is enough. */
@@ -92,9 +90,10 @@ export class Leadership implements Role {
     this.#addToTail(after, entry);
 
     let confirming = 0;
-    for (const [peer, follower] of this.#followers) {
-      if (!follower.isAdmitted) {
-        follower.waitedAfter ??= after.offset;
+    for (const [peer, { at, isAdmitted }] of this.#followers) {
+      if (!isAdmitted) {
+        // Without a log, it couldn't tell later which messages are new for its subscribers.
+        if (at === undefined) this.#topic.send(peer, { kind: "log", epoch: this.#epoch, after, entries: [] });
         continue;
       }
       const isConfirmed = this.#isAvailable(peer) && ++confirming <= confirmingFollowers;
@@ -253,13 +252,13 @@ export class Leadership implements Role {
   // ---- copies
 
   /** Sends a follower what it lacks. From then on it gets each new entry. */
-  #admit(peer: string, { at, waitedAfter }: Follower): void {
+  #admit(peer: string, { at }: Follower): void {
     const { log } = this.#topic;
     if (log === undefined) return;
 
     this.#followers.set(peer, { at, isAdmitted: true });
     for (const frame of catchUpFrames(this.#epoch, log, at, this.#tail.values()))
-      this.#topic.send(peer, frame.isCatchUp ? { ...frame, waitedAfter } : frame);
+      this.#topic.send(peer, frame);
   }
 
   #onAck(peer: string, at: Position): void {

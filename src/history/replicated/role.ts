@@ -19,6 +19,7 @@ export interface NodeContext {
 export interface RoleTopic {
   readonly log: MessageLog | undefined;
   tail: Segment | undefined;
+  waitedAfter: number | undefined;
   readonly tailEntries: readonly Entry[];
   send(peer: string, frame: TopicFrame): void;
   beginTerm(): void;

@@ -174,9 +174,15 @@ describe("a leader whose link with a node without a log is new", () => {
     copies.tick();
     announce(peer);
     expect(catchUps()).toEqual([]);
+    expect(sent).toContainEqual({
+      kind: "log",
+      epoch: "new",
+      after: { epoch: "new", offset: 1 },
+      entries: [],
+    });
 
     announce("c");
-    expect(catchUps()).toMatchObject([{ entries: [{ id: "m1" }, { id: "m2" }], waitedAfter: 1 }]);
+    expect(catchUps()).toMatchObject([{ entries: [{ id: "m1" }, { id: "m2" }] }]);
   });
 });
 
@@ -222,30 +228,6 @@ describe("a new node", () => {
 });
 
 describe("a follower", () => {
-  it.each([
-    [undefined, []],
-    [1, ["m2 at old-2", "m3 at old-3"]],
-  ])(
-    "delivers only the part of its first log that it has waited for (after %s)",
-    (waitedAfter, delivered) => {
-      const { told, receive } = electing("b");
-      const after = { epoch: "old", offset: 0 };
-      const entries = ["m1", "m2", "m3"].map((id) => entry("old", id));
-
-      receive("b", {
-        kind: "log",
-        epoch: "old",
-        after,
-        entries,
-        terms: [after],
-        isCatchUp: true,
-        waitedAfter,
-      });
-
-      expect(told).toEqual(delivered);
-    },
-  );
-
   it("lets a client that is ahead wait while its leader is linked with a node that it isn't linked with", () => {
     const { topic, copies, receive, announce } = electing("b");
     const after = { epoch: "old", offset: 0 };
@@ -260,5 +242,40 @@ describe("a follower", () => {
 
     announce("b", { linked: [] });
     expect(onReady).toHaveBeenCalledOnce();
+  });
+});
+
+describe("a follower without a log", () => {
+  const start = { epoch: "old", offset: 0 };
+  const entries = ["m1", "m2", "m3"].map((id) => entry("old", id));
+  const wholeLog = { kind: "log", after: start, entries, terms: [start], isCatchUp: true } as const;
+
+  /** `b` has published `m2` and `m3` while this node waited. */
+  function waiting() {
+    const node = electing("b");
+    for (const offset of [1, 2])
+      node.receive("b", { kind: "log", epoch: "old", after: { epoch: "old", offset }, entries: [] });
+    return node;
+  }
+
+  it("delivers no earlier messages", () => {
+    const { told, receive } = electing("b");
+    receive("b", { ...wholeLog, epoch: "old" });
+    expect(told).toEqual([]);
+  });
+
+  it("delivers what was published while it waited", () => {
+    const { told, receive } = waiting();
+    receive("b", { ...wholeLog, epoch: "old" });
+    expect(told).toEqual(["m2 at old-2", "m3 at old-3"]);
+  });
+
+  it("delivers it also if the log comes in another term", () => {
+    const { copies, told, receive, announce } = waiting();
+    copies.onLost("b");
+    announce("b");
+
+    receive("b", { ...wholeLog, epoch: "next" });
+    expect(told).toEqual(["m2 at old-2", "m3 at old-3"]);
   });
 });
