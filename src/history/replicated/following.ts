@@ -92,7 +92,7 @@ export class Following implements Role {
     const topic = this.#topic;
     // The answer to a report repeats the entries that were sent before the report arrived.
     if (this.#stage === "reported" && !log.isCatchUp) {
-      topic.waitedAfter ??= log.after.offset;
+      topic.waitedAfter = Math.min(topic.waitedAfter, log.after.offset);
       return;
     }
 

@@ -19,7 +19,7 @@ export interface NodeContext {
 export interface RoleTopic {
   readonly log: MessageLog | undefined;
   tail: Segment | undefined;
-  waitedAfter: number | undefined;
+  waitedAfter: number;
   readonly tailEntries: readonly Entry[];
   send(peer: string, frame: TopicFrame): void;
   beginTerm(): void;

@@ -144,9 +144,9 @@ export class TopicCopies {
 
   /** Broadcasts a message. `done(true)` is called when two nodes have it and it was delivered here. */
   publish(name: string, { id, data }: KeptMessage, done: Done): void {
-    const isNew = this.#topics.get(name) === undefined;
     const topic = this.#topics.use(name);
-    if (isNew) this.#differing.invite(topic);
+    // While a topic is used, `onSubscribed` invites its new subscribers.
+    if (!topic.isUsed) this.#differing.invite(topic);
     topic.publish(id, data, done);
   }
 

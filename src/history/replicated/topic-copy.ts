@@ -30,7 +30,7 @@ export class TopicCopy implements RoleTopic {
   /** The entries that no follower had confirmed when a term of this node ended. They wait for the next term. */
   tail: Segment | undefined;
   /** The entries after this offset were published while this node waited for its first log. It delivers only those. */
-  waitedAfter: number | undefined;
+  waitedAfter = Number.POSITIVE_INFINITY;
   /** Whether the topic has subscribers on this node. */
   isOpen = false;
   /** When this node last used the topic, or was asked to keep it. */
@@ -239,10 +239,8 @@ export class TopicCopy implements RoleTopic {
 
     const replacement = this.replaceLog(frame.after, frame.terms);
     const { host, retention } = this.#node;
-    const { waitedAfter } = this;
     for (const entry of frame.entries) {
-      const isNew = log === undefined && waitedAfter !== undefined && replacement.last.offset >= waitedAfter;
-      if (isNew) this.deliver(entry);
+      if (log === undefined && replacement.last.offset >= this.waitedAfter) this.deliver(entry);
       else retention.append(replacement, entry, host.now());
     }
     if (log !== undefined) this.reportGap();

@@ -278,4 +278,12 @@ describe("a follower without a log", () => {
     receive("b", { ...wholeLog, epoch: "next" });
     expect(told).toEqual(["m2 at old-2", "m3 at old-3"]);
   });
+
+  it("delivers the messages of a new log that began after the earlier one was lost", () => {
+    const { told, receive } = waiting();
+    receive("b", { kind: "log", epoch: "old", after: start, entries: [] });
+
+    receive("b", { ...wholeLog, epoch: "old" });
+    expect(told).toEqual(["m1 at old-1", "m2 at old-2", "m3 at old-3"]);
+  });
 });
