@@ -1,3 +1,4 @@
+import { createRequire } from "node:module";
 import { type HTMLElement, Window } from "happy-dom";
 import type { ReactNode } from "react";
 import type { Root } from "react-dom/client";
@@ -15,6 +16,15 @@ export interface ReactPage {
 /** Globals of a browser that React uses. Newer versions of Node have one of them. */
 const names = ["window", "document", "navigator"] as const;
 
+/** React's scheduler reads `window` in its tasks, and spreads them over many turns on a busy machine. */
+function untilReactIsIdle(): Promise<void> {
+  const reactDom = createRequire(import.meta.url).resolve("react-dom");
+  const scheduler = createRequire(reactDom)("scheduler");
+  return new Promise((resolve) => {
+    scheduler.unstable_scheduleCallback(scheduler.unstable_IdlePriority, () => resolve());
+  });
+}
+
 /** Opens an empty page. Other code in the process must not see the browser's globals, so `close` removes them, or else the end of the test. */
 export async function openReactPage(): Promise<ReactPage> {
   const window = new Window();
@@ -22,7 +32,8 @@ export async function openReactPage(): Promise<ReactPage> {
   for (const name of names) {
     Object.defineProperty(globalThis, name, { value: window[name], configurable: true });
   }
-  const removeGlobals = () => {
+  const removeGlobals = async () => {
+    await untilReactIsIdle();
     for (const [name, descriptor] of before) {
       if (descriptor) Object.defineProperty(globalThis, name, descriptor);
       else Reflect.deleteProperty(globalThis, name);
@@ -51,7 +62,7 @@ export async function openReactPage(): Promise<ReactPage> {
     },
     async close() {
       await act(() => root.unmount());
-      removeGlobals();
+      await removeGlobals();
       await window.happyDOM.close();
     },
   };
