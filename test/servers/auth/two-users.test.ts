@@ -29,7 +29,7 @@ const engines = [
 
 async function startNode(pubsub: PubSubAdapter, name?: string): Promise<Listening> {
   const endpoint = createEndpoint({
-    name,
+    ...(name !== undefined && { name }),
     sockets: application({ channel, socket }),
     pubsub,
     logger: silentLogger,

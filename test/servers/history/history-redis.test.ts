@@ -51,7 +51,7 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
 
   test("rejects a read that still waits for Redis when the endpoint has stopped", async () => {
     const relay = await Relay.start(`127.0.0.1:${broker.port}`);
-    const sockets = { "/socket": socket().channel("*", channel().history("said").join()) };
+    const sockets = { "/socket": socket().channel("*", channel<{ said: object }>().history("said").join()) };
     const { endpoint } = await startEndpoint({ sockets, pubsub: redis({ url: `redis://${relay.address}` }) });
     relay.silence();
 
