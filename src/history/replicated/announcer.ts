@@ -73,6 +73,7 @@ export class Announcer {
       ping: this.#ping,
       pong: cluster.viewOf(peer)?.ping ?? 0,
       isCopying: this.#isCopying,
+      canWaitForLog: true,
     };
 
     this.#outdated.delete(peer);

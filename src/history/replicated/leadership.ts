@@ -150,7 +150,8 @@ export class Leadership implements Role {
     if (this.#stage === "copying" && this.hasSecondCopy) this.#stage = "serving";
 
     for (const [peer, follower] of this.#followers) {
-      if (follower.isAdmitted || !this.#isConsentCurrentFor(peer)) continue;
+      if (follower.isAdmitted) continue;
+      if (!this.#isConsentCurrentFor(peer) && this.#canWait(peer, follower)) continue;
       // A node that leaves stops when it is admitted, so its copy must not be needed any more.
       if (!this.#isLeaving(peer) || this.hasSecondCopy) this.#admit(peer, follower);
     }
@@ -198,6 +199,11 @@ export class Leadership implements Role {
     const { cluster, announcer } = this.#node;
     const linkedAtTick = cluster.linkedAtTickOf(follower);
     return linkedAtTick < this.#beganAtTick || announcer.isAnsweredAfter(linkedAtTick);
+  }
+
+  /** On 0.6, a follower delivers nothing from its first log, so its subscribers would miss what is published while it waits. */
+  #canWait(peer: string, { at }: Follower): boolean {
+    return at !== undefined || this.#node.cluster.viewOf(peer)?.canWaitForLog === true;
   }
 
   #ask(peer: string): void {
