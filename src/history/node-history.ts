@@ -4,6 +4,7 @@ import { traced, traces } from "../metrics/tracing.js";
 import { SimurghError } from "../shared/errors.js";
 import { Fifo } from "../shared/fifo.js";
 import { randomText } from "../shared/random.js";
+import { settlesWithin } from "../shared/settles-within.js";
 import { hasEarlierSender, storedEarlierId } from "./earlier-releases.js";
 import { eraseTopic } from "./erase-topic.js";
 import { applyLimit, requireLimit } from "./history-limit.js";
@@ -59,6 +60,9 @@ export interface DeliveryGate {
 /** Ends the ids of messages that are ordered with the kept ones, but not replayed. All other ids end with a digit. */
 const LIVE_ONLY = "!live";
 
+/** How long `read` waits to learn the latest position. Then it uses this node's copy, so that pages still load during an outage. */
+const LOOKUP_MS = 2_000;
+
 /** An id is unique only within its topic. */
 function ownKey(topic: string, id: string): string {
   return `${id.length} ${id}${topic}`;
@@ -83,6 +87,8 @@ export class NodeHistory {
   readonly #users = new Map<string, number>();
   /** Each rejects a read that waits for the store. */
   readonly #waitingReads = new Set<(error: Error) => void>();
+  /** Topics with a lookup that has taken more than `LOOKUP_MS`. No other lookup starts until it has ended. */
+  readonly #overdueTopics = new Set<string>();
   /** Begins the ids of `createId`. It differs for each start of each node. The `Ids` of rooms have another stored format. */
   readonly #idPrefix: string;
   #lastId = 0;
@@ -307,8 +313,10 @@ export class NodeHistory {
     const { since } = takeSince(from);
     if (limit !== undefined) requireLimit(limit);
 
-    // Applications save the position of `""` as a limit.
-    await this.#unlessStopped(this.open(topic, since ?? LATEST, limit));
+    const opening = this.open(topic, since, limit);
+    const lookup = since === undefined ? this.#lookUpLatest(topic) : undefined;
+    await this.#unlessStopped(Promise.all([opening, lookup]));
+
     const { recovered, broadcasts, position } = this.missedBy(topic, { since, limit });
     this.close(topic);
 
@@ -320,8 +328,20 @@ export class NodeHistory {
     return { recovered, messages, position: messages.at(-1)?.position ?? position };
   }
 
+  /** Catches up with the other nodes, because applications save the current position as a limit. */
+  async #lookUpLatest(topic: string): Promise<void> {
+    if (this.#overdueTopics.has(topic)) return;
+
+    const lookup = this.open(topic, LATEST).then(() => this.close(topic));
+    if (await settlesWithin(this.#context.clock, LOOKUP_MS, lookup)) return;
+
+    const forget = () => this.#overdueTopics.delete(topic);
+    this.#overdueTopics.add(topic);
+    void lookup.then(forget, forget);
+  }
+
   /** A store that has stopped never answers. */
-  #unlessStopped(opening: Promise<void>): Promise<void> {
+  #unlessStopped(opening: Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#waitingReads.add(reject);
       void opening.then(resolve, reject).finally(() => this.#waitingReads.delete(reject));

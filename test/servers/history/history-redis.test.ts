@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
@@ -49,10 +50,30 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
     expect(clients[0]?.received).toEqual(clients[1]?.received);
   });
 
-  test("rejects a read that still waits for Redis when the endpoint has stopped", async () => {
+  async function startBehindRelay() {
     const relay = await Relay.start(`127.0.0.1:${broker.port}`);
     const sockets = { "/socket": socket().channel("*", channel<{ said: object }>().history("said").join()) };
     const { endpoint } = await startEndpoint({ sockets, pubsub: redis({ url: `redis://${relay.address}` }) });
+    return { relay, endpoint };
+  }
+
+  test("returns the position that the node knows during an outage, and asks Redis again afterwards", async () => {
+    const { relay, endpoint } = await startBehindRelay();
+    const readPosition = async () => (await endpoint.history("room:outage", "")).position;
+    const answersAtOnce = () => Promise.race([readPosition().then(() => true), nextTurn(false)]);
+    endpoint.subscribe("room:outage", () => {});
+    const known = await readPosition();
+
+    relay.silence();
+    expect(await readPosition()).toBe(known);
+    expect(await answersAtOnce()).toBe(true);
+
+    relay.heal();
+    await until(async () => !(await answersAtOnce()), "a read asks Redis again");
+  });
+
+  test("rejects a read that still waits for Redis when the endpoint has stopped", async () => {
+    const { relay, endpoint } = await startBehindRelay();
     relay.silence();
 
     const rejected = expect(endpoint.history("room:1", "")).rejects.toMatchObject({ code: "endpoint_state" });
