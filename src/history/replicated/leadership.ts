@@ -201,9 +201,13 @@ export class Leadership implements Role {
     return linkedAtTick < this.#beganAtTick || announcer.isAnsweredAfter(linkedAtTick);
   }
 
-  /** On 0.6, a follower delivers nothing from its first log, so its subscribers would miss what is published while it waits. */
+  /**
+   * Whether a follower would deliver what is published while it waits. It delivers nothing from a log that replaces its own, and on 0.6
+   * nothing from its first log either.
+   */
   #canWait(peer: string, { at }: Follower): boolean {
-    return at !== undefined || this.#node.cluster.viewOf(peer)?.canWaitForLog === true;
+    if (at === undefined) return this.#node.cluster.viewOf(peer)?.canWaitForLog === true;
+    return this.#topic.log?.canReplay(at) === true;
   }
 
   #ask(peer: string): void {

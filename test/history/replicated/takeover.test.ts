@@ -17,7 +17,7 @@ const viewOf = (incarnation: string): View => ({
 const entry = (epoch: string, id: string) => ({ epoch, id, data: new Uint8Array(1) });
 
 /** Node `a`, linked with `b` and `c`. If it's the leader, it has asked them for their consent to the term `new`. */
-function electing(leader = "a") {
+function electing(leader = "a", limits = defaultLimits) {
   const topic = topicLedBy(leader, ["a", "b", "c"]);
   const sent: NodeFrame[] = [];
   const told: string[] = [];
@@ -33,7 +33,7 @@ function electing(leader = "a") {
       deliver: (_topic, { id }, position) => void told.push(`${id} at ${position}`),
       missed: () => void told.push("missed"),
     },
-    defaultLimits,
+    limits,
   );
   for (const name of ["b", "c"]) {
     copies.onFrame(name, "", { kind: "available", isAvailable: true, keeps: "room:*", view: viewOf(name) });
@@ -184,6 +184,25 @@ describe("a leader whose link with a node without a log is new", () => {
 
     announce("c");
     expect(catchUps()).toMatchObject([{ entries: [{ id: "m1" }, { id: "m2" }] }]);
+  });
+});
+
+describe("a leader whose link with a node that has missed more than the log keeps is new", () => {
+  it("admits it at once, because it wouldn't deliver what it had waited for", () => {
+    const { topic, copies, sent, receive, report, announce } = electing("a", {
+      ...defaultLimits,
+      messages: 1,
+    });
+    report("b", undefined);
+    report("c", undefined);
+    copies.onLost("b");
+    for (const id of ["m1", "m2"]) copies.publish(topic, { id, data: new Uint8Array(1) }, () => {});
+    receive("c", { kind: "ack", at: { epoch: "new", offset: 2 } });
+    sent.length = 0;
+
+    announce("b");
+    report("b", { epoch: "new", offset: 0 });
+    expect(sent).toContainEqual(expect.objectContaining({ kind: "log", isCatchUp: true }));
   });
 });
 
