@@ -61,7 +61,7 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
     const { relay, endpoint } = await startBehindRelay();
     const readPosition = async () => (await endpoint.history("room:outage", "")).position;
     const answersAtOnce = () => Promise.race([readPosition().then(() => true), nextTurn(false)]);
-    endpoint.subscribe("room:outage", () => {});
+    const unsubscribe = endpoint.subscribe("room:outage", () => {});
     const known = await readPosition();
 
     relay.silence();
@@ -70,6 +70,13 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
 
     relay.heal();
     await until(async () => !(await answersAtOnce()), "a read asks Redis again");
+
+    const admin = await connectAdmin();
+    const isFollowed = async () => String(await admin("PUBSUB CHANNELS *room:outage*")) !== "";
+    await readPosition();
+    expect(await isFollowed()).toBe(true);
+    unsubscribe();
+    await until(async () => !(await isFollowed()), "the reads have released the topic");
   });
 
   test("rejects a read that still waits for Redis when the endpoint has stopped", async () => {
