@@ -8,6 +8,8 @@ async function edit(url: string, options = {}): Promise<void> {
   const provider = documentProvider(client, "doc:1");
   const text = provider.doc.getText();
   const field = document.body.appendChild(document.createElement("textarea"));
+  // Firefox would load an icon for the resize handle, and doesn't cache a page that's left while something is loading.
+  field.style.resize = "none";
 
   field.addEventListener("input", () => text.insert(text.length, field.value.slice(text.length)));
   text.observe(() => {
@@ -35,7 +37,8 @@ Object.assign(globalThis, {
   otherPresences,
   setPresence,
   edit,
-  pageId: Math.random(),
+  // Not a fraction, because geckodriver can change its last digit.
+  pageId: crypto.randomUUID(),
   wasRestored: false,
 });
 addEventListener("pageshow", ({ persisted }) => Object.assign(globalThis, { wasRestored: persisted }));

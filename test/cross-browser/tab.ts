@@ -44,7 +44,7 @@ export class Tab {
     const left = await this.evaluate("pageId");
 
     await this.start(statements);
-    await this.shows(`pageId !== ${left} && document.readyState`, "complete");
+    await this.shows(`pageId !== "${left}" && document.readyState`, "complete");
   }
 
   async type(selector: string, ...keys: string[]): Promise<void> {
