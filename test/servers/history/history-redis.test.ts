@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
 import { channel, socket } from "../../../src/index.js";
+import { turn } from "../../support/brokers/broker-node.js";
 import { type Broker, startRedis } from "../../support/brokers/brokers.js";
 import { startRedisCluster } from "../../support/brokers/redis-cluster.js";
 import { useEndpoints } from "../../support/channels/endpoints.js";
@@ -60,7 +60,7 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
   test("returns the position that the node knows during an outage, and asks Redis again afterwards", async () => {
     const { relay, endpoint } = await startBehindRelay();
     const readPosition = async () => (await endpoint.history("room:outage", "")).position;
-    const answersAtOnce = () => Promise.race([readPosition().then(() => true), nextTurn(false)]);
+    const answersAtOnce = () => Promise.race([readPosition().then(() => true), turn().then(() => false)]);
     const unsubscribe = endpoint.subscribe("room:outage", () => {});
     const known = await readPosition();
 
