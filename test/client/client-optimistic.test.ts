@@ -8,6 +8,7 @@ import { useChannel as useVueChannel } from "../../src/vue.js";
 import { openReactPage } from "../support/browser/react-page.js";
 import { mountSvelte } from "../support/browser/svelte-page.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
+import { nextStatus } from "../support/clients/next-status.js";
 import { asOldServer, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -316,7 +317,7 @@ describe("a drag", () => {
     async function goOffline(): Promise<void> {
       tapped.cut();
       tapped.up.hold();
-      await until(() => handle.status === "errored", "the connection is lost");
+      await nextStatus(handle, "errored");
     }
 
     const sentMoves = () =>

@@ -7,6 +7,7 @@ import { useChannel, useClient, useConnectionError, useEventList } from "../../s
 import { silentLogger } from "../../src/system/logger.js";
 import { connect as connectTestClient, takeErrors, webSocketTo } from "../../src/testing/index.js";
 import { openReactPage } from "../support/browser/react-page.js";
+import { nextStatus } from "../support/clients/next-status.js";
 import { lasting } from "../support/lasting.js";
 import { until } from "../support/wait.js";
 
@@ -154,7 +155,7 @@ describe("a component without a port", () => {
     const handle = client.channel("chat:1");
     await handle.join();
     void handle.push("crash");
-    await until(() => handle.status === "errored", "the crash");
+    await nextStatus(handle, "errored");
     expect(await takeErrors(endpoint)).toEqual([new Error("a bug")]);
   });
 

@@ -17,6 +17,7 @@ import { isRecord } from "../../src/shared/json.js";
 import * as testing from "../../src/testing/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { MemoryLogger } from "../support/channels/node.js";
+import { nextStatus } from "../support/clients/next-status.js";
 import { outcome, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { openWire, sendJson } from "../support/clients/wire-client.js";
@@ -147,7 +148,7 @@ describe("a presence that clients set", () => {
     const { key } = await until(() => reader.others.entries[0], "the cursor");
 
     cut();
-    await until(() => handle.status === "errored", "the connection is lost");
+    await nextStatus(handle, "errored");
     await until(() => handle.status === "joined", "the reconnect");
     await eventually(() => reader.others.entries).toEqual([{ key, meta: { x: 1, name: "Ada" } }]);
   });
