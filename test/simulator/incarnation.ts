@@ -36,8 +36,8 @@ export class Incarnation {
   joining = 0;
   /** Number of published messages. */
   published = 0;
-  /** Nodes that are up according to the events. */
-  readonly up = new Set<string>();
+  /** Nodes that are up according to the events, with the time of their `node_up`. */
+  readonly up = new Map<string, number>();
 
   constructor(scheduler: Scheduler, process: Process, number: number, adapter: PubSubAdapter) {
     this.name = process.name;
@@ -66,7 +66,7 @@ export class Incarnation {
     if (event.node === this.name) scheduler.fail(`${this.label}: ${event.type} of itself`);
     if (event.type === "node_up") {
       if (this.up.has(event.node)) scheduler.fail(`${this.label}: node_up of ${event.node}, which was up`);
-      this.up.add(event.node);
+      this.up.set(event.node, scheduler.nowUs);
     } else if (!this.up.delete(event.node)) {
       scheduler.fail(`${this.label}: node_down of ${event.node}, which was not up`);
     }
@@ -77,6 +77,6 @@ export class Incarnation {
     const nodes = this.pubsub.nodes();
     const same = nodes.length === this.up.size && nodes.every((node) => this.up.has(node));
     if (same || this.state === "stopping" || this.state === "over") return;
-    scheduler.fail(`${this.label}: nodes() lists [${nodes}], but the events report [${[...this.up]}]`);
+    scheduler.fail(`${this.label}: nodes() lists [${nodes}], but the events report [${[...this.up.keys()]}]`);
   }
 }

@@ -169,7 +169,11 @@ export class ConsistencyCheck {
     const stableUs = sinceUs - meshTimeouts.faultEffectMs * 1_000;
     const began = (one: PresenceInstance) => Math.max(one.readyUs ?? sinceUs, one.incarnation.excusedUntilUs);
     if (!a.open || !b.open || began(a) > stableUs || began(b) > stableUs) return false;
-    if (!a.incarnation.up.has(b.incarnation.name) || !b.incarnation.up.has(a.incarnation.name)) return false;
+
+    // A handshake that a fault has broken can outlast `faultEffectMs`, so the link may be new.
+    const wasLinked = (one: PresenceInstance, other: PresenceInstance) =>
+      (one.incarnation.up.get(other.incarnation.name) ?? Number.POSITIVE_INFINITY) <= sinceUs;
+    if (!wasLinked(a, b) || !wasLinked(b, a)) return false;
     return faultHistory.since(a.incarnation.name, b.incarnation.name, stableUs);
   }
 
