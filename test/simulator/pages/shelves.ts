@@ -44,14 +44,18 @@ export class Shelves {
     await delay(REPLY_MS);
     if (!this.#isOnline) return;
 
-    const { model } = this.#page;
+    const { model, network } = this.#page;
     const atMs = systemClock.now();
+    let connectsAtRejoin = Number.POSITIVE_INFINITY;
     const pushed = this.#handle.push("put", { id, shelf: this.#shelf }).catch((error) => {
       const mayFail = model.allows("all pushes fail", atMs) || model.allows("plain pushes fail", atMs);
-      model.require(mayFail, `push ${id} before a rejoin is lost: ${error.message}`);
+      // A renewal can close the connection while the rejoin waits for the reply. See `channel.rejoin` in the manual.
+      const isCutOff = network.connects > connectsAtRejoin && error.message.endsWith("params changed");
+      model.require(mayFail || isCutOff, `push ${id} before a rejoin is lost: ${error.message}`);
     });
 
     await delay(REPLY_MS);
+    connectsAtRejoin = network.connects;
     if (this.#isOnline) void this.#handle.rejoin({ shelf: ++this.#shelf });
     await pushed;
   }
