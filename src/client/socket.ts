@@ -285,6 +285,7 @@ export class Socket implements ConnectionOwner {
   #receiveReply(topic: string, ref: string | null, reply: ServerReply): void {
     if (ref === helloRef) this.#receiveHello(Object(reply.response));
     else if (!this.pushes.receiveReply(ref, reply)) this.#topicOfReply(topic, ref)?.receiveReply(ref, reply);
+    else if (topic === phx.topic) this.renewal.tokenChecked(reply);
   }
 
   /** A name with half of an emoji comes back with U+FFFD in its place. */

@@ -6,6 +6,7 @@ import type { Socket } from "./socket.js";
 import { after, type Cancel } from "./timer.js";
 import { TokenRequest, tokenRetryMs } from "./token.js";
 import type { TokenResult } from "./user.js";
+import type { ServerReply } from "./wire.js";
 
 /** The topic of the messages about the connection itself. */
 const connectionTopic: PushTopic = { name: phx.topic, joinRef: null, canPush: true, canRetry: false };
@@ -63,6 +64,11 @@ export class TokenRenewal {
 
     this.#expiresAtMs = Date.now() + leftMs;
     this.#fetch(this.#begin("expiry"));
+  }
+
+  /** Records the server's answer at once. If the claims differ, the connection can close before the push's promise has called back. */
+  tokenChecked({ code = "" }: ServerReply): void {
+    if (this.#current) this.#current.result = resultsByCode[code] ?? "unconfirmed";
   }
 
   /** The next connection fetches its own token, which may be anybody's. */
@@ -133,7 +139,7 @@ export class TokenRenewal {
       this.#socket.pushes.release();
       renewal.cancelStep = after(tokenRetryMs, () => this.#fetch(renewal));
     } else {
-      this.#reconnect(renewal, resultsByCode[refusal?.code ?? ""] ?? "unconfirmed");
+      this.#reconnect(renewal, renewal.result);
     }
   }
 
