@@ -234,14 +234,24 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
     const nodes = async (): Promise<{ pid: number; connections: number }[]> =>
       JSON.parse(await run(process.execPath, SIMURGH, "nodes", "--json", "--port", String(port)));
 
-    // The page's own requests count as connections for the load balancer, so a tab may get the same node.
     const ada = await openTab(port, "Ada");
-    const bob = await openTab(port, "Bob");
-    for (let tries = 0; (await nodes()).some(({ connections }) => connections !== 1); tries++) {
-      expect(tries, "reloads until each node has a tab").toBeLessThan(20);
-      await bob.reload();
+    let bob = await openTab(port, "Bob");
+
+    // The load balancer also counts idle HTTP connections, which outlive a reload, so both tabs may get the same node.
+    // Each tab that stays open there adds a connection, until the other node has fewer.
+    const spareTabs: Page[] = [];
+    while ((await nodes()).some(({ connections }) => connections === 0)) {
+      expect(spareTabs.length, "tabs until each node has one").toBeLessThan(20);
+      spareTabs.push(bob);
+      bob = await bob.context().newPage();
+      await bob.goto(ada.url());
       await bob.getByText("Connected").waitFor();
     }
+    for (const tab of spareTabs) await tab.close();
+    await until(
+      async () => (await nodes()).every(({ connections }) => connections === 1),
+      "each node has one tab",
+    );
     await showCursors(ada, bob);
 
     const [killed] = await nodes();
