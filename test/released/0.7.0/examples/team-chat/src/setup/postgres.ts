@@ -1,0 +1,43 @@
+import pg from "pg";
+import { installSql, postgres } from "simurgh/postgres";
+import type { Database } from "./database.js";
+
+export async function openPostgres(url: string): Promise<Database> {
+  const pool = new pg.Pool({
+    connectionString: url,
+    application_name: "team-chat",
+    connectionTimeoutMillis: 5_000,
+    // A dead connection must not hold up the pushes behind its query.
+    query_timeout: 15_000,
+    // A frozen node must not keep a chat locked.
+    idle_in_transaction_session_timeout: 10_000,
+  });
+
+  // Without listeners, a database restart would throw from every open connection.
+  const warn = (cause: Error) => console.warn(`database connection lost: ${cause.message}`);
+  pool.on("error", warn);
+
+  await pool.query(installSql());
+
+  return {
+    outbox: postgres({ url }),
+    query: (sql, values) => pool.query(sql, values),
+
+    async transaction(work) {
+      const client = await pool.connect();
+      let hasCommitted = false;
+      client.on("error", warn);
+
+      try {
+        await client.query("begin");
+        const result = await work(client);
+        await client.query("commit");
+        hasCommitted = true;
+        return result;
+      } finally {
+        // After a failure, this closes the connection, which rolls the transaction back.
+        client.off("error", warn).release(!hasCommitted);
+      }
+    },
+  };
+}
