@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 
-export const LAST_RELEASE = "0.6.0";
-const COMMIT = "3a789f3e";
+export const LAST_RELEASE = "0.7.0";
+const COMMIT = "ce1bad4d";
 
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -1,17 +1,11 @@
 import { webSocketDefaults } from "../options/option-groups.js";
+import { forLastRelease } from "../shared/for-last-release.js";
 import { OK, Reply } from "../shared/result.js";
 import type { SessionAttachment } from "./attachment.js";
 import type { SessionHost } from "./host.js";
 import type { Vsn } from "./protocol/vsn.js";
 
 const NAME = /^[a-z0-9]{1,32}$/;
-
-/**
- * Tells clients what this server adds to the protocol. 1: refusals have a `code`, and a ref can begin with `late:`.
- * 2: `phx_room` and `phx_room_counted`. 3: no push overtakes one that has failed in an outage.
- * 4: `phx_set_presence` and `phx_others`.
- */
-const REVISION = 4;
 
 interface Greeter {
   readonly vsn: Vsn;
@@ -39,7 +33,7 @@ export function answerHeartbeat(
 
   const { websocket, limits } = session.mount;
   const all = {
-    revision: REVISION,
+    ...forLastRelease.hello,
     frame_bytes: (websocket ?? webSocketDefaults).frameBytesMax,
     bytes_per_s: limits.bytesPerS,
     bytes_burst: limits.bytesBurstMax,

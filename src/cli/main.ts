@@ -64,7 +64,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 process.stderr.on("error", () => {});
 
-// Env files of Windows leave a carriage return at the end of each value. Secrets keep it, because nodes of earlier releases do.
+// Env files of Windows leave a carriage return at the end of each value. Secrets keep it: trimming one would split a running cluster.
 for (const [name, value = ""] of Object.entries(process.env))
   if (/^SIMURGH_(?!(SECRET|ACCEPTED_SECRETS)$)/.test(name)) process.env[name] = value.replace(/\r$/, "");
 

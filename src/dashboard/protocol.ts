@@ -76,7 +76,7 @@ export interface NodeDetails {
   };
   /** Undefined: no channel of the node has state. */
   readonly roomsInUse?: RoomsInUse | undefined;
-  /** The busiest topics, with or without state. Earlier releases send and expect this name. */
+  /** The busiest topics, with or without state. The last release sends and expects this name. */
   readonly rooms: readonly BusyTopic[];
   /** Those with the most lag. */
   readonly slowTopics: readonly SlowTopic[];

@@ -2,7 +2,7 @@ import { PLAIN_HISTORY_EVENTS, REFRESH_EVENT } from "../channels/protocol/intern
 import type { Logger } from "../shared/logger.js";
 import type { Mount } from "../sockets/mount.js";
 
-/** Logs the events of the application that phoenix.js and older clients cannot tell from internal ones. */
+/** Logs the events of the application that only `simurgh/client` can tell from internal ones. */
 export function reportCollisions(mounts: readonly Mount[], logger: Logger): void {
   const found = mounts.flatMap(({ socket, auth }) =>
     socket.routes.flatMap(([topic, { callbacks }]) => {
@@ -17,6 +17,6 @@ export function reportCollisions(mounts: readonly Mount[], logger: Logger): void
     }),
   );
   if (found.length === 0) return;
-  const fix = "rename them, unless all clients use simurgh/client from this release or later";
+  const fix = "rename them, unless all clients use simurgh/client";
   logger.warn("events have the names of internal ones", { events: found.join(", "), fix });
 }

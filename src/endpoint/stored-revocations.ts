@@ -45,7 +45,7 @@ interface Caller {
 
 /**
  * Decides when a node syncs its revocations with the store. Every node saves all that it knows, whichever node has revoked it: that node
- * may have died first, or run an earlier release. The store is read at the start, and whenever a broadcast may have been lost.
+ * may have died first. The store is read at the start, and whenever a broadcast may have been lost.
  */
 export class StoredRevocations implements RevocationStorage {
   readonly #context: StorageContext;

@@ -67,8 +67,8 @@ export interface HistoryStore {
   /** Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. */
   replay(topic: string, since?: string): Resumed;
   /**
-   * Whether this node knows a message with this id in an open topic. Without this method, a push that a node of 0.2.0 has stored can be
-   * broadcast again if its client retries it at a newer node.
+   * Whether this node knows a message with this id in an open topic. Without this method, a push can be broadcast twice if its client
+   * retries it while the history moves into a store.
    */
   has?(topic: string, id: string): boolean;
   /**

@@ -1,4 +1,4 @@
-/** For applications of 0.2.0, whose `authorize` does not return the verified token. */
+/** Lets revocations apply if `authorize` doesn't return the verified token. */
 
 import type { VerifiedToken } from "../auth/token.js";
 import { readId, readRecord } from "../shared/json.js";

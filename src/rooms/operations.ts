@@ -39,9 +39,9 @@ export interface ActionCall extends Identified {
   readonly from: "channel" | "server";
   /** The id of the member that calls the action. The action runs only while that member is in the room. */
   readonly member?: string | undefined;
-  /** Only in a room with a `secretField`. Undefined for calls of the server, and from nodes of 0.6. */
+  /** Only in a room with a `secretField`. Undefined for calls of the server. */
   readonly caller?: Caller | undefined;
-  /** The user of the client, for `onError`. Undefined for calls of the server, and from nodes of 0.6. */
+  /** The user of the client, for `onError`. Undefined for calls of the server. */
   readonly user?: string | undefined;
   readonly only?: CallOptions["only"];
 }

@@ -5,8 +5,7 @@ import type { PeerLink } from "./peer-link.js";
 
 /** What to change if a problem lasts, by its refusal or reason. */
 const fixes: Readonly<Record<string, string>> = {
-  version:
-    "upgrade one release at a time (from 0.3, go to 0.4 first), or stop the old nodes before you start the new ones",
+  version: "upgrade one release at a time, or stop the old nodes before you start the new ones",
   secret: "give all nodes the same secret",
   duplicate_name: "give each node a unique name with --name or createEndpoint's name option",
   name_unexpected: "correct the name before the @ in the list of peers",

@@ -8,7 +8,7 @@
  */
 export const wireVersion = 3;
 
-/** Peers with a lower version are refused. They run 0.3.0 or older. */
+/** Peers with a lower version are refused. */
 export const wireVersionMin = 3;
 
 /** Bytes of the length at the beginning of each frame. The length does not count them. */

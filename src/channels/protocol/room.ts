@@ -40,7 +40,7 @@ export type RoomRejoin = {
   readonly pushes?: readonly (readonly [ref: string, event: string])[];
   /** True: if the room has ended, the client wants the next one. */
   readonly anew?: boolean;
-  /** Those of its last state. Nodes of 0.5 ignore them. */
+  /** Those of its last state. */
   readonly blocks?: KnownBlocks | undefined;
 };
 

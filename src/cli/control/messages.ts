@@ -35,11 +35,6 @@ export type ControlRequest =
   /** Answered when the fleet has that size. */
   | { readonly command: "scale"; readonly size: number; readonly limitMs: number };
 
-/** The result of a deploy. `simurgh up` of 0.4 or older has none. */
-export interface DeployResult {
-  readonly hasAppliedVariables: true;
-}
-
 /** A line of the answer to a {@link ControlRequest}. The last one has `ok`. */
 export type ControlReply =
   | { readonly progress: string }

@@ -34,7 +34,7 @@ export const variables = {
   secret: SECRET_VARIABLE,
   /** The `signals` of the policy file of `simurgh up`, as JSON. */
   signals: "SIMURGH_POLICY_SIGNALS",
-  /** The default of `--store`. A variable, because a deploy can start nodes of a release that lacks the option. */
+  /** The default of `--store`. */
   store: STORE_VARIABLE,
   /** The folder of `--store files`. */
   storeFolder: "SIMURGH_STORE_FOLDER",
@@ -102,7 +102,7 @@ export type NodeMessage =
       readonly healthPort?: number | undefined;
       /** The node may take this much longer than usual to stop. */
       readonly extraStopMs?: number;
-      /** Those behind its `simurgh_fleet_nodes_wanted`. Nodes of 0.4 send none. */
+      /** Those behind its `simurgh_fleet_nodes_wanted`. Undefined if the application's own object has none. */
       readonly signals?: Signals | undefined;
     }
   /** Sent once a second, and when the stage changes. */

@@ -1,5 +1,5 @@
 import { SimurghError } from "../../shared/errors.js";
-import type { DeployResult } from "../control/messages.js";
+import { forLastRelease } from "../../shared/for-last-release.js";
 import type { ControlHandler } from "../control/server.js";
 import { deploy, type ReleaseOptions } from "./deploy.js";
 import { type Fleet, refused } from "./fleet.js";
@@ -42,7 +42,7 @@ export function requestHandler(fleet: Fleet, isAutoscaled: boolean, err: (line: 
         const release = nextRelease(request.app, request.context ?? fleet.release, fleet.release);
         appPath(release);
         await exclusively("deploy", () => deployOrRefuse(fleet, { ...request, release, progress }));
-        return { hasAppliedVariables: true } satisfies DeployResult;
+        return forLastRelease.deployResult;
       }
       case "scale":
         if (isAutoscaled) throw refused("the fleet was started with --autoscale, which sets its size");

@@ -6,7 +6,7 @@ import { parseSince, type Resumed, readLog } from "./replay.js";
 /** Begins the id of a gap. */
 export const gapIdPrefix = "gap:";
 
-/** Begins the id of a tombstone: a gap that removes all messages before it. To a stream of 0.3.0, it is a gap like any other. */
+/** Begins the id of a tombstone: a gap that removes all messages before it. */
 export const tombstoneIdPrefix = `${gapIdPrefix}erased:`;
 
 /** Whether an entry is no message, but marks a place where some were erased, or may have been lost. A broadcast is never empty. */

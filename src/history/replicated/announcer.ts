@@ -1,3 +1,4 @@
+import { forLastRelease } from "../../shared/for-last-release.js";
 import type { Cluster } from "./cluster.js";
 import type { View } from "./frames.js";
 import type { HistoryHost } from "./host.js";
@@ -73,7 +74,7 @@ export class Announcer {
       ping: this.#ping,
       pong: cluster.viewOf(peer)?.ping ?? 0,
       isCopying: this.#isCopying,
-      canWaitForLog: true,
+      ...forLastRelease.historyView,
     };
 
     this.#outdated.delete(peer);

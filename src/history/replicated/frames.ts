@@ -29,8 +29,6 @@ export interface View {
   readonly pong: number;
   /** A node has become available, and a log of the sender still lacks a second copy. */
   readonly isCopying?: boolean;
-  /** The sender can wait for a topic's first log, and then deliver what was published meanwhile. Absent before 0.7.0. */
-  readonly canWaitForLog?: boolean;
 }
 
 /** What belongs to one topic. */

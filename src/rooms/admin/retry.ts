@@ -67,7 +67,7 @@ async function retryIn(
   const { base } = await commitAsOperator(host, room, async (base, { version, tag }) => {
     if (base === undefined || !base.failedJobs.some(isWanted)) return undefined;
 
-    // A node of 0.3.0 may have started the same job again.
+    // An import, or a record from 0.3, can have the same job both waiting and given up.
     const taken = new Set(base.jobs.map(idOf));
     const retried = base.failedJobs.filter((job) => isWanted(job) && !taken.has(idOf(job)));
 

@@ -20,7 +20,7 @@ const APPEND_LENGTH_MIN = 16;
 
 const FIRST_HALF_OF_PAIR = /[\ud800-\udbff]/;
 
-/** A list or object with more changes is sent as a whole. Clients of 0.3.0 copy all of it for each change. */
+/** A list or object with more changes is sent as a whole. */
 const CHANGES_MAX = 1_000;
 
 /** A state that differs in more values, counting the lists and objects around them, is sent as a whole without further comparing. */

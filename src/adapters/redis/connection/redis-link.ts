@@ -15,7 +15,7 @@ const overheadBytes = 48;
  */
 export const publisherBytes = 8;
 
-/** Begins the ids of publishers. Earlier releases ignore messages whose third byte is 2 to 15. */
+/** Begins the ids of publishers. */
 const publisherPrefix = "sg\x01";
 /** In place of it in copies for nodes without history. */
 export const copyPrefix = "sc";

@@ -122,7 +122,6 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     return {
       follow: (stream) => link.subscribeOrReject([stream + keeperSuffix, stream]),
       unfollow: (stream) => {
-        // In this order, the script of 0.4.0 never takes this node for one of 0.2.0, which follows a stream without the suffix.
         link.unsubscribe(stream);
         link.unsubscribe(stream + keeperSuffix);
       },
