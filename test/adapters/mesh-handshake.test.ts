@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Handshake, refusals } from "../../src/adapters/mesh/handshake.js";
-import { encodeFrame, kinds } from "../../src/adapters/mesh/wire.js";
+import { encodeFrame, kinds, wireVersionMin } from "../../src/adapters/mesh/wire.js";
 import { startCluster, startNode, untilMeshed } from "../support/engines/mesh-node.js";
 import { testSecret } from "../support/engines/pubsub-engines.js";
 import { dialLinked, dialRaw, encodeHello, listenRaw, rawHello } from "../support/engines/raw-peer.js";
@@ -228,6 +228,17 @@ describe("a node with another version of the protocol", () => {
     const a = await startNode("a");
     await dialLinked(a.address, "b", { version: 9 });
     expect(a.stat("links_open")).toBe(1);
+  });
+
+  it("is refused if it is too old, and the log names the fix", async () => {
+    const a = await startNode("a");
+    const peer = await dialRaw(a.address);
+    const self = rawHello("b", { version: wireVersionMin - 1 });
+    peer.send(new Handshake({ role: "dialer", self, secrets: [testSecret], expectedNames: [] }).hello);
+
+    await until(() => a.stat("refused_version") === 1, "the link is refused");
+    expect(a.stat("links_open")).toBe(0);
+    expect(JSON.stringify(a.warnings())).toContain("upgrade one release at a time");
   });
 });
 

@@ -50,14 +50,6 @@ describe("the options of a server", () => {
   });
 });
 
-it("--io-uring is accepted, and is one warning", async () => {
-  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-  await addServerOptions(new Command().action(() => {})).parseAsync(["--io-uring"], { from: "user" });
-  const lines = write.mock.calls.map(String);
-  write.mockRestore();
-  expect(lines).toEqual([expect.stringContaining("--io-uring has no effect any more")]);
-});
-
 describe("an argument of a command", () => {
   it("can be the short name of a node", () => {
     expect(["n1", " N2 ", "n1@10.0.0.1"].map(fleetNodeName)).toEqual([

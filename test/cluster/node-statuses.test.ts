@@ -152,14 +152,14 @@ describe("a peer's release", () => {
     [RELEASE - 1, 0],
     [RELEASE + 1, 0],
     [RELEASE + 2, 1],
-    [undefined, 0],
+    [undefined, 1],
   ])("of %s is reported %d times", async (release, times) => {
     const { lan, first, second, logger } = await startFleet(2);
     const status = { name: "other", stage: "ready", values: {}, connectsTotal: 0, sentAtMs: 0, echoes: {} };
     lan.crash(second.name);
 
     for (const _period of [1, 2])
-      first.pubsub.broadcast("phx_fleet:status", "status", { ...status, scopesIds: true, release });
+      first.pubsub.broadcast("phx_fleet:status", "status", { ...status, release });
     expect(logger.at("error")).toEqual(
       Array(times).fill(expect.stringContaining("more than one release away")),
     );

@@ -2,14 +2,12 @@
 import { QueryClient, QueryObserver } from "@tanstack/query-core";
 import { createElement, type FunctionComponent } from "react";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import * as Y from "yjs";
 import { phoenixToken } from "../../src/index.js";
 import { documentProvider } from "../../src/yjs-client.js";
 import { openReactPage } from "../support/browser/react-page.js";
 import { lasting } from "../support/lasting.js";
 import { connect } from "../support/manual/recipe-client.js";
 import { RecipeCluster } from "../support/manual/recipe-cluster.js";
-import { releasedFiles } from "../support/releases/released-files.js";
 import { deferred, until } from "../support/wait.js";
 
 const secretKeyBase = "a secret that signs the tokens of users";
@@ -202,95 +200,6 @@ describe("the recipes, on three nodes", () => {
 
       const late = await openDocument(cluster, "Lee");
       await eventually(() => late.text.toString()).toBe("Hello");
-    });
-  });
-
-  describe("the shared document of 0.4.0, which is an ordinary room", () => {
-    const files = releasedFiles("0.4.0", "manual/recipes/yjs");
-
-    interface Editor {
-      readonly text: Y.Text;
-      moveCursor(index: number): void;
-      otherCursors(): { name: string; index: number | undefined }[];
-    }
-    type Page = { open(id: string, name: string, show: (status: string) => void): Promise<Editor> };
-
-    async function openEditor(cluster: RecipeCluster, name: string) {
-      const statuses: string[] = [];
-      const { open } = await cluster.load<Page>("document.ts");
-      const editor = await open("notes", name, (status) => statuses.push(status));
-      return { ...editor, status: () => statuses.at(-1) };
-    }
-
-    it("gives a late joiner the whole text and the cursors after a failure and a deploy", async () => {
-      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
-      const ada = await openEditor(cluster, "Ada");
-      const bob = await openEditor(cluster, "Bob");
-      const eve = await openEditor(cluster, "Eve");
-      expect(cluster.nodesInUse).toBe(3);
-
-      ada.text.insert(0, "end");
-      ada.moveCursor(1);
-      await eventually(() => [bob.text.toString(), eve.text.toString()]).toEqual(["end", "end"]);
-
-      // More than 100 saves, so that the server compacts them.
-      const typing = [ada, bob, eve].map(async (editor, index) => {
-        for (let count = 0; count < 40; count++) {
-          editor.text.insert(0, String(index));
-          await until(() => editor.status() === "Saved", "the edit is saved", 60_000);
-        }
-      });
-      await cluster.failNode();
-      await cluster.deploy();
-      await Promise.all(typing);
-
-      const late = await openEditor(cluster, "Lee");
-      await eventually(() => late.text.length).toBe(123);
-      for (const { text } of [ada, bob, eve])
-        await eventually(() => text.toString()).toBe(late.text.toString());
-      await eventually(() => late.otherCursors().filter(({ name }) => name === "Ada")).toEqual([
-        { name: "Ada", index: 121 },
-      ]);
-    });
-
-    it("saves the whole text again after the store has lost it", async () => {
-      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
-      const ada = await openEditor(cluster, "Ada");
-      ada.text.insert(0, "Hello");
-      await eventually(ada.status).toBe("Saved");
-
-      await cluster.loseStore();
-      ada.text.insert(5, "!");
-
-      const late = await openEditor(cluster, "Lee");
-      await eventually(() => late.text.toString()).toBe("Hello!");
-    });
-
-    it("reports a paste above the limit of a message or of a state, and saves the rest after it is deleted", async () => {
-      const cluster = await RecipeCluster.start("yjs", "server.ts", files);
-      const ada = await openEditor(cluster, "Ada");
-      const bob = await openEditor(cluster, "Bob");
-      // Editors have one, and it keeps deleted text.
-      const undoManager = new Y.UndoManager(ada.text);
-      onTestFinished(() => undoManager.destroy());
-
-      const kept = "k".repeat(400_000);
-      ada.text.insert(0, kept);
-      await eventually(() => bob.text.length).toBe(kept.length);
-
-      for (const [length, status] of [
-        [800_000, /^Not saved: too large.*frameBytesMax/],
-        [400_000, /^Not saved: state too large/],
-      ] as const) {
-        ada.text.insert(0, "x".repeat(length));
-        ada.text.insert(ada.text.length, "!");
-        await eventually(ada.status).toMatch(status);
-
-        ada.text.delete(0, length);
-        await eventually(ada.status).toBe("Saved");
-      }
-
-      await eventually(() => bob.text.toString()).toBe(`${kept}!!`);
     });
   });
 

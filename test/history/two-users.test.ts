@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
 import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/auth/two-users.js";
 import type { Listening } from "../support/channels/endpoints.js";
-import { lastRelease, loadRelease, type Release } from "../support/releases/releases.js";
+import { lastRelease, loadRelease } from "../support/releases/releases.js";
 
 const secret = "a secret of at least 20 bytes";
 
@@ -30,9 +30,7 @@ describe("during a deploy from the last release", () => {
   const ada = { user: "ada", name: "a1b2c3d4e5" };
 
   async function startMixed() {
-    // The bundle of a release has the mesh, too.
-    const release = (await loadRelease(lastRelease)) as Release & { readonly mesh: typeof mesh };
-    const old = await startNode(release);
+    const old = await startNode(await loadRelease(lastRelease));
     const young = await startNode(undefined, old.meshPort);
     ends.push(() => Promise.all([old.endpoint.stop(), young.endpoint.stop()]));
 

@@ -36,13 +36,13 @@ describe("the HTTP API for users", () => {
       ? JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()).sub
       : token;
 
-  /** As the documentation of 0.2.0 shows it: with a pattern made of the name, and without `token` and `events`. */
+  /** With a pattern made of the name, and without `token` and `events`. */
   const authorize = (token: string): ApiRights => ({
     actions: ["broadcast"],
     topics: [`user:${nameOf(token)}`, "room:*"],
   });
 
-  describe("with `authorize` of 0.2.0", () => {
+  describe("with an `authorize` that returns no token", () => {
     it.each(["a*", "b*b", "*"])("gives the user %s only the own topic", async (name) => {
       const { post } = await start({ authorize });
 

@@ -11,7 +11,6 @@ import {
   presence,
   socket,
 } from "../../src/index.js";
-import { ioUring } from "../../src/io-uring.js";
 import { jwt } from "../../src/jwt.js";
 import { postgres } from "../../src/postgres.js";
 import { MemoryLogger } from "../support/channels/node.js";
@@ -166,10 +165,6 @@ it("a verifier logs its unknown options when the endpoint starts", async () => {
     "use maxAgeSeconds",
     "use audience",
   ]);
-});
-
-it("sendBatch has no effect, and is one warning", () => {
-  expect(warningsOf({ sendBatch: ioUring() })).toEqual(["sendBatch has no effect any more: remove it"]);
 });
 
 describe("an unknown option of an engine", () => {

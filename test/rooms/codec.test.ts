@@ -87,16 +87,19 @@ describe("the stored jobs", () => {
 
   const recordWith = (...jobs: object[]) => JSON.stringify({ ...headWith(jobs), state: null });
 
-  it("survive in records and notices byte for byte, in any order", () => {
+  it("survive in records and notices byte for byte, from any order to that of their kinds", () => {
+    const kindOf = (job: object) => ["givenUpAtMs", "member", "last"].findIndex((field) => field in job);
     const lastMembers = fc.constantFrom(undefined, { stayed: [member], left: [leaving] });
 
     fc.assert(
       fc.property(fc.shuffledSubarray<object>(everyKind), lastMembers, (jobs, lastMembers) => {
-        const head = JSON.stringify(headWith(jobs, lastMembers));
-        const record = JSON.stringify({ later: 1, ...headWith(jobs, lastMembers), state: { n: 1 } });
+        const headOf = (list: readonly object[]) => JSON.stringify(headWith(list, lastMembers));
+        const recordOf = (list: readonly object[]) =>
+          JSON.stringify({ later: 1, ...headWith(list, lastMembers), state: { n: 1 } });
+        const byKind = jobs.toSorted((a, b) => kindOf(a) - kindOf(b));
 
-        expect(write(read(record))).toBe(record);
-        expect(JSON.stringify(encode(decodeHead(JSON.parse(head))))).toBe(head);
+        expect(write(read(recordOf(jobs)))).toBe(recordOf(byKind));
+        expect(JSON.stringify(encode(decodeHead(JSON.parse(headOf(jobs)))))).toBe(headOf(byKind));
       }),
       { examples: [[everyKind, undefined]] },
     );
@@ -111,7 +114,6 @@ describe("the stored jobs", () => {
         { id: "b", info: away, leaveAtMs: 700, postponements: 2, failedLeaves: 1 },
       ],
       finalTasks: [{ endTag: "p-2", tasks: { jobs: [timer], failedJobs: [{ name: "mail" }] } }],
-      storedOrder: undefined,
     });
   });
 

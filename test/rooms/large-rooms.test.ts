@@ -5,9 +5,9 @@ import { LOG_MS } from "../../src/rooms/record.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { RoomStorage } from "../../src/rooms/storage/room-storage.js";
 import { SLOTS } from "../../src/rooms/storage/snapshots.js";
-import type { RoomFormat } from "../../src/rooms/storage/store-format.js";
-import { switchFormat } from "../../src/rooms/storage/switch-format.js";
-import { slotKey } from "../../src/rooms/storage/system-keys.js";
+import { readFormat } from "../../src/rooms/storage/store-format.js";
+import { FORMAT_KEY, slotKey } from "../../src/rooms/storage/system-keys.js";
+import { writeSystemRecord } from "../../src/rooms/storage/system-records.js";
 import { Pacer } from "../../src/shared/pacer.js";
 import { systemClock } from "../../src/system/clock.js";
 import { systemRandom } from "../../src/system/random.js";
@@ -118,10 +118,7 @@ type Around = <Result>(
 ) => Promise<Result>;
 
 /** The store of the cluster as it is now, with other facts, and with `around` in charge of each request. */
-function storeWith(
-  facts: Pick<RoomStore, "isNew" | "recordBytesMax">,
-  around: Around = (request) => request(),
-): Store {
+function storeWith(facts: Pick<RoomStore, "recordBytesMax">, around: Around = (request) => request()): Store {
   const inner = cluster().store;
 
   return {
@@ -159,7 +156,7 @@ describe("a small room", () => {
 
 describe("a room of a few kilobytes, in a store outside of the process", () => {
   async function open(cards: number) {
-    const node = await cluster().start(boards, { store: storeWith({ isNew: true }) });
+    const node = await cluster().start(boards, { store: storeWith({}) });
     await act(node, "resize", cards);
     return node;
   }
@@ -213,7 +210,7 @@ describe("a snapshot that a failure has left behind", () => {
     let canRemove = false;
     const around: Around = (request, method) =>
       method === "remove" && !canRemove ? Promise.reject(new Error("away")) : request();
-    const node = await cluster().start(boards, { store: storeWith({ isNew: true }, around) });
+    const node = await cluster().start(boards, { store: storeWith({}, around) });
     await fill(node);
 
     await act(node, "resize", 5);
@@ -230,7 +227,7 @@ describe("a snapshot that a failure has left behind", () => {
     const gate = deferred();
     const around: Around = (request, method, key) =>
       method === "write" && key === slotKey(topic, 0) ? gate.promise.then(request) : request();
-    const node = await cluster().start(boards, { store: storeWith({ isNew: true }, around) });
+    const node = await cluster().start(boards, { store: storeWith({}, around) });
     await act(node, "resize", 40);
 
     const slow = call(node, { kind: "count", n: 1 });
@@ -305,7 +302,7 @@ describe("a large room", () => {
   it("keeps its snapshots if a node cleans up late, after the room has grown again", async () => {
     const thaw = deferred();
     let isFrozen = false;
-    const store = storeWith({ isNew: true }, (request, method, key) =>
+    const store = storeWith({}, (request, method, key) =>
       isFrozen && method === "tags" && key === slotKey(topic, 0) ? thaw.promise.then(request) : request(),
     );
     const late = await cluster().start(boards, { store });
@@ -406,12 +403,7 @@ describe("the limit of a state", () => {
     return node;
   }
 
-  it("is 256,000 bytes in a store that does not say that it is new, which stays in format 1", async () => {
-    await expectLimit(252, { store: storeWith({}) });
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-  });
-
-  it("is 1,000,000 bytes with format 2", async () => {
+  it("is 1,000,000 bytes", async () => {
     await expectLimit(988);
     expect(await stored()).toEqual({ format: 2, snapshots: 1 });
   });
@@ -425,7 +417,7 @@ describe("the limit of a state", () => {
 
   it("is lower if the store has a limit for records, and the refusal comes at once", async () => {
     const node = await cluster().start(boards, {
-      store: storeWith({ isNew: true, recordBytesMax: 100_000 }),
+      store: storeWith({ recordBytesMax: 100_000 }),
     });
     expect(await act(node, "resize", 90)).toMatchObject(OK);
 
@@ -434,126 +426,40 @@ describe("the limit of a state", () => {
   });
 });
 
-describe("the format of a store", () => {
-  /** Like the command, from a machine that is further from the store than the nodes. */
-  async function switchTo(format: RoomFormat): Promise<number> {
-    const distant = storeWith({}, (request) => delay(10).then(request));
-    const store = await distant.rooms({ clock: systemClock, logger: console, logMs: LOG_MS });
-    return settled(switchFormat(store, format, newContext()), 60_000);
+describe("the format setting, which the last release follows", () => {
+  const setting = async () => (await readFormat(await cluster().open()))?.value;
+
+  async function setFormat1(): Promise<void> {
+    const value = { roomFormat: 1, isGuess: true };
+    await writeSystemRecord(await cluster().open(), FORMAT_KEY, undefined, { value }, newContext().ids);
   }
 
-  it("switches both ways while the nodes run", async () => {
-    cluster().store = storeWith({});
-    const [first, second] = await cluster().startThree(boards);
-    const ada = await second.join(topic);
-    const steps = await fill(first);
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-
-    await switchTo(2);
-    steps.push(...(await fill(first)));
-    expect(await stored()).toEqual({ format: 2, snapshots: 2 });
-    expect(await act(second, "resize", 300, "room:2")).toMatchObject(OK);
-
-    expect(await switchTo(1)).toBe(1);
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-    expect(await act(second, "resize", 301, "room:2")).toMatchObject(TOO_LARGE);
-
-    steps.push(...(await fill(first)));
-    await pass(50);
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-    expect(JSON.stringify(ada.state)).toBe(JSON.stringify(boardAfter(steps)));
-    expect(ada.payloads("room_gap")).toEqual([]);
-  });
-
-  slowTest("switches back although a room commits without a pause", async () => {
-    const node = await cluster().start(boards);
-    const steps = await fill(node);
-
-    let isSwitching = true;
-    async function keepBusy(): Promise<void> {
-      while (isSwitching) {
-        const step: Step = { kind: "count", n: steps.length };
-        steps.push(step);
-        await call(node, step);
-      }
-    }
-    const busy = keepBusy();
-    await switchTo(1).finally(() => {
-      isSwitching = false;
-    });
-    await settled(busy);
-
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-    expect(await textAt(node)).toBe(JSON.stringify(boardAfter(steps)));
-  });
-
-  it.each(["before", "after"])(
-    "stays 1 if a node was frozen %s it stored a room's first snapshot",
-    async (moment) => {
-      const thaw = deferred();
-      const store = storeWith({ isNew: true }, async (request, method, key) => {
-        if (method !== "write" || key !== slotKey(topic, 0)) return request();
-        if (moment === "before") return thaw.promise.then(request);
-        return request().finally(() => thaw.promise);
-      });
-      // A frozen process would not notice that its request takes too long.
-      const node = await cluster().start(boards, { store, rooms: { timeoutMs: 30_000 } });
-      await act(node, "resize", 40);
-
-      const edit = call(node, { kind: "edit", n: 1 });
-      await switchTo(1);
-      thaw.resolve();
-
-      expect(await settled(edit)).toMatchObject(OK);
-      expect(await stored()).toMatchObject({ format: 1 });
-    },
-  );
-
-  it("is read again if the answer that arrives is older than a switch", async () => {
-    const thaw = deferred();
-    let isSlow = false;
-    const store = storeWith({ isNew: true }, (request, method, key) =>
-      isSlow && method === "read" && key === "phx_format" ? request().finally(() => thaw.promise) : request(),
-    );
-    const node = await cluster().start(boards, { store, rooms: { timeoutMs: 30_000 } });
-    await fill(node);
-    isSlow = true;
-    await pass(5_500);
-
-    await switchTo(1);
-    const edit = call(node, { kind: "edit", n: 1 });
-    await pass(200);
-    thaw.resolve();
-
-    expect(await settled(edit)).toMatchObject(OK);
-    expect(await stored()).toEqual({ format: 1, snapshots: 0 });
-  });
-
-  it("is the same on two nodes that both try to set it first", async () => {
-    const thaw = deferred();
-    const slow = storeWith({}, (request, method, key) =>
-      method === "write" && key === "phx_format" ? thaw.promise.then(request) : request(),
-    );
-    const late = await cluster().start(boards, { store: slow });
-    late.side = 1;
-    const resized = call(late, { kind: "resize", n: 300 });
-    await pass(10);
-
-    await act(await cluster().start(boards), "resize", 1, "room:2");
-    thaw.resolve();
-
-    expect(await settled(resized)).toMatchObject(OK);
-  });
-
-  it("is 2 although another node has used the store before the one that has created it", async () => {
-    const quick = await cluster().start(boards, { store: storeWith({}) });
-    await act(quick, "resize", 1);
-
+  it.each([
+    ["a new store", async () => {}],
+    ["a store with format 1", setFormat1],
+  ])("is 2 once a node has started on %s", async (_store, prepare) => {
+    await prepare();
     await cluster().start(boards);
-    await pass(7_000);
-    await fill(quick);
 
-    expect(await stored()).toEqual({ format: 2, snapshots: 2 });
+    expect(await setting()).toEqual({ roomFormat: 2 });
+  });
+
+  it("is written once", async () => {
+    await cluster().start(boards);
+    const first = await readFormat(await cluster().open());
+    await cluster().start(boards);
+
+    expect(await readFormat(await cluster().open())).toEqual(first);
+  });
+
+  it("is 2 although a node of the last release has chosen 1 at the same moment", async () => {
+    const store = storeWith({}, async (request, method, key) => {
+      if (method === "write" && key === FORMAT_KEY) await setFormat1();
+      return request();
+    });
+    await cluster().start(boards, { store });
+
+    expect(await setting()).toEqual({ roomFormat: 2 });
   });
 });
 
@@ -618,7 +524,7 @@ describe("writers in a split that pause, fail and die between any two requests",
         if (node.isDead || random.chance(0.01)) throw new Error("connection lost");
       }
 
-      const unreliable = storeWith({ isNew: true }, async (request, method) => {
+      const unreliable = storeWith({}, async (request, method) => {
         await mishap();
         const result = await request();
         if (method === "write" || method === "remove") await readAfresh();

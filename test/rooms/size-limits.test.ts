@@ -4,15 +4,15 @@ import { sizeLimitsOf } from "../../src/rooms/limits/size-limits.js";
 const OFF = Number.POSITIVE_INFINITY;
 
 it.each([
-  // The option, the state in format 1 and 2, output and members, keys and containers, a payload's pieces.
-  [undefined, 256_000, 1_000_000, 256_000, 50_000, 30_000],
-  [100_000, 100_000, 100_000, 100_000, OFF, 30_000],
-  [256_000, 256_000, 256_000, 256_000, OFF, 30_000],
-  [256_001, 256_001, 256_001, 256_001, OFF, OFF],
-  [1_000_000, 1_000_000, 1_000_000, 1_000_000, OFF, OFF],
-])("resolves stateBytesMax: %s", (option, inFormat1, inFormat2, bytes, count, pieces) => {
+  // The option, the state, output and members, keys and containers, a payload's pieces.
+  [undefined, 1_000_000, 256_000, 50_000, 30_000],
+  [100_000, 100_000, 100_000, OFF, 30_000],
+  [256_000, 256_000, 256_000, OFF, 30_000],
+  [256_001, 256_001, 256_001, OFF, OFF],
+  [1_000_000, 1_000_000, 1_000_000, OFF, OFF],
+])("resolves stateBytesMax: %s", (option, state, bytes, count, pieces) => {
   expect(sizeLimitsOf(option)).toEqual({
-    stateBytesMax: { 1: inFormat1, 2: inFormat2 },
+    stateBytesMax: state,
     outputBytesMax: bytes,
     membersBytesMax: bytes,
     keysMax: count,

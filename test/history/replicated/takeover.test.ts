@@ -11,7 +11,6 @@ const viewOf = (incarnation: string): View => ({
   missing: [],
   ping: 0,
   pong: 0,
-  canWaitForLog: true,
 });
 
 const entry = (epoch: string, id: string) => ({ epoch, id, data: new Uint8Array(1) });
@@ -206,29 +205,6 @@ describe("a leader whose link with a node that has missed more than the log keep
   });
 });
 
-describe("a leader whose link with a node on 0.6 is new", () => {
-  function reporting(at: Follow["at"]) {
-    const { copies, sent, report } = electing();
-    report("b", undefined);
-    report("c", undefined);
-    copies.onLost("b");
-    sent.length = 0;
-
-    const { canWaitForLog: _, ...view } = viewOf("b");
-    copies.onFrame("b", "", { kind: "available", isAvailable: true, keeps: "room:*", view });
-    report("b", at);
-    return sent.filter((frame) => frame.kind === "log" && frame.isCatchUp);
-  }
-
-  it("admits it at once if it has no log, because it wouldn't deliver what it had waited for", () => {
-    expect(reporting(undefined)).toHaveLength(1);
-  });
-
-  it("lets it wait for the ping if it has a log", () => {
-    expect(reporting({ epoch: "new", offset: 0 })).toEqual([]);
-  });
-});
-
 describe("a leader with a silent peer", () => {
   it("admits a follower at once if its link was checked before that peer fell silent", () => {
     const { copies, sent, report, announce } = electing();
@@ -259,7 +235,7 @@ describe("a leader with a silent peer", () => {
 });
 
 describe("a new node", () => {
-  it("announces that it can wait for its first log", () => {
+  it("tells the last release that it can wait for its first log", () => {
     expect(electing().sent[0]).toMatchObject({ kind: "available", view: { canWaitForLog: true } });
   });
 

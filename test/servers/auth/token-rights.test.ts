@@ -14,7 +14,7 @@ import { ask } from "../../support/http.js";
 import { codeBlocks } from "../../support/manual/code-blocks.js";
 import { fixture, startProgram } from "../../support/program.js";
 import { Relay } from "../../support/relay.js";
-import { loadReleasedProvider, moduleOf } from "../../support/releases/releases.js";
+import { lastRelease, loadReleasedProvider, moduleOf } from "../../support/releases/releases.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
@@ -117,13 +117,12 @@ describe("a demoted admin", () => {
 });
 
 it.each([
-  ["this one", "this one", "ok"],
-  ["this one", "0.6.0", "claims changed"],
-  ["0.6.0", "this one", "claims changed"],
-  ["0.5.0", "this one", "ok"],
+  ["this one", "this one"],
+  ["this one", lastRelease],
+  [lastRelease, "this one"],
 ])(
-  "client %s, node %s: a push that waits while an unused claim changes gets %s",
-  async (ofClient, ofNode, expected) => {
+  "client %s, node %s: a push that waits while an unused claim changes gets ok",
+  async (ofClient, ofNode) => {
     const { port } = await startNode({ RELEASE: moduleOf(ofNode), TEST_SAME_ASSIGNS: "1" });
     const release = ofClient === "this one" ? { connect } : await loadReleasedProvider(ofClient);
     let [ipaddr, role] = [0, "admin"];
@@ -139,7 +138,7 @@ it.each([
         () => "ok",
         ({ reason }) => reason,
       ),
-    ).toBe(expected);
+    ).toBe("ok");
 
     role = "guest";
     await client.renewToken();
@@ -243,15 +242,12 @@ describe.each(storesWithServers)("while $name is silent", (store) => {
 });
 
 describe.each(storesWithServers.filter(({ name }) => name === "PostgreSQL"))("on $name alone", (store) => {
-  it("a new node stores the revocations of release 0.5.0, which takes the records for no rooms", async () => {
+  it("nodes of the last release and this one share their revocations, which are no rooms", async () => {
     const env = { ...(await startStore(store)).env, TEST_ENGINE: "1", TEST_ROOMS: "1" };
     const [ada, omar] = [tokenOf("ada"), tokenOf("omar")];
 
-    const old = await startNode({ ...env, RELEASE: moduleOf("0.5.0") });
+    const old = await startNode({ ...env, RELEASE: moduleOf(lastRelease) });
     await old.publisher.revoke({ user: "ada" });
-    await expect(old.publisher.revoke({ user: "lee" }, { wait: true })).rejects.toMatchObject({
-      status: 202,
-    });
 
     const young = await startNode(env);
     await until(async () => (await young.statusOf(ada)) === 401, "the new node has the old one's revocation");

@@ -2,15 +2,11 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { requestFleet } from "../../../src/cli/control/client.js";
-import { controlPath, removeFleetFolder } from "../../../src/cli/control/folder.js";
-import { startControl } from "../../../src/cli/control/server.js";
 import { DASHBOARD_PATH } from "../../../src/dashboard/dashboard.js";
 import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/fleet/secret-fleet.js";
-import { freePort } from "../../support/http.js";
-import { fixture, main, runSimurgh } from "../../support/program.js";
+import { fixture } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 
 const oneNode = ["--nodes", "1"];
@@ -83,14 +79,6 @@ describe("a deploy is refused", () => {
     await deploy(swap);
     expect(await secrets()).toEqual([NEW, NEW]);
   });
-
-  it("if it gives further secrets to a program of 0.4", async () => {
-    const { port } = await startSecretFleet(oneNode, { SIMURGH_SECRET: OLD });
-    const context = { folder: process.cwd(), env: accept, program: main };
-
-    const deployed = requestFleet(port, { command: "deploy", context, settleMs: 0, limitMs: 0 });
-    await expect(deployed).rejects.toThrow("0.4 or older ignore SIMURGH_ACCEPTED_SECRETS");
-  });
 });
 
 describe("a deploy applies", () => {
@@ -119,19 +107,5 @@ describe("a deploy applies", () => {
     await deploy({ SIMURGH_DASHBOARD_TOKEN: NEW });
     await deploy({});
     expect([await opens(OLD), await opens(NEW)]).toEqual([false, true]);
-  });
-});
-
-it("a deploy warns of the variables that simurgh up of 0.4 does not apply", async () => {
-  const port = await freePort();
-  // That release answers a deploy without a result.
-  const control = await startControl(controlPath(port), async () => undefined);
-  onTestFinished(() => control.close().then(() => removeFleetFolder(port)));
-  const deploy = (env: NodeJS.ProcessEnv) => runSimurgh(["deploy", "--port", String(port)], env);
-
-  expect(await deploy({})).toMatchObject({ code: 0, stderr: "" });
-  expect(await deploy({ SIMURGH_SECRET: NEW })).toMatchObject({
-    code: 0,
-    stderr: expect.stringContaining("has ignored any change of SIMURGH_SECRET."),
   });
 });

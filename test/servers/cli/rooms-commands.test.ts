@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
 import { psql } from "../../support/postgres/postgres.js";
 import { runSimurgh } from "../../support/program.js";
-import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
@@ -16,13 +16,8 @@ async function startStore({ name, variable, start, open }: LastingStore) {
   onTestFinished(() => server.end());
   const mail = { isDown: true, sent: [] as string[] };
 
-  async function startNode(release: ReleaseWithStores = thisRelease) {
-    const isOld = release !== thisRelease;
-    if (name === "postgres")
-      await psql(
-        server.address,
-        isOld ? readStored("0.3.0", "postgres-install.sql") : thisRelease.installSql(),
-      );
+  async function startNode(release: Release = thisRelease) {
+    if (name === "postgres") await psql(server.address, release.installSql());
 
     const notes = release
       .channel<{ said: { text: string } }>()
@@ -40,7 +35,7 @@ async function startStore({ name, variable, start, open }: LastingStore) {
       if (mail.isDown) throw new Error("no \u001b[2Jmail");
       mail.sent.push(topic);
     };
-    const withTask = isOld ? notes.task("mail", send) : notes.task("mail", { retryMs: 1 }, send);
+    const withTask = notes.task("mail", { retryMs: 1 }, send);
 
     const endpoint = release.createEndpoint({
       sockets: { "/socket": release.socket({}).channel("notes:*", withTask) },
@@ -69,11 +64,8 @@ async function startStore({ name, variable, start, open }: LastingStore) {
       .replace(/"base64": "(.*)"/g, (_, bytes) => Buffer.from(bytes, "base64").toString())
       .replace(/\\x([0-9a-f]+)/g, (_, bytes) => Buffer.from(bytes, "hex").toString());
 
-  return { startNode, tryRun, run, content, mail, address: server.address };
+  return { startNode, tryRun, run, content, mail, address: server.address, restore: server.restore };
 }
-
-// That release has stores.
-const oldRelease = async () => (await loadRelease("0.3.0")) as ReleaseWithStores;
 
 const available = lastingStores.filter(({ program }) => !program || !requireServer(program).missing);
 
@@ -159,16 +151,18 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
       stderr: expect.stringContaining("store_unusable"),
     });
 
-    const old = await source.startNode(await oldRelease());
-    const topics = ["notes:a.b %_*", "notes:чат", ...Array.from({ length: 120 }, (_, n) => `notes:${n}`)];
-    await Promise.all(topics.map((topic) => old.room(topic).call("count")));
-    await old.stop();
-    const lines = await source.run("export");
+    await source.restore(readStored("0.3.0", `rooms/${kind.file}`));
+    expect((await source.run("export notes:*")).trim().split("\n")).toHaveLength(2);
+
+    // More rooms than one page has.
+    const added = Array.from({ length: 120 }, (_, n) => `notes:${n}`);
+    const topics = ["notes:a.b %_*", "notes:чат", ...added];
+    await source.run("import -", added.map((topic) => JSON.stringify({ topic, state: {} })).join("\n"));
+    const lines = await source.run("export notes:*");
 
     const cut = await target.tryRun("import -", lines.slice(0, -10));
     expect(cut).toMatchObject({ code: 1, stderr: expect.stringContaining("line 122: the line is damaged") });
     expect(await target.run("import -", lines)).toBe("imported: 1, skipped: 121, failed: 0\n");
-    expect(await target.run("format")).toContain("format 2");
 
     const first = JSON.parse(await target.run("list notes:* --json"));
     const second = JSON.parse(await target.run(`list notes:* --json --cursor ${first.cursor}`));
@@ -177,7 +171,7 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
   });
 });
 
-it("keeps a given-up task through a rollback to 0.3.0, whose node runs the retry", async () => {
+it("keeps a given-up task through a rollback to the last release, whose node runs the retry", async () => {
   const { startNode, run, mail } = await startStore(available[0] ?? expect.fail("no store"));
   const young = await startNode();
   await young.room("notes:1").call("mail");
@@ -185,7 +179,7 @@ it("keeps a given-up task through a rollback to 0.3.0, whose node runs the retry
   await until(() => young.stats().rooms?.given_up_total === 1, "the task is given up");
   await young.stop();
 
-  const old = await startNode(await oldRelease());
+  const old = await startNode(await loadRelease(lastRelease));
   await old.room("notes:1").call("count");
   expect(await run("list --given-up")).toMatch(/^TOPIC.*\nnotes:1 .* 1\n$/);
   expect(await run("show notes:1")).toMatch(/mail +- +given up .* 2 +Error: no \\u001b\[2Jmail/);

@@ -1,20 +1,17 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import * as main from "../../../src/index.js";
-import { nats } from "../../../src/nats.js";
-import { redis } from "../../../src/redis.js";
+import type * as main from "../../../src/index.js";
 import { silentLogger } from "../../../src/system/logger.js";
 import { startNats, startRedis } from "../../support/brokers/brokers.js";
 import { ResumingClient } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { lastRelease, loadRelease, type Release } from "../../support/releases/releases.js";
+import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
 const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };
-const current = { ...main, nats, redis };
 
-type Code = Release & Pick<typeof main, "mesh">;
-type Engine = (code: Code) => Promise<main.PubSubAdapter>;
+type Engine = (code: Release) => Promise<main.PubSubAdapter>;
 
 const engines: Readonly<Record<string, () => Promise<Engine>>> = {
   async mesh() {
@@ -43,7 +40,7 @@ const engines: Readonly<Record<string, () => Promise<Engine>>> = {
 };
 
 /** Starts a node whose rooms keep `new_msg`, or one that keeps nothing, or only the events of other channels. */
-async function startNode(name: string, code: Code, engine: Engine, keeps: "rooms" | "halls" | "nothing") {
+async function startNode(name: string, code: Release, engine: Engine, keeps: "rooms" | "halls" | "nothing") {
   const channelOf = (isKept: boolean) => {
     const plain = code.channel<{ new_msg: object }>();
     // Both have the same methods.
@@ -88,14 +85,14 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)(
       async (name, version, keeps) => {
         const engine = await engines[name]?.();
         if (engine === undefined) throw new Error("the engine exists");
-        const before = version === "this one" ? current : ((await loadRelease(version)) as Code);
+        const before = version === "this one" ? thisRelease : await loadRelease(version);
         const reader = connect("reader", (await startNode("old", before, engine, keeps)).port);
         await until(() => reader.isJoined, "the client of the old node has joined");
 
         // The second new node has a partner for its history at once, and may not have heard of the old node yet.
         const numbers = Array.from({ length: 10 }, (_, at) => at + 1);
         for (const node of ["first", "second"]) {
-          const writer = connect(node, (await startNode(node, current, engine, "rooms")).port);
+          const writer = connect(node, (await startNode(node, thisRelease, engine, "rooms")).port);
           for (const n of numbers) {
             writer.push();
             await until(() => writer.answered.has(n), "the push has the reply ok");
@@ -113,9 +110,9 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)(
     test("loses no broadcast on Redis while the new node only reads the history of the topic", async () => {
       const engine = await engines.redis?.();
       if (engine === undefined) throw new Error("the engine exists");
-      const reader = connect("reader", (await startNode("old", current, engine, "nothing")).port);
+      const reader = connect("reader", (await startNode("old", thisRelease, engine, "nothing")).port);
       await until(() => reader.isJoined, "the client of the old node has joined");
-      const { endpoint } = await startNode("new", current, engine, "rooms");
+      const { endpoint } = await startNode("new", thisRelease, engine, "rooms");
 
       const read = endpoint.history("room:1");
       endpoint.broadcast("room:1", "new_msg", { from: "app", n: 1 });

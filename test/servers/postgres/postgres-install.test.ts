@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../../src/system/logger.js";
 import { useOutboxNodes } from "../../support/postgres/outbox-nodes.js";
 import { pgDump, psql, startPostgres } from "../../support/postgres/postgres.js";
-import { moduleOf, readStored, releasesWithStores } from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, readStored, releasesWithStores } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -45,11 +45,9 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the
     expect(rows.map(({ kind }) => kind)).toEqual(["rejected topic", "rejected event", "to be rejected"]);
   });
 
-  it("runs through psql over format 1, again and again, beside writers and a node of release 0.2.0", async () => {
+  it("runs through psql over format 1, again and again, beside writers and a node of the last release", async () => {
     const { url } = await newDatabase(undefined, readStored("0.2.0", "outbox-install.sql"));
-    const release: typeof import("simurgh") & typeof import("simurgh/postgres") = await import(
-      moduleOf("0.2.0")
-    );
+    const release = await loadRelease(lastRelease);
     const sockets = { "/socket": release.socket() };
     const old = release.createEndpoint({ sockets, logger: silentLogger, outbox: release.postgres({ url }) });
     await old.listen({ port: 0, host: "127.0.0.1" });

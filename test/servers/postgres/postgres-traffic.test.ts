@@ -8,7 +8,7 @@ import { psql } from "../../support/postgres/postgres.js";
 import { urlAt } from "../../support/postgres/postgres-broker.js";
 import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { Relay } from "../../support/relay.js";
-import { loadRelease, type ReleaseWithStores, readStored } from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
@@ -78,7 +78,7 @@ describe.skipIf(isMissing || pgbouncer.missing)("what PostgreSQL sends to an idl
   });
 });
 
-describe.skipIf(isMissing)("a quiet node and one of 0.4.0, with the functions of 0.4.0", () => {
+describe.skipIf(isMissing)("a quiet node and one of the last release, with the functions of 0.4.0", () => {
   it.each([
     { newIdleMs: 0, oldIdleMs: 0, oldHasHistory: true },
     { newIdleMs: 30_000, oldIdleMs: 0, oldHasHistory: true },
@@ -90,12 +90,7 @@ describe.skipIf(isMissing)("a quiet node and one of 0.4.0, with the functions of
     const url = urlAt(server.port);
     await psql(url, readStored("0.4.0", "postgres-install.sql"));
 
-    async function startNode(
-      release: ReleaseWithStores,
-      name: string,
-      idlePeriodMs: number,
-      hasHistory: boolean,
-    ) {
+    async function startNode(release: Release, name: string, idlePeriodMs: number, hasHistory: boolean) {
       const chat = release.channel<{ said: object }>();
       const joined = hasHistory ? chat.history("said").join(() => {}) : chat.join(() => {});
       const endpoint = release.createEndpoint({
@@ -110,12 +105,7 @@ describe.skipIf(isMissing)("a quiet node and one of 0.4.0, with the functions of
       return endpoint;
     }
 
-    const old = await startNode(
-      await loadRelease<ReleaseWithStores>("0.4.0"),
-      "old",
-      setUp.oldIdleMs,
-      setUp.oldHasHistory,
-    );
+    const old = await startNode(await loadRelease(lastRelease), "old", setUp.oldIdleMs, setUp.oldHasHistory);
     const young = await startNode(thisRelease, "new", setUp.newIdleMs, setUp.oldHasHistory);
     const lists = () => [old, young].map((node) => `${node.nodes()} in ${node.fleet().length}`).join("; ");
     await until(() => lists() === "new in 2; old in 2", "the nodes have met");

@@ -1,16 +1,8 @@
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createElement } from "react";
-import { memoryStore, phoenixToken } from "simurgh";
-import { connect, history } from "simurgh/client";
+import { memoryStore } from "simurgh";
+import { connect } from "simurgh/client";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { openReactPage } from "../../support/browser/react-page.js";
@@ -21,35 +13,22 @@ import { allMetrics } from "../../support/monitoring/metric-list.js";
 import { startMeasured } from "../../support/monitoring/metrics.js";
 import { root, runIn } from "../../support/package/installed-package.js";
 import { runLoad, simurgh, startProgram } from "../../support/program.js";
-import {
-  releasedFiles,
-  releasedFolder,
-  storedPaths,
-  writeFiles,
-} from "../../support/releases/released-files.js";
-import { releases, releasesWithDocuments, releasesWithStores } from "../../support/releases/releases.js";
+import { releasedFolder, releasedPrograms, writeFiles } from "../../support/releases/released-files.js";
+import { lastRelease as release } from "../../support/releases/releases.js";
+import { upgraded, upgradeSteps } from "../../support/releases/upgrade-steps.js";
 import { until } from "../../support/wait.js";
 
-/** Has all files of each release, in a place from which they find the packages of this repository. */
+/** Has the programs of the last release, in a place from which they find the packages of this repository. */
 const folder = join(root, ".simurgh/released");
 
+const programs = upgraded(releasedPrograms(release));
+
 rmSync(folder, { recursive: true, force: true });
-for (const release of releases) writeFiles(join(folder, release), releasedFiles(release));
+writeFiles(join(folder, release), programs);
 copyFileSync(join(releasedFolder, "tsconfig.json"), join(folder, "tsconfig.json"));
 
-/**
- * Pages of the manual with a server and a client for Node. The start has them up to 0.4.0, the answers are there up to 0.3.0, and the README
- * has a room since then.
- */
-const startPage = "manual/start";
-const answersPage = "manual/guides/ai-answers";
+/** The page of the manual with a server and a client for Node. */
 const readmePage = "manual/readme";
-
-/** What the client of the README prints, in the releases before it became a poll. */
-const readmeOutputs: Record<string, { last: string; output: RegExp }> = {
-  "0.3.0": { last: "sold for", output: /^highest bid: 50$.*^sold for 50$/ms },
-  "0.4.0": { last: "final score", output: /^1 : 0$.*^final score: \{ red: 1, blue: 0 \}$/ms },
-};
 
 /** Pages are compiled together with servers here, so they see the timers of Node instead of those of a browser. */
 const isTimerOfPage = (fault: string) =>
@@ -62,31 +41,30 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it("stores each text of the releases once", () => {
-  const texts = storedPaths().map((path) => readFileSync(join(releasedFolder, path), "utf8"));
+it.each(upgradeSteps)("the changelog has a step for $name", ({ name }) => {
+  const [sinceRelease] = readFileSync(join(root, "CHANGELOG.md"), "utf8").split(`## [${release}]`);
 
-  expect(new Set(texts).size).toBe(texts.length);
+  expect(sinceRelease).toContain(`\`${name}\``);
 });
 
-describe.each(releases)("the programs of release %s", (release) => {
+describe("the programs of the last release", () => {
   const built = join(folder, "dist", release);
   let scripts: string[] = [];
 
   beforeAll(async () => {
-    const pages = [startPage, answersPage, readmePage];
-    const ports = new Map(await Promise.all(pages.map(async (page) => [page, await freePort()] as const)));
+    const readmePort = await freePort();
     scripts = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((path) =>
       /\.m?js$/.test(path),
     );
     for (const path of scripts) {
-      const port = pages.find((page) => path.startsWith(page));
+      const port = path.startsWith(readmePage) ? readmePort : 0;
       const text = readFileSync(join(built, path), "utf8");
-      writeFileSync(join(built, path), text.replaceAll(/\b4[01]00\b/g, String(ports.get(port ?? "") ?? 0)));
+      writeFileSync(join(built, path), text.replaceAll(/\b4[01]00\b/g, String(port)));
     }
   });
 
   /** Runs modules in one process. */
-  async function run(modules: readonly string[], end: string, args: readonly string[] = []) {
+  async function run(modules: readonly string[], end: string) {
     const secret = "a secret of enough bytes for all of them";
     const env = {
       SIMURGH_SECRET: secret,
@@ -100,7 +78,7 @@ describe.each(releases)("the programs of release %s", (release) => {
     const code = `for (const path of ${JSON.stringify(modules)})
       await import("./" + path).catch((error) => console.log("failed: " + path + ": " + error));
       ${end}`;
-    const flags = ["--input-type=module", "-e", code, ...args];
+    const flags = ["--input-type=module", "-e", code];
     const program = startProgram(process.execPath, flags, env, built, "");
     const { code: status } = await program.ended;
     const failed = program.stdout.match(/^failed: .*/gm) ?? [];
@@ -121,10 +99,10 @@ describe.each(releases)("the programs of release %s", (release) => {
   });
 
   /** Runs the server and the client of a page until a line begins with `last`. Resolves with their output. */
-  async function runPage(page: string, last: string, input?: string): Promise<string> {
+  async function runPage(page: string, last: string): Promise<string> {
     const modules = ["server.mjs", "client.mjs"].map((file) => `await import("./${file}");`);
     const flags = ["--input-type=module", "-e", modules.join("")];
-    const program = startProgram(process.execPath, flags, {}, join(built, page), input);
+    const program = startProgram(process.execPath, flags, {}, join(built, page));
     onTestFinished(async () => {
       program.child.kill();
       await program.ended;
@@ -132,21 +110,6 @@ describe.each(releases)("the programs of release %s", (release) => {
 
     await program.line(last);
     return program.stdout;
-  }
-
-  if (existsSync(join(folder, release, startPage))) {
-    it("connect a client to a server", async () => {
-      expect(await runPage(startPage, ">", "hello\n")).toContain("> hello");
-    });
-  }
-
-  if (existsSync(join(folder, release, answersPage))) {
-    it("stream an answer", async () => {
-      const modules = [`${answersPage}/server.mjs`, `${answersPage}/client.mjs`];
-      // The client exits after the last word of the answer.
-      const output = await run(modules, "", ["client", "1", "Why?"]);
-      expect(output).toMatch(/You asked: Why\? Here is a long answer( to it)?\./);
-    });
   }
 
   it("run with simurgh node", async () => {
@@ -159,22 +122,12 @@ describe.each(releases)("the programs of release %s", (release) => {
     expect(await program.ended).toMatchObject({ code: 0 });
   });
 
-  if (!releasesWithStores.includes(release)) return;
-
   it("play the room of the README", async () => {
-    // A timer of ten seconds fires after a tenth of a second.
-    const server = join(built, readmePage, "server.mjs");
-    writeFileSync(server, readFileSync(server, "utf8").replace("10_000", "100"));
-
-    const { last, output } = readmeOutputs[release] ?? { last: "0 1", output: /^0 0$.*^0 1$/ms };
-    expect(await runPage(readmePage, last)).toMatch(output);
+    expect(await runPage(readmePage, "0 1")).toMatch(/^0 0$.*^0 1$/ms);
   });
 
   it("call a room from the server", async () => {
-    const [program, output] = releasesWithDocuments.includes(release)
-      ? ["manual/room-database/server.js", "{ isOpen: false }"]
-      : ["manual/rooms/program-3.mjs", "ok { isOpen: false }"];
-    expect(await run([program], "process.exit();")).toContain(output);
+    expect(await run(["manual/room-database/server.js"], "process.exit();")).toContain("{ isOpen: false }");
   });
 
   it("take bids in the example of an auction", async () => {
@@ -195,11 +148,11 @@ describe.each(releases)("the programs of release %s", (release) => {
   });
 });
 
-describe.each(releases)("the tests of release %s", async (release) => {
+describe("the tests of the last release", async () => {
   afterAll(() => void vi.useRealTimers());
 
   const isTest = (path: string) => /^(manual\/(reference\/)?testing|template\/test)\/.*\.m?ts$/.test(path);
-  const tests = Object.keys(releasedFiles(release)).filter(isTest).sort();
+  const tests = Object.keys(programs).filter(isTest).sort();
 
   for (const path of tests) {
     await import(join(folder, release, path));
@@ -208,9 +161,7 @@ describe.each(releases)("the tests of release %s", async (release) => {
   }
 });
 
-const releasesWithChatPage = releases.filter((release) => !releasesWithDocuments.includes(release));
-
-describe.each(releasesWithDocuments)("the page of release %s", (release) => {
+describe("the page of the last release", () => {
   it("shows a vote", async () => {
     const template = join(folder, release, "template/src");
     const { default: app } = await import(join(template, "server.ts"));
@@ -233,48 +184,7 @@ describe.each(releasesWithDocuments)("the page of release %s", (release) => {
   });
 });
 
-describe.each(releasesWithChatPage)("the page of release %s", (release) => {
-  it("shows people, and messages from before and after its connection was lost", async () => {
-    const programs = join(folder, release);
-    const { default: app } = await import(join(programs, "template/src/server.ts"));
-    const { file, component, topic } = existsSync(join(programs, "template/src/web/room.tsx"))
-      ? { file: "room.tsx", component: "Room", topic: "room:lobby" }
-      : { file: "chat.tsx", component: "Chat", topic: "chat:lobby" };
-    const { [component]: Page } = await import(join(programs, "template/src/web", file));
-    const secretKeyBase = "a secret only for tests";
-    const endpoint = app({ secretKeyBase });
-    const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
-    const say = (body: string) =>
-      endpoint.broadcast(topic, "new_msg", { id: body, from: "Omar", body, at: new Date() });
-    say("first");
-    const sockets: WebSocket[] = [];
-    class Transport extends WebSocket {
-      constructor(url: string, protocols?: string[]) {
-        super(url, protocols);
-        sockets.push(this);
-      }
-    }
-    const token = phoenixToken({ secret: secretKeyBase, salt: "user" }).sign("Ada");
-    const client = connect(`ws://127.0.0.1:${port}/socket`, {
-      token: () => token,
-      history,
-      transport: Transport,
-    });
-    const page = await openReactPage();
-    await page.render(createElement(Page, { client, name: "Ada" }));
-    // The pages differ in their headings, and 0.2.0 shows the time of each message.
-    const said = () => page.text.match(/Ada|Omar (first|second)/g)?.join(", ");
-    await until(() => said() === "Ada, Omar first", "the page shows the message");
-    for (const socket of sockets) socket.terminate();
-    say("second");
-    await until(() => said() === "Ada, Omar first, Omar second", "the page shows both messages");
-    await page.close();
-    client.disconnect();
-    await endpoint.stop();
-  });
-});
-
-describe.each(releases)("the names of release %s", (release) => {
+describe("the names of the last release", () => {
   const readNames = (file: string) => readFileSync(join(folder, release, "names", file), "utf8").trimEnd();
   const [commands = "", loads = ""] = readNames("commands.txt").split("\n\n");
 

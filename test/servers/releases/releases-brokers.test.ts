@@ -2,13 +2,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type * as main from "../../../src/index.js";
 import { startNats, startRedis } from "../../support/brokers/brokers.js";
 import { createDatabase, psql } from "../../support/postgres/postgres.js";
-import {
-  lastRelease,
-  loadRelease,
-  type Release,
-  type ReleaseWithStores,
-  readStored,
-} from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
@@ -28,9 +22,9 @@ async function startBroker(engine: "nats" | "redis") {
 }
 
 /** Nodes with a subscriber in one room. */
-async function start<Exports extends Release>(
-  engineOf: (release: Exports) => main.PubSubAdapter,
-  nodes: readonly (readonly [release: Exports, keeps: boolean])[],
+async function start(
+  engineOf: (release: Release) => main.PubSubAdapter,
+  nodes: readonly (readonly [release: Release, keeps: boolean])[],
 ) {
   const started: { readonly endpoint: main.Endpoint; readonly received: unknown[] }[] = [];
   for (const [at, [release, keeps]] of nodes.entries()) {
@@ -91,67 +85,6 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two rel
   });
 });
 
-describe("a node that is more than one release behind", () => {
-  const game = ({ channel }: Release) =>
-    channel()
-      .state(() => ({}))
-      .join(() => {});
-  const chat = ({ channel }: Release) => channel().join(() => {});
-
-  /** Resolves with the warnings and errors of the node, to which later ones are added. */
-  async function startNode(
-    release: ReleaseWithStores,
-    pubsub: main.PubSubAdapter,
-    room: typeof chat | typeof game,
-  ) {
-    const lines: string[] = [];
-    const note = (message: string, fields?: object) =>
-      void lines.push(`${message} ${JSON.stringify(fields)}`);
-    const sockets = {
-      "/socket": release.socket().channel("room:*", room(release) as ReturnType<typeof chat>),
-    };
-    const endpoint = release.createEndpoint({
-      sockets,
-      pubsub,
-      logger: { ...logger, warn: note, error: note },
-    });
-
-    onTestFinished(() => endpoint.stop());
-    await endpoint.listen({ port: 0, host: "127.0.0.1" });
-    return { endpoint, hasLogged: (line: RegExp) => lines.some((one) => line.test(one)) };
-  }
-
-  test.each(["0.1.0", "0.2.0", "0.3.0"])(
-    "is refused by the mesh, and both nodes say why: %s",
-    async (version) => {
-      const secret = "a secret of enough bytes for all of them";
-      const before = await loadRelease<ReleaseWithStores>(version);
-      const [oldMesh, youngMesh] = [before.mesh({ secret }), thisRelease.mesh({ secret })];
-      const old = await startNode(before, oldMesh, chat);
-      const young = await startNode(thisRelease, youngMesh, chat);
-
-      youngMesh.connect(`127.0.0.1:${oldMesh.address?.port}`);
-
-      await until(() => young.hasLogged(/mesh link refused.*0\.4 first/), "the new node names the fix");
-      await until(() => old.hasLogged(/mesh link refused.*version/), "the old node names the reason");
-      expect([old.endpoint.nodes(), young.endpoint.nodes()]).toEqual([[], []]);
-    },
-  );
-
-  test.skipIf(servers.nats.missing || servers.redis.missing).each([
-    ["0.1.0", "redis", chat],
-    ["0.2.0", "nats", chat],
-    ["0.3.0", "redis", game],
-  ] as const)("is reported with the fix: %s on %s", async (version, engine, room) => {
-    const engineOf = await startBroker(engine);
-    const before = await loadRelease<ReleaseWithStores>(version);
-    await startNode(before, engineOf(before), room);
-    const young = await startNode(thisRelease, engineOf(thisRelease), room);
-
-    await until(() => young.hasLogged(/peer runs Simurgh 0\.3 or older.*0\.4 first/), "the error is logged");
-  });
-});
-
 describe.skipIf(requireServer("pg_ctlcluster").missing)(
   "nodes of two releases on the engine postgres",
   () => {
@@ -164,8 +97,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)(
       onTestFinished(end);
       await psql(url, readStored(lastRelease, "postgres.sql") + migration);
 
-      const before = await loadRelease<ReleaseWithStores>(lastRelease);
-      const engineOf = (release: ReleaseWithStores) => release.postgresEngine({ url });
+      const before = await loadRelease(lastRelease);
+      const engineOf = (release: Release) => release.postgresEngine({ url });
       await talk(
         await start(engineOf, [
           [before, true],

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { connect, otherPresences, setPresence } from "../../../src/client-node.js";
 import { fixture, startProgram } from "../../support/program.js";
-import { moduleOf } from "../../support/releases/releases.js";
+import { lastRelease, moduleOf } from "../../support/releases/releases.js";
 
 /** A node with one client. */
 async function startNode(name: string, release: string, peers: readonly { address: string }[]) {
@@ -39,12 +39,14 @@ async function moveInStep(nodes: readonly Node[]): Promise<void> {
   }
 }
 
-it("cursors keep moving while a node of 0.6 comes and is killed", { timeout: 70_000 }, async () => {
+it("cursors keep moving while a node of the last release comes and is killed", {
+  timeout: 70_000,
+}, async () => {
   const one = await startNode("one", "this one", []);
   const other = await startNode("other", "this one", [one]);
   await moveInStep([one, other]);
 
-  const old = await startNode("old", "0.6.0", [one, other]);
+  const old = await startNode("old", lastRelease, [one, other]);
   await moveInStep([one, other, old]);
   expect(old.program.stdout + old.program.stderr).not.toContain("invalid presence message");
 

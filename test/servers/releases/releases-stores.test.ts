@@ -6,12 +6,7 @@ import { silentLogger } from "../../../src/system/logger.js";
 import { freePort } from "../../support/http.js";
 import { psql } from "../../support/postgres/postgres.js";
 import { fixture } from "../../support/program.js";
-import {
-  lastRelease,
-  loadRelease,
-  type ReleaseWithStores,
-  readStored,
-} from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { joinAsAnn, storedApp, thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
@@ -33,7 +28,7 @@ async function startOlder({ name, start, open }: LastingStore, engine: Engine) {
   onTestFinished(() => server.end());
   const meshPorts = [await freePort(), await freePort()] as const;
 
-  async function startNode(release: ReleaseWithStores, meshPort: number, sql: string) {
+  async function startNode(release: Release, meshPort: number, sql: string) {
     if (name === "postgres") await psql(server.address, sql);
 
     const secret = "a secret of enough bytes for all of them";
@@ -56,7 +51,7 @@ async function startOlder({ name, start, open }: LastingStore, engine: Engine) {
     return { endpoint, port, room: endpoint.room(topic) };
   }
 
-  const release = await loadRelease<ReleaseWithStores>(lastRelease);
+  const release = await loadRelease(lastRelease);
   const older = await startNode(release, meshPorts[0], readStored(lastRelease, "postgres-install.sql"));
 
   async function startNewer() {
@@ -70,8 +65,8 @@ async function startOlder({ name, start, open }: LastingStore, engine: Engine) {
   return { server, older, startNewer };
 }
 
-async function enter({ connect, history }: typeof thisClient, port: number) {
-  const client = connect(`ws://127.0.0.1:${port}/socket`, { history, transport: WebSocket });
+async function enter({ connect }: typeof thisClient, port: number) {
+  const client = connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
   onTestFinished(() => client.disconnect());
 
   const room = client.channel(topic);

@@ -28,11 +28,11 @@ const contentWith = (added: string) => ({
 });
 
 /** Starts a node of today on what a release has stored. */
-async function startOn(version: string, { name, file, start, open }: LastingStore) {
+async function startOn(version: string, { name, file, start, open }: LastingStore, folder = "") {
   const server = await start();
   onTestFinished(() => server.end());
 
-  await server.restore(readStored(version, file));
+  await server.restore(readStored(version, folder + file));
   if (name === "postgres") await psql(server.address, thisRelease.installSql());
 
   const errors: string[] = [];
@@ -49,9 +49,9 @@ async function startOn(version: string, { name, file, start, open }: LastingStor
   return { endpoint, port, saved, errors };
 }
 
-async function openTab(port: number, doc: Y.Doc): Promise<Y.Doc> {
+async function openTab(port: number, doc: Y.Doc, topic = documentTopic): Promise<Y.Doc> {
   const client = connect(`ws://127.0.0.1:${port}/socket`);
-  const provider = documentProvider(client, documentTopic, { doc });
+  const provider = documentProvider(client, topic, { doc });
   onTestFinished(() => {
     provider.destroy();
     client.disconnect();
@@ -81,6 +81,26 @@ describe.each(releasesWithDocuments)("the document of release %s", (version) => 
       expect(contentOf(await yjs.readDocument(endpoint.room(documentTopic)))).toEqual(
         contentWith("The end."),
       );
+      expect(errors).toEqual([]);
+    });
+  }
+});
+
+describe("the document of release 0.4.0, which is a plain list of updates", () => {
+  for (const lasting of lastingStores) {
+    const { name, program } = lasting;
+
+    it.skipIf(program !== undefined && requireServer(program).missing)(`opens in ${name}`, async () => {
+      const { endpoint, port, errors } = await startOn("0.4.0", lasting, "document/");
+      const text = (await openTab(port, new Y.Doc(), "doc:notes")).getText();
+      expect(text.toString()).toBe("Minutes of a long meeting 😀");
+
+      text.insert(0, "The ");
+      await expect
+        .poll(async () => (await yjs.readDocument(endpoint.room("doc:notes")))?.getText().toString(), {
+          timeout: 10_000,
+        })
+        .toBe("The Minutes of a long meeting 😀");
       expect(errors).toEqual([]);
     });
   }

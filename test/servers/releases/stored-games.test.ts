@@ -47,8 +47,6 @@ async function expectContents(store: LastingStore, address: string, interrupted:
   const show = async (topic: string): Promise<RoomDetails> =>
     JSON.parse(await rooms("show", topic, "--json"));
 
-  expect(await rooms("format")).toContain("format 2");
-
   const page: RoomPage = JSON.parse(await rooms("list", "game:*", "--json"));
   expect(page.unreadable).toEqual([]);
   expect(page.rooms.map(({ topic, hasEnded }) => (hasEnded ? `${topic} (ended)` : topic)).sort()).toEqual([

@@ -2,31 +2,32 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { psql } from "../../support/postgres/postgres.js";
-import { loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
+import { readStored } from "../../support/releases/releases.js";
 import { storedOptions, thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 
 const phone = "+1 202 555 0100";
 
-async function startStore({ name, start, open }: LastingStore, bytes: number) {
+async function startStore({ name, start, open }: LastingStore, bytes: number, dump?: string) {
   const server = await start();
   onTestFinished(() => server.end());
+  if (dump !== undefined) await server.restore(dump);
   if (name === "postgres") await psql(server.address, thisRelease.installSql());
 
-  async function startNode(release: ReleaseWithStores) {
-    const profile = release
+  async function startNode() {
+    const profile = thisRelease
       .channel()
       .state(() => ({ notes: "x".repeat(bytes), phone }))
       .join()
       .action("set", z.string(), (room, text) => {
         room.state.phone = text;
       });
-    const endpoint = release.createEndpoint({
+    const endpoint = thisRelease.createEndpoint({
       ...storedOptions,
-      sockets: { "/socket": release.socket().channel("profile", profile) },
-      store: open(release, server.address),
-      logger: release.lineLogger({ level: "error" }),
+      sockets: { "/socket": thisRelease.socket().channel("profile", profile) },
+      store: open(thisRelease, server.address),
+      logger: thisRelease.lineLogger({ level: "error" }),
     });
     await endpoint.listen({ host: "127.0.0.1", port: 0 });
     onTestFinished(() => endpoint.stop());
@@ -47,7 +48,7 @@ for (const lasting of lastingStores) {
   describe.skipIf(program !== undefined && requireServer(program).missing)(`deleted data in ${name}`, () => {
     it.each([3_000, 12_000])("leaves a room of %i bytes at once", async (bytes) => {
       const { startNode, hasPhone } = await startStore(lasting, bytes);
-      const { set } = await startNode(thisRelease);
+      const { set } = await startNode();
 
       await set("", phone);
       expect(await hasPhone()).toBe(true);
@@ -56,19 +57,17 @@ for (const lasting of lastingStores) {
     });
 
     it("leaves a small room of 0.6.0 at its next commit", async () => {
-      const { startNode, hasPhone } = await startStore(lasting, 6_000);
-      const old = await startNode(await loadRelease("0.6.0"));
-      await old.set(phone, "");
-      await old.endpoint.stop();
+      const dump = readStored("0.6.0", `small-room/${lasting.file}`);
+      const { startNode, hasPhone } = await startStore(lasting, 6_000, dump);
       expect(await hasPhone()).toBe(true);
 
-      await (await startNode(thisRelease)).set("");
+      await (await startNode()).set("");
       await expect.poll(hasPhone, { timeout: 10_000 }).toBe(false);
     });
 
     it("leaves a large room when its state is set again", async () => {
       const { startNode, hasPhone } = await startStore(lasting, 30_000);
-      const { endpoint, set } = await startNode(thisRelease);
+      const { endpoint, set } = await startNode();
       await set(phone, "");
       expect(await hasPhone()).toBe(true);
 

@@ -1,6 +1,3 @@
-import { execFile } from "node:child_process";
-import { join } from "node:path";
-import { promisify } from "node:util";
 import { describe, it, type TestContext } from "vitest";
 import { z } from "zod";
 import { LOG_MS } from "../../../src/rooms/record.js";
@@ -8,14 +5,8 @@ import { silentLogger } from "../../../src/system/logger.js";
 import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { freePort } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
-import { root } from "../../support/package/installed-package.js";
 import { psql } from "../../support/postgres/postgres.js";
-import {
-  lastRelease,
-  loadRelease,
-  type ReleaseWithStores,
-  readStored,
-} from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
@@ -26,7 +17,7 @@ const topic = "board:1";
 /** About 1 KB each. */
 const cardsOf = (count: number) => Array.from({ length: count }, (_, index) => "".padEnd(1_000, `${index} `));
 
-function boardApp({ channel, socket }: ReleaseWithStores) {
+function boardApp({ channel, socket }: Release) {
   const board = channel()
     .state(() => ({ cards: [] as string[], notes: [] as string[] }))
     .join(() => {})
@@ -42,15 +33,20 @@ function boardApp({ channel, socket }: ReleaseWithStores) {
   return { "/socket": socket({}).channel("board:*", board) };
 }
 
-/** An empty store, and what a test does with it. All of it ends with the test. */
-async function startStore({ name, variable, start, open }: LastingStore, { onTestFinished }: TestContext) {
+/** A store, and what a test does with it. All of it ends with the test. */
+async function startStore(
+  { name, start, open }: LastingStore,
+  { onTestFinished }: TestContext,
+  dump?: string,
+) {
   const server = await start();
   onTestFinished(() => server.end());
+  if (dump !== undefined) await server.restore(dump);
   const meshPorts = [await freePort(), await freePort()] as const;
 
   async function startNode(version: string, place: 0 | 1) {
     const isThisOne = version === "this one";
-    const release = isThisOne ? thisRelease : await loadRelease<ReleaseWithStores>(version);
+    const release = isThisOne ? thisRelease : await loadRelease(version);
     const sql = isThisOne ? thisRelease.installSql() : readStored(version, "postgres-install.sql");
     if (name === "postgres") await psql(server.address, sql);
 
@@ -73,23 +69,16 @@ async function startStore({ name, variable, start, open }: LastingStore, { onTes
     return { endpoint, room: endpoint.room(topic) };
   }
 
-  /** Runs `simurgh rooms format`, and resolves with its output. Rejects unless it exits with 0. */
-  async function runFormat(...words: string[]): Promise<string> {
-    const args = [join(root, "dist/cli/main.js"), "rooms", "format", ...words, "--store", name];
-    const env = { ...process.env, [variable]: server.address };
-    return (await promisify(execFile)(process.execPath, args, { env })).stdout;
-  }
-
   async function formatOfRecord(): Promise<unknown> {
     const rooms = await open(thisRelease, server.address).rooms({ ...systemParts, logMs: LOG_MS });
     const { record = "{}" } = await rooms.read(topic).finally(() => rooms.close());
     return JSON.parse(record).format;
   }
 
-  return { startNode, runFormat, formatOfRecord };
+  return { startNode, formatOfRecord };
 }
 
-type Room = ReturnType<ReturnType<ReleaseWithStores["createEndpoint"]>["room"]>;
+type Room = ReturnType<ReturnType<Release["createEndpoint"]>["room"]>;
 
 /** Adds notes, one after the other, while `work` runs. Rejects unless each gets `ok`. */
 async function whileNoting<Result>(
@@ -126,17 +115,20 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
 
   for (const kind of lastingStores) {
     it.skipIf(isMissing(kind))(
-      `is 1 in a store of 0.3.0, and switches both ways, in ${kind.name}`,
+      `becomes 2 in a store of 0.3.0, which survives a deploy and a rollback, in ${kind.name}`,
       async (context) => {
         const { expect } = context;
-        const { startNode, runFormat, formatOfRecord } = await startStore(kind, context);
+        const { startNode, formatOfRecord } = await startStore(
+          kind,
+          context,
+          readStored("0.3.0", `rooms/${kind.file}`),
+        );
         const board = { cards: cardsOf(100), notes: [] as string[] };
 
-        const creator = await startNode("0.3.0", 0);
-        await creator.room.call("fill", { count: 100 });
-        await creator.endpoint.stop();
-
         const older = await startNode(lastRelease, 0);
+        await note(older.room, board.notes);
+        expect(await formatOfRecord()).toBe(1);
+
         const newer = await whileNoting(older.room, board.notes, async () => {
           const node = await startNode("this one", 1);
           await until(
@@ -146,23 +138,23 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
           return node;
         });
 
-        await note(newer.room, board.notes);
-        expect(await formatOfRecord()).toBe(1);
+        // The node of the last release may own the room. It follows the setting within seconds.
+        await until(async () => {
+          await note(newer.room, board.notes);
+          return (await formatOfRecord()) === 2;
+        }, "the room is stored as changes");
         expect(await newer.room.state()).toEqual(board);
-
-        expect(await whileNoting(older.room, board.notes, () => runFormat("2"))).toContain(
-          "has format 2 now",
-        );
-        await note(newer.room, board.notes);
-        expect(await formatOfRecord()).toBe(2);
         expect(await older.room.state()).toEqual(board);
 
         await whileNoting(newer.room, board.notes, () => older.endpoint.stop());
         await until(() => newer.endpoint.nodes().length === 0, "the old node has left");
-        expect(await runFormat("1")).toContain("has format 1 now; rooms rewritten: 1");
+        board.cards = cardsOf(300);
+        expect(await newer.room.call("fill", { count: 300 })).toMatchObject({ status: "ok" });
+        await note(newer.room, board.notes);
         await newer.endpoint.stop();
 
-        const returned = await startNode("0.3.0", 0);
+        // With the setting of format 1, this room could not grow.
+        const returned = await startNode(lastRelease, 0);
         await note(returned.room, board.notes);
         expect(JSON.stringify(await returned.room.state())).toBe(JSON.stringify(board));
       },
@@ -174,7 +166,7 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
       `is 2 in a new store, which holds a room of 1 MB, in ${kind.name}`,
       async (context) => {
         const { expect } = context;
-        const { startNode, runFormat, formatOfRecord } = await startStore(kind, context);
+        const { startNode, formatOfRecord } = await startStore(kind, context);
         const board = { cards: cardsOf(800), notes: [] as string[] };
 
         const first = await startNode("this one", 0);
@@ -183,7 +175,6 @@ describe.concurrent("the format of large rooms", { timeout: 120_000 }, () => {
         for (let count = 0; count < 60; count++) await note(first.room, board.notes, 3_200);
         await first.endpoint.stop();
 
-        expect(await runFormat()).toContain("has format 2");
         expect(await formatOfRecord()).toBe(2);
 
         const second = await startNode("this one", 0);

@@ -4,7 +4,7 @@ import * as postgres from "simurgh/postgres";
 import * as redis from "simurgh/redis";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { psql } from "../../support/postgres/postgres.js";
-import { loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
+import { lastRelease, loadRelease, readStored } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
 import { lastingStores } from "../../support/stores/lasting-stores.js";
 import { createRooms, firstPage, listAll, openRooms, writeAfter } from "../../support/stores/room-stores.js";
@@ -14,22 +14,21 @@ const installed = lastingStores.filter(
 );
 const LONG = `room:${"ش".repeat(1_000)}`;
 
-describe.each(installed)("lists and erasure in $name", ({ name, start, open }) => {
-  async function setUp() {
+describe.each(installed)("lists and erasure in $name", ({ name, file, start, open }) => {
+  async function setUp(dump?: string) {
     const server = await start();
     onTestFinished(() => server.end());
+    if (dump !== undefined) await server.restore(dump);
     if (name === "postgres") await psql(server.address, postgres.installSql());
 
-    const old = await openRooms(open(await loadRelease<ReleaseWithStores>("0.3.0"), server.address));
+    const old = await openRooms(open(await loadRelease(lastRelease), server.address));
     const openAnew = () => openRooms(open({ ...simurgh, ...nats, ...postgres, ...redis }, server.address));
     return { server, old, rooms: await openAnew(), openAnew };
   }
 
-  it("names or counts the rooms of 0.3.0, which goes on with a room whose name was stored", async () => {
-    const { old, rooms } = await setUp();
-    const first = writeAfter(undefined, { room: LONG });
-    await old.write(writeAfter());
-    await old.write(first);
+  it("names or counts the rooms of 0.3.0, and names each one after its next write", async () => {
+    const { old, rooms } = await setUp(readStored("0.3.0", `long-topic/${file}`));
+    const first = writeAfter(undefined, { room: LONG, tag: "long" });
 
     const complete = { names: ["room:1", LONG], unnamed: 0 };
     const hasOnlyHash = name === "redis" || name === "nats";
@@ -88,7 +87,7 @@ describe.each(installed)("lists and erasure in $name", ({ name, start, open }) =
     expect(await rooms.write(writeAfter(undefined, { room: LONG, record }))).toBe(true);
   });
 
-  it("names each room while 0.3.0 rewrites all of them without a pause", async () => {
+  it("names each room while the last release rewrites all of them without a pause", async () => {
     const { old, rooms } = await setUp();
     const writes = Array.from({ length: 10 }, (_, index) => writeAfter(undefined, { room: `room:${index}` }));
     await Promise.all(writes.map((write) => old.write(write)));

@@ -7,7 +7,7 @@ import { startFleet } from "../../support/fleet/fleet.js";
 import { freePort } from "../../support/http.js";
 import { createDatabase, pgDump } from "../../support/postgres/postgres.js";
 import { fixture, main, runSimurgh, startProgram } from "../../support/program.js";
-import { lastRelease, loadRelease, type ReleaseWithStores } from "../../support/releases/releases.js";
+import { lastRelease, loadRelease } from "../../support/releases/releases.js";
 import { until } from "../../support/wait.js";
 
 let folder = "";
@@ -183,7 +183,7 @@ it("a node of the last release goes on serving rooms beside a younger node with 
   };
 
   const port = await freePort();
-  const older = await start(await loadRelease<ReleaseWithStores>(lastRelease), port, []);
+  const older = await start(await loadRelease(lastRelease), port, []);
   const younger = await start(current, 0, [`127.0.0.1:${port}`]);
 
   await until(async () => !(await younger.serves()), "the nodes have met");

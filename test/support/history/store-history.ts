@@ -1,6 +1,7 @@
 import * as simurgh from "simurgh";
-import { nats } from "simurgh/nats";
-import { redis } from "simurgh/redis";
+import * as nats from "simurgh/nats";
+import * as postgres from "simurgh/postgres";
+import * as redis from "simurgh/redis";
 import { type CreateHistoryStores, historyStoreCases } from "simurgh/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { defaultLimits, type HistoryLimits } from "../../../src/options/history-limits.js";
@@ -19,10 +20,9 @@ export interface HistoryServer {
   crash(): Promise<void>;
 }
 
-type Code = Release & Pick<typeof simurgh, "mesh">;
 type CreateEngine = (code: Release) => simurgh.PubSubAdapter;
 
-const currentCode: Code = { ...simurgh, nats, redis };
+const currentCode: Release = { ...simurgh, ...nats, ...postgres, ...redis };
 
 /** Opens the histories of several nodes. `losesNotices`: as if every node was split from all others. */
 function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): CreateHistoryStores {
@@ -52,7 +52,7 @@ function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): C
 }
 
 interface NodeOptions {
-  readonly code?: Code;
+  readonly code?: Release;
   readonly isSplit?: boolean;
   readonly logger?: simurgh.Logger;
 }
@@ -263,7 +263,7 @@ export async function addInRollingDeploy(
 ): Promise<unknown[]> {
   const startNode = clusterOfNodes(createEngine);
   // The release has these functions, too.
-  const old = await startNode("old", undefined, { code: (await loadRelease(lastRelease)) as Code });
+  const old = await startNode("old", undefined, { code: await loadRelease(lastRelease) });
   const onOld = await join("onOld", old.port);
   await pushAll([onOld], 3);
 

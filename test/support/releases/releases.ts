@@ -5,59 +5,49 @@ import { brotliDecompressSync } from "node:zlib";
 import { freePort } from "../http.js";
 import { root } from "../package/installed-package.js";
 import { fixture, type Program, startProgram } from "../program.js";
-import { readReleased } from "./released-files.js";
+import { readReleased, releasedFolder } from "./released-files.js";
 
-/** What the bundle of a release exports. */
-export type Release = Pick<
-  typeof import("../../../src/index.js"),
-  "channel" | "createEndpoint" | "error" | "socket"
-> &
-  Pick<typeof import("../../../src/nats.js"), "nats"> &
-  Pick<typeof import("../../../src/redis.js"), "redis">;
-
-/** What the bundle of 0.3.0 or a later release exports. */
-export type ReleaseWithStores = typeof import("../../../src/index.js") &
+/** What the server bundle of a release exports. */
+export type Release = typeof import("../../../src/index.js") &
   typeof import("../../../src/nats.js") &
   typeof import("../../../src/postgres.js") &
   typeof import("../../../src/redis.js");
 
-/** What the bundle of 0.5.0 or a later release exports. */
-export type ReleaseWithDocuments = ReleaseWithStores & typeof import("../../../src/yjs.js");
+export type ReleaseWithDocuments = Release & typeof import("../../../src/yjs.js");
 
-/** What the bundle of 0.6.0 or a later release exports. */
-export type ReleaseWithChats = ReleaseWithStores & typeof import("../../../src/ai.js");
+export type ReleaseWithChats = Release & typeof import("../../../src/ai.js");
 
-/** What the client of 0.5.0 or a later release exports. */
+/** What the client bundle of a release exports. */
 type ClientWithProvider = typeof import("../../../src/client-node.js") &
   typeof import("../../../src/yjs-client.js");
 
-/** The frozen releases, the oldest first. */
-export const releases = readdirSync(fixture("releases"))
-  .flatMap((file) => /^(.*)\.mjs\.br$/.exec(file)?.[1] ?? [])
+/** The releases whose data is frozen, the oldest first. */
+const releases = readdirSync(releasedFolder)
+  .filter((name) => /^\d/.test(name))
   .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 
-/** The release whose nodes work in one cluster with this one. */
+/** The only release whose programs, clients and nodes work with this one. */
 export const lastRelease = releases.at(-1) ?? "";
 
-/** The releases that have rooms and stores. */
+/** The releases that have stored rooms. */
 export const releasesWithStores = releases.slice(releases.indexOf("0.3.0"));
 
-/** The releases that have members, last tasks, format 2 and the engine on PostgreSQL. */
+/** The releases that have stored members, last tasks, format 2 and the batches of the engine on PostgreSQL. */
 export const releasesWithMembers = releases.slice(releases.indexOf("0.4.0"));
 
-/** The releases that have `simurgh/ai`. */
+/** The releases that have stored AI chats. */
 export const releasesWithChats = releases.slice(releases.indexOf("0.4.0"));
 
-/** The releases that have `simurgh/yjs`. */
+/** The releases that have stored the documents of `simurgh/yjs`. */
 export const releasesWithDocuments = releases.slice(releases.indexOf("0.5.0"));
 
-/** The releases that store revocations, and whose chats have files and request data. */
+/** The releases that have stored revocations, and chats with files and request data. */
 export const releasesWithRevocations = releases.slice(releases.indexOf("0.6.0"));
 
 /** A file of what a release has stored. */
 export function readStored(version: string, file: string): string {
   const text = readReleased(version, `stored/${file}`);
-  return file === "postgres.sql" ? withOptionalCompression(text) : text;
+  return file.endsWith("postgres.sql") ? withOptionalCompression(text) : text;
 }
 
 /** The dumps are from PostgreSQL 15. Before 14, a column has no compression method, and the releases don't set one either. */
@@ -70,7 +60,7 @@ function withOptionalCompression(dump: string): string {
   );
 }
 
-/** The address of a release. An earlier one is written where it finds the packages of this repository. */
+/** The address of a release. The last one is written where it finds the packages of this repository. */
 export function moduleOf(version: string): string {
   if (version === "this one") return "simurgh";
   const folder = join(root, ".simurgh/releases");
@@ -83,12 +73,12 @@ export function moduleOf(version: string): string {
   return pathToFileURL(path).href;
 }
 
-/** Loads an earlier release into this process. */
+/** Loads the last release into this process. */
 export function loadRelease<Exports extends Release = Release>(version: string): Promise<Exports> {
   return import(moduleOf(version));
 }
 
-/** Loads the client of an earlier release, with its provider for Yjs. */
+/** Loads the client of the last release, with its provider for Yjs. */
 export function loadReleasedProvider(version: string): Promise<ClientWithProvider> {
   return import(pathToFileURL(fixture(`release-clients/${version}.mjs`)).href);
 }

@@ -6,9 +6,9 @@ import * as nats from "../../../src/nats.js";
 import * as postgres from "../../../src/postgres.js";
 import * as redis from "../../../src/redis.js";
 import { nextJson, openWire, sendJson } from "../clients/wire-client.js";
-import type { ReleaseWithStores } from "./releases.js";
+import type { Release } from "./releases.js";
 
-export const thisRelease: ReleaseWithStores = { ...main, ...nats, ...postgres, ...redis };
+export const thisRelease: Release = { ...main, ...nats, ...postgres, ...redis };
 
 /** The time of the node that writes. On the day of any test, its short timers are due. */
 export const writtenAtMs = Date.UTC(2020, 0, 1);
@@ -44,7 +44,7 @@ const text = z.object({ text: z.string() });
 
 /** `beforeWork`: the task waits for it. */
 export function storedApp(
-  { channel, createEndpoint, error, socket }: ReleaseWithStores,
+  { channel, createEndpoint, error, socket }: Release,
   options: Partial<main.EndpointOptions>,
   beforeWork = async (): Promise<void> => {},
 ) {

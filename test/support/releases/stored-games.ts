@@ -3,7 +3,7 @@
 import { z } from "zod";
 import type { EndpointOptions } from "../../../src/index.js";
 import { nextJson, openWire, sendJson } from "../clients/wire-client.js";
-import type { ReleaseWithStores } from "./releases.js";
+import type { Release } from "./releases.js";
 import { centuryMs, storedOptions, writtenAtMs } from "./stored-app.js";
 
 /** The time of the node that writes. On the day of a test, nothing is due, and nothing has expired. */
@@ -34,7 +34,7 @@ export interface GameCode {
 }
 
 export function gamesApp(
-  { channel, createEndpoint, socket }: ReleaseWithStores,
+  { channel, createEndpoint, socket }: Release,
   options: Partial<EndpointOptions>,
   { afterMs, perform }: GameCode,
 ) {

@@ -2,7 +2,7 @@
 
 import type { EndpointOptions } from "../../../src/index.js";
 import { jsonVerifier } from "../auth/json-tokens.js";
-import type { ReleaseWithStores } from "./releases.js";
+import type { Release } from "./releases.js";
 import { storedOptions, writtenAtMs } from "./stored-app.js";
 
 export const revokedAtS = writtenAtMs / 1_000;
@@ -12,10 +12,7 @@ export const cutoffS = revokedAtS - 3_600;
 
 const sixtyYearsS = 60 * 365 * 86_400;
 
-export function revocationsApp(
-  { createEndpoint, socket }: ReleaseWithStores,
-  options: Partial<EndpointOptions>,
-) {
+export function revocationsApp({ createEndpoint, socket }: Release, options: Partial<EndpointOptions>) {
   const users = socket({
     auth: { verifier: jsonVerifier },
     connect: ({ token }) => ({ device: String(token.claims.device) }),

@@ -230,7 +230,6 @@ export class RoomNode {
 
     return {
       identity: store.identity,
-      isNew: store.isNew,
       recordBytesMax: store.recordBytesMax,
       get heapBytes() {
         return store.heapBytes;

@@ -10,7 +10,7 @@ import { startRedis } from "../brokers/brokers.js";
 import { askJetStream, startJetStream } from "../brokers/jetstream.js";
 import { createDatabase, dumpDatabase, psql } from "../postgres/postgres.js";
 import { runSimurgh } from "../program.js";
-import type { ReleaseWithStores } from "../releases/releases.js";
+import type { Release } from "../releases/releases.js";
 import { requireServer, type ServerName } from "../servers.js";
 
 /** An empty store. */
@@ -32,9 +32,9 @@ export interface LastingStore {
   /** The program that it needs. */
   readonly program?: ServerName;
   start(): Promise<StoreServer>;
-  open(release: ReleaseWithStores, address: string): Store;
+  open(release: Release, address: string): Store;
   /** The engine on the same server. */
-  engine?(release: ReleaseWithStores, address: string): PubSubAdapter;
+  engine?(release: Release, address: string): PubSubAdapter;
 }
 
 /** Runs `simurgh …` on a store, and resolves with its output. Rejects if the command fails. */

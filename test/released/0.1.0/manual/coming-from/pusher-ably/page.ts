@@ -1,8 +1,0 @@
-// page.ts
-import { connect, history } from "simurgh/client"; // npm install phoenix
-import type { App } from "./server.js";
-
-const client = connect<App>("/socket", { history, params: { user: "ada" } });
-const orders = client.channel("orders:ada");
-orders.on("created", ({ id }) => console.log("order", id));
-await orders.join({ since: "-10" }); // first the latest 10

@@ -1,1 +1,0 @@
-export { ioUring } from "simurgh/io-uring";

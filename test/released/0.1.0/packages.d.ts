@@ -1,9 +1,0 @@
-declare module "@hono/node-server";
-declare module "@opentelemetry/exporter-trace-otlp-http";
-declare module "cookie-signature";
-declare module "express";
-declare module "express-session";
-declare module "fastify";
-declare module "hono";
-declare module "next";
-declare module "pino";

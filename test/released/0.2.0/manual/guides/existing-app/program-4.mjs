@@ -1,7 +1,0 @@
-import { createServer } from "node:http";
-import { createEndpoint } from "simurgh";
-import { rooms } from "./realtime.mts";
-
-const server = createServer((_request, response) => response.end("Hello!"));
-await createEndpoint({ sockets: { "/socket": rooms } }).attach(server);
-server.listen(4000);

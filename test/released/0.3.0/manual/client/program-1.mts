@@ -1,7 +1,0 @@
-import { presenceList } from "simurgh/client";
-import { client } from "./client.js";
-
-const lobby = client.channel("room:lobby");
-const people = presenceList<{ device: string }>(lobby);
-people.onChange(() => console.log(people.count, people.entries));
-await lobby.join({ device: "phone" });

@@ -1,8 +1,0 @@
-import { connect } from "simurgh/client";
-
-async function token() {
-  const response = await fetch("/session", { method: "POST" });
-  if (!response.ok) throw new Error(`no session: HTTP ${response.status}`);
-  return response.text();
-}
-const client = connect("/socket", { token });

@@ -1,9 +1,0 @@
-import { bindChannel } from "simurgh/bindings";
-import { connect } from "simurgh/client";
-
-const client = connect("/socket");
-const lobby = bindChannel(client, "room:lobby", { since: "-50" });
-
-const stop = lobby.eventList("said").subscribe((messages) => console.log(messages));
-await lobby.push("say", { body: "Hello!" });
-stop();

@@ -1,8 +1,0 @@
-import { channel } from "simurgh";
-
-export const list = channel()
-  .state(() => ({ items: [] as { text: string; isDone: boolean }[] }), {
-    version: 2,
-    migrate: (old: { items: string[] }) => ({ items: old.items.map((text) => ({ text, isDone: false })) }),
-  })
-  .join(() => {});

@@ -1,8 +1,0 @@
-import type * as released from "simurgh/svelte";
-import type { Accepts, Has } from "../type-checks.js";
-
-export { type Room, useChannel, useConnectionError, useConnectionStatus, useEvent, useEventList, useHistoryNotice, usePresence } from "simurgh/svelte";
-
-export type Members = [
-  Has<released.Room<any>, "current" | "push" | "rejoin">,
-];

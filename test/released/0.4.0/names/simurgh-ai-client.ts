@@ -1,8 +1,0 @@
-import type * as released from "simurgh/ai-client";
-import type { Accepts, Has } from "../type-checks.js";
-
-export { type RoomChatTransport, chatTransport } from "simurgh/ai-client";
-
-export type Members = [
-  Has<released.RoomChatTransport, "follow" | "reconnectToStream" | "sendMessages">,
-];

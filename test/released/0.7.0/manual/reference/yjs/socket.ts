@@ -1,0 +1,2 @@
+import { channel, socket } from "simurgh";
+export const app = socket().channel("room:*", channel().join(() => {}));
