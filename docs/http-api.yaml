@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: HTTP API of Simurgh
-  version: 0.7.0
+  version: 0.8.0
   description: Publishes to clients, disconnects users, revokes tokens, reads who is present, and uses rooms.
   license: { name: MIT, identifier: MIT }
 servers:
