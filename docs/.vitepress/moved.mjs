@@ -16,6 +16,7 @@ export const movedPages = new Map([
   ["svelte", "frameworks"],
   ["other-frameworks", "reference/frameworks"],
   ["guides/rooms-in-production", "deploy"],
+  ["guides/upgrade-older", "guides/upgrade"],
   ["benchmarks", "performance"],
   ["architecture", FOR_CONTRIBUTORS],
   ["checker", FOR_CONTRIBUTORS],

@@ -79,8 +79,7 @@ describe("the pages of the documentation", () => {
     const isIndex = (page: string) => ["docs/README.md", "docs/home.md"].includes(page);
     const missing = pages.filter((page) => page.startsWith("docs/") && !isIndex(page));
     const forContributors = ["docs/architecture.md", "docs/decisions/README.md", ...decisions];
-    const outsideSidebar = ["docs/guides/upgrade-older.md"];
-    expect([...sidebar, ...outsideSidebar, ...forContributors].toSorted()).toEqual(missing.toSorted());
+    expect([...sidebar, ...forContributors].toSorted()).toEqual(missing.toSorted());
   });
 
   it("that the source code names exist, so that its error messages lead somewhere", () => {

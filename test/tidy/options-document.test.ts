@@ -29,10 +29,10 @@ describe("docs/options.md", () => {
     }
   });
 
-  it("gives both defaults of stateBytesMax, starting with the state limit of a new store", () => {
+  it("gives both defaults of stateBytesMax, starting with the limit of a state", () => {
     const { stateBytesMax, outputBytesMax } = sizeLimitsOf(undefined);
     const cell = tables.find((table) => table.has("stateBytesMax"))?.get("stateBytesMax");
 
-    expect(cell?.match(/\d[\d,]*/g)).toEqual([shown(stateBytesMax[2]), shown(outputBytesMax)]);
+    expect(cell?.match(/\d[\d,]*/g)).toEqual([shown(stateBytesMax), shown(outputBytesMax)]);
   });
 });
