@@ -31,10 +31,10 @@ describe("the options of a server", () => {
   });
 
   it.each([
-    [["--port", "10.000"], "it can mean 10 or 10000"],
+    [["--port", "10.000"], "use only digits, as in 10000"],
     [["--port", "example.com:4001"], "a whole number from 0 to 65535"],
     [["--port", ""], "a whole number"],
-    [["--drain-timeout", "1:30"], "it can mean 1m30s or 1h30m"],
+    [["--drain-timeout", "1:30"], "each with the unit d, h, m, s or ms"],
     [["--engine", "kafka"], "mesh, nats, postgres, redis"],
   ])("refuse %j with the reason", (args, reason) => {
     expect(() => optionsOf(...args)).toThrow(reason);
@@ -97,6 +97,9 @@ describe("a policy file", () => {
 
   it.each([
     ["invalid JSON", "{", "cannot read"],
+    ["a cut-off end", '{ "scaleInDelayMs": 25', "line 1: expected JSON"],
+    ["a field named __proto__", '{ "__proto__": { "scaleInDelayMs": 1 } }', "__proto__ is unknown"],
+    ["an unclear duration", '{ "scaleInDelayMs": "1,5m" }', "use plain numbers"],
     ["an unknown field", '{ "speed": 1 }', "speed is unknown; use one of"],
     ["a number out of range", '{ "scaleInDelayMs": -1 }', "scaleInDelayMs must be a whole number from 0"],
   ])("is refused with %s", async (_what, text, reason) => {

@@ -223,11 +223,11 @@ describe("the times of a scenario", () => {
     ["1.5m", 90_000],
     [40, 40],
     ["40", 40],
-    ["ten", undefined],
-    ["-1s", undefined],
+    ["ten", expect.stringContaining("use plain numbers")],
+    ["-1s", expect.stringContaining("use plain numbers")],
     [-1, undefined],
   ])("are parsed, or refused if they are invalid: %s", (text, expected) => {
-    expect(durationMs(text)).toBe(expected);
+    expect(durationMs(text)).toEqual(expected);
   });
 
   it("of messages are distributed over the workers without gaps", () => {

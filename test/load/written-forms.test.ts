@@ -62,7 +62,8 @@ describe("the options of phoenix-load", () => {
 
   it.each([
     [{ duration: "10" }, "write 10s for seconds"],
-    [{ connections: "1,000" }, "it can mean 1 or 1000"],
+    [{ connections: "1,000" }, "use only digits, as in 10000"],
+    [{ duration: "1h30" }, "each with the unit"],
     [{ bytes: "2k", rate: "1" }, "it can mean 2000 or 2048"],
     [{ slow: "10" }, "a percentage such as 5%"],
     [{ assert: ["p99 < 50 ms"] }, "broadcast.p99, transit.p99"],
@@ -84,7 +85,7 @@ describe("the options of phoenix-load", () => {
 describe("a scenario", () => {
   it("is read with numbers, names and words in other spellings", () => {
     const scenario = {
-      ...{ URL: url, Connections: "10k", vsn: "2.0.0", duration: "1m30s", slow: { share: "10 %" } },
+      ...{ URL: url, Connections: "10000", vsn: "2.0.0", duration: "1m30s", slow: { share: "10 %" } },
       ...{ publish: { rate: "1.5", expect: "Reply", bytes: "64 bytes" }, params: { user: 5 } },
       ...{ assert: "Broadcast.P99 < 50 ms", authToken: null, storms: null },
     };
@@ -112,7 +113,6 @@ describe("a scenario", () => {
   it.each([
     ["bom.json", "\uFEFF", "utf8"],
     ["utf16.JSON", "\uFEFF", "utf16le"],
-    ["bare16.json", "", "utf16le"],
   ] as const)("can be the file %s", async (name, mark, encoding) => {
     const text = `${mark}{\r\n  // all\r\n  "connections": 3,\r\n  "publish": { "rate": 2 },\r\n}\r\n`;
     const { plan } = await planFor({ thinkTime: "3s" }, await fileOf(name, text, encoding));

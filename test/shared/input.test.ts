@@ -1,61 +1,69 @@
-import { describe, expect, it, test } from "vitest";
-import { encodingOf, findName, plainJson, readDuration, readNumber } from "../../src/shared/input.js";
-
-const twoMeanings = expect.stringContaining("can mean");
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, it, test } from "vitest";
+import { durationMs } from "../../load/src/scenario/durations.js";
+import { loadScenarioFile } from "../../load/src/scenario/load-file.js";
+import { readDuration } from "../../src/cli/support/duration.js";
+import { readJsonFile } from "../../src/cli/support/json-file.js";
+import { findName, readNumber } from "../../src/shared/input.js";
 
 describe("a number", () => {
+  const refused = expect.stringContaining("use only digits");
+
   it.each([
     ["2000", 2_000, 2_000],
-    [" 7 ", 7, 7],
-    ["2_000", 2_000, 2_000],
-    ["1 000 000", 1_000_000, 1_000_000],
-    ["1,000,000", 1_000_000, 1_000_000],
-    ["1.000,5", 1_000.5, undefined],
-    ["10k", 10_000, 10_000],
-    ["1e3", 1_000, 1_000],
-    ["１２", 12, 12],
-    ["1,5", 1.5, undefined],
-    ["0.500", 0.5, undefined],
-    ["1,500", twoMeanings, 1_500],
-    ["1,000", twoMeanings, twoMeanings],
-    ["10.000", 10, twoMeanings],
-    ["", undefined, undefined],
-    ["ten", undefined, undefined],
-    ["1,2,3", undefined, undefined],
+    [" 7\r", 7, 7],
+    ["-1", -1, -1],
+    ["1.5", 1.5, refused],
+    ["0.500", 0.5, refused],
+    ["10.000", 10, refused],
   ])("is read, also as a whole number: %j", (text, expected, whole) => {
     expect([readNumber(text), readNumber(text, true)]).toEqual([expected, whole]);
   });
+
+  it.each([
+    ...["1,5", "1,000", "1.000,5", "1.000.000", "1,2,3", "2_000", "1 000", "10k", "1e3", "0x10", "+2"],
+    ...["", " ", "ten", "Infinity", "１２"],
+  ])("is refused: %j", (text) => {
+    expect([readNumber(text), readNumber(text, true)]).toEqual([refused, refused]);
+  });
 });
 
-describe("a duration", () => {
+describe.each([
+  ["simurgh", readDuration],
+  ["phoenix-load", durationMs],
+])("a duration of %s", (_program, read) => {
   it.each([
     ["250ms", 250],
+    ["50 ms", 50],
+    ["500us", 0.5],
     ["300", 300],
+    ["0s", 0],
     ["10S", 10_000],
     ["10sec", 10_000],
     ["10 seconds", 10_000],
-    ["1,5s", 1_500],
+    [" 1.5s\r", 1_500],
     ["1m30s", 90_000],
-    ["1 min and 30 secs", 90_000],
-    ["1h30", 5_400_000],
-    ["PT1M30S", 90_000],
-    ["00:01:30", 90_000],
     ["5M", 300_000],
+    ["5min", 300_000],
+    ["2h", 7_200_000],
     ["1d 2h", 93_600_000],
-    ["250 µs", 0.25],
-    ["1:30", twoMeanings],
-    ["1,500ms", twoMeanings],
-    ["", undefined],
-    ["soon", undefined],
-    ["10 apples", undefined],
-    ["30s1m", undefined],
+    ["30d", 2_592_000_000],
   ])("is read: %j", (text, expected) => {
-    expect(readDuration(text)).toEqual(expected);
+    expect(read(text)).toBe(expected);
   });
 
-  test("without a unit has the unit of its option", () => {
-    expect([readDuration("30", 1_000), readDuration("30ms", 1_000)]).toEqual([30_000, 30]);
+  it.each([
+    ...["1,5s", "1,500ms", "1 5s", "1.2.3s", "1:30", "00:01:30", "1h30", "PT1M30S", "30s1m", "1s1s"],
+    ...["5 months", "1mo", "1w", "1y", "3Od", "10 apples", "1m 30x", "-1d", "1h-5m", "", "s", "soon"],
+  ])("is refused: %j", (text) => {
+    expect(read(text)).toContain("each with the unit");
   });
+});
+
+test("a duration without a unit has the unit of its option", () => {
+  expect([readDuration("30", 1_000), readDuration("30ms", 1_000)]).toEqual([30_000, 30]);
 });
 
 test("a name is found in any spelling, the exact one first", () => {
@@ -65,20 +73,48 @@ test("a name is found in any spelling, the exact one first", () => {
   ]);
 });
 
-test.each(["utf-8", "utf-16le"] as const)("a file in %s is decoded, with and without a mark", (encoding) => {
-  for (const text of ['{"a": "é"}', '\uFEFF{"a": "é"}']) {
-    const bytes = Buffer.from(text, encoding);
-    // The other byte order of UTF-16.
-    for (const one of encoding === "utf-8" ? [bytes] : [bytes, Buffer.from(bytes).swap16()])
-      expect(new TextDecoder(encodingOf(one)).decode(one)).toBe('{"a": "é"}');
-  }
-});
+const folder = await mkdtemp(join(tmpdir(), "input-"));
+afterAll(() => rm(folder, { recursive: true }));
 
-test("JSON may have comments and a comma at the end, but texts stay as they are", () => {
-  const text = `{ // all
-    "a": "/* no */ // comment, }", /* one,
-    two */ "b": [1, 2,],
-  }`;
-  expect(JSON.parse(plainJson(text))).toEqual({ a: "/* no */ // comment, }", b: [1, 2] });
-  expect(plainJson(text)).toHaveLength(text.length);
+describe.each([
+  ["simurgh", readJsonFile],
+  ["phoenix-load", loadScenarioFile],
+])("a JSON file of %s", (_program, readFile) => {
+  async function read(content: string | Buffer): Promise<unknown> {
+    const file = join(folder, "input.json");
+    await writeFile(file, content);
+    return readFile(file);
+  }
+
+  const text = '{ // all\n  "a": "é /* no */ // comment, }", /* one,\n  two */ "b": [1, 2,],\n}';
+  const utf16 = (content: string) => Buffer.from(content, "utf16le");
+
+  it.each([
+    ["UTF-8", text],
+    ["UTF-8 with a byte order mark and CRLF", `\uFEFF${text.replaceAll("\n", "\r\n")}`],
+    ["UTF-16", utf16(`\uFEFF${text}`)],
+    ["big-endian UTF-16", utf16(`\uFEFF${text}`).swap16()],
+  ])("is read as %s, with comments and trailing commas", async (_encoding, content) => {
+    expect(await read(content)).toEqual({ a: "é /* no */ // comment, }", b: [1, 2] });
+  });
+
+  it.each([
+    ["Latin-1", Buffer.from(text, "latin1"), "not UTF-8 text"],
+    ["UTF-16 without a byte order mark", utf16("{}"), "not UTF-8 text"],
+    ["UTF-16 with half a character", utf16("\uFEFF{} ").subarray(0, -1), "not UTF-8 text"],
+    ["empty", " \n", "is empty"],
+    ["missing a comma", '{\n  "a": 1\n  "b": 2\n}', "3: expected JSON (CommaExpected)"],
+    ["two values", "{}\n{}", "2: expected JSON"],
+  ])("is refused if it is %s", async (_fault, content, reason) => {
+    await expect(read(content)).rejects.toThrow(reason);
+  });
+
+  it("is refused wherever it is cut off", async () => {
+    for (let length = 1; length < text.length; length++)
+      await expect(read(text.slice(0, length))).rejects.toThrow("cut-off file");
+  });
+
+  it("keeps __proto__ as a field", async () => {
+    expect(Object.keys(Object(await read('{ "__proto__": { "a": 1 } }')))).toEqual(["__proto__"]);
+  });
 });

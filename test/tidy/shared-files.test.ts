@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { listFiles, readText } from "./repository.js";
 
-it("the packages have the same reader of numbers, durations and files", () => {
+it("the packages have the same reader of numbers and names", () => {
   expect(readText("load/src/input.ts")).toBe(readText("src/shared/input.ts"));
 });
 

@@ -1,10 +1,24 @@
-import { type Reading, readDuration } from "../input.js";
+import parseDuration from "parse-duration";
+import { type Reading, readNumber } from "../input.js";
 
-/** Reads `250ms`, `10s`, `1m30s`, or a number of milliseconds. A text: its two meanings. Undefined: invalid. */
-export function durationMs(value: unknown): Reading {
+const units = ["d|days?", "h|hours?", "m|min|minutes?", "s|sec|seconds?", "ms", "us"];
+
+/** `parse-duration` refuses almost nothing: it skips unknown units, and reads `1,5s` as 15 seconds. */
+const form = new RegExp(`^${units.map((unit) => `(\\d*\\.?\\d+ ?(${unit}) ?)?`).join("")}$`, "i");
+
+/** Reads `250ms`, `10s`, `1m30s`, or a number of milliseconds. Undefined: a negative number, or a value of another type. */
+export function durationMs(value: unknown): Reading | undefined {
   const ms = typeof value === "string" ? readDuration(value) : value;
   if (typeof ms === "string") return ms;
   return typeof ms === "number" && Number.isFinite(ms) && ms >= 0 ? ms : undefined;
+}
+
+function readDuration(text: string): Reading {
+  const count = readNumber(text);
+  if (typeof count === "number") return count;
+
+  const ms = form.test(text.trim()) ? parseDuration(text) : null;
+  return ms ?? "use plain numbers, each with the unit d, h, m, s or ms, largest first";
 }
 
 /** Formats milliseconds with a suitable unit: `850 µs`, `12.3 ms`, `4.56 s`. */

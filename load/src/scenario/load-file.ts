@@ -1,7 +1,8 @@
 import { readFile, rm } from "node:fs/promises";
 import { dirname, extname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { encodingOf, plainJson } from "../input.js";
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
+import { getNodeValue, type ParseError, parseTree, printParseErrorCode } from "jsonc-parser";
 import { LoadError } from "../load-error.js";
 import type { FieldFault } from "./fields.js";
 
@@ -9,7 +10,7 @@ function invalid(what: string, cause?: unknown): LoadError {
   return new LoadError(what, { cause });
 }
 
-/** Reads a text file in UTF-8 or UTF-16. */
+/** Reads a text file in UTF-8, or in UTF-16 with a byte order mark. */
 export async function readTextFile(file: string): Promise<string> {
   let bytes: Buffer;
   try {
@@ -19,10 +20,16 @@ export async function readTextFile(file: string): Promise<string> {
     const reason = { ENOENT: "it does not exist", EISDIR: "it is a folder" }[String(code)] ?? String(error);
     throw invalid(`${file} cannot be read: ${reason}`, error);
   }
+
+  const encoding = getBOMEncoding(bytes) ?? "utf-8";
+  const message = `${file} is not UTF-8 text: save it with this encoding`;
+  // UTF-16 without a byte order mark can be valid UTF-8, with a zero in every other byte.
+  if (encoding === "utf-8" && bytes.includes(0)) throw invalid(message);
+
   try {
-    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (error) {
-    throw invalid(`${file} is not UTF-8 text: save it with this encoding`, error);
+    throw invalid(message, error);
   }
 }
 
@@ -50,29 +57,21 @@ export function faultsError(file: string, faults: readonly FieldFault[]): LoadEr
   return invalid(`the scenario is invalid\n${lines.join("\n")}`);
 }
 
-/** Parses the text of a JSON file. An error has its line. */
+/** Parses the text of a JSON file, which can have comments and trailing commas. An error has its line. */
 export function parseJson(file: string, text: string): unknown {
-  if (text.trim() === "") throw invalid(`${file} is empty`);
-  try {
-    return JSON.parse(plainJson(text));
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    const offset = offsetOf(message, plainJson(text));
-    const where = offset === undefined ? file : `${file}:${text.slice(0, offset).split("\n").length}`;
-    throw invalid(`${where}: expected JSON: ${message}`, error);
+  // The parser continues after an error, and would return the first half of a cut-off file.
+  const errors: ParseError[] = [];
+  const tree = parseTree(text, errors, { allowTrailingComma: true, allowEmptyContent: true });
+  const [first] = errors;
+  if (first !== undefined) {
+    const line = text.slice(0, first.offset).split("\n").length;
+    const reason = printParseErrorCode(first.error);
+    throw invalid(`${file}:${line}: expected JSON (${reason}): check for a typo or a cut-off file`);
   }
-}
 
-/** The offset of an error of `JSON.parse`: it is in the message, or the message quotes the text around it. */
-function offsetOf(message: string, text: string): number | undefined {
-  const [, position] = /position (\d+)/.exec(message) ?? [];
-  if (position !== undefined) return Number(position);
-  if (/end of JSON/.test(message)) return text.length;
-  const [, dots = "", quoted = ""] =
-    /, (\.\.\.)?"([\s\S]+)"(?:\.\.\.)? is not valid JSON$/.exec(message) ?? [];
-  const at = text.indexOf(quoted);
-  // The quote begins 10 characters before the error.
-  return at < 0 || quoted === "" ? undefined : at + (dots === "" ? 0 : 10);
+  if (tree === undefined) throw invalid(`${file} is empty`);
+  // The parser's objects have no prototype, so `String` would throw for them.
+  return structuredClone(getNodeValue(tree));
 }
 
 async function importModule(file: string, path: string): Promise<{ default?: unknown }> {

@@ -168,7 +168,7 @@ function publish(fields: Fields, connections: number, room: RoomSettings | undef
   const bytes = inner.raw("bytes") ?? 120;
   const bounds = (Array.isArray(bytes) ? bytes : [bytes, bytes]).map(byteCount);
   const [min, max] = bounds;
-  const isSize = (size: Reading): size is number =>
+  const isSize = (size: Reading | undefined): size is number =>
     typeof size === "number" && Number.isInteger(size) && size >= 0 && size <= bytesMax;
   const fits = bounds.length === 2 && isSize(min) && isSize(max) && min <= max;
   const expected = `a number of bytes up to ${bytesMax}, or [smallest, largest]`;
@@ -210,8 +210,8 @@ function payloadOf(publish: Fields, needsStamp: boolean) {
   return payload;
 }
 
-/** A number of bytes. A text: its two meanings. */
-function byteCount(size: unknown): Reading {
+/** A number of bytes. Undefined: a value of another type. */
+function byteCount(size: unknown): Reading | undefined {
   if (typeof size !== "string") return typeof size === "number" ? size : undefined;
   const [, count, unit] = /^([\d.]+)\s*(k|m)b?$/i.exec(size.trim()) ?? [];
   if (count === undefined) return readNumber(size.replace(/\s*b(ytes)?\s*$/i, ""), true);

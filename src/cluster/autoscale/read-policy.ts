@@ -1,10 +1,16 @@
-import { findName, readDuration, readNumber } from "../../shared/input.js";
+import { findName, type Reading, readNumber } from "../../shared/input.js";
 import { isRecord } from "../../shared/json.js";
 import { type SignalName, signalNames } from "../node-report.js";
 import { type AutoscalePolicy, policyDefaults, type SignalTarget } from "./policy.js";
 
-/** Checks the content of a policy file, and adds defaults. The policy is valid if there are no `problems`. */
-export function readPolicy(given: unknown): {
+/**
+ * Checks the content of a policy file, and adds defaults. The policy is valid if there are no `problems`. `readMs` reads a duration
+ * that is given as a text.
+ */
+export function readPolicy(
+  given: unknown,
+  readMs: (text: string) => Reading = readNumber,
+): {
   readonly policy: AutoscalePolicy;
   /** One for each invalid field: its path, and what is expected. */
   readonly problems: readonly string[];
@@ -28,7 +34,7 @@ export function readPolicy(given: unknown): {
   };
 
   const number = (given: unknown, field: string, least: number, most: number, isWhole = true): number => {
-    const read = field.endsWith("Ms") ? readDuration : (text: string) => readNumber(text, isWhole);
+    const read = field.endsWith("Ms") ? readMs : (text: string) => readNumber(text, isWhole);
     const value = typeof given === "string" ? read(given) : given;
     const fits = typeof value === "number" && value >= least && value <= most;
     if (fits && (!isWhole || Number.isInteger(value))) return value;

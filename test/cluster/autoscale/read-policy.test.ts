@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { readDuration } from "../../../src/cli/support/duration.js";
 import { policyDefaults } from "../../../src/cluster/autoscale/policy.js";
 import { readPolicy } from "../../../src/cluster/autoscale/read-policy.js";
 
@@ -47,7 +48,7 @@ describe("readPolicy", () => {
 
   it("reads numbers and durations as people write them", () => {
     const given = { MinNodes: "2", max_nodes: 6, scaleInDelayMs: "1m30s" };
-    expect(readPolicy(given)).toMatchObject({
+    expect(readPolicy(given, readDuration)).toMatchObject({
       ...{ problems: [], policy: { minNodes: 2, maxNodes: 6, scaleInDelayMs: 90_000 } },
     });
   });
