@@ -1,15 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { allRules, breaks } from "./rules/all.js";
 import { findUsesOfNode } from "./rules/browser.js";
-import { type CycleLimit, findCycles, typeCycles, valueCycles } from "./rules/cycles.js";
 import { exportDocs } from "./rules/export-docs.js";
 import { folderImports } from "./rules/folders.js";
 import { publicEntries, reExports } from "./rules/imports.js";
 import { localReferences } from "./rules/local-references.js";
-import { syntax } from "./rules/syntax.js";
 import { noPrograms, noSkips, noSleep, testLayers } from "./rules/test-habits.js";
 import { timeAndRandom } from "./rules/time-and-random.js";
-import { typeHoles } from "./rules/type-safety.js";
+import { findTypeCycles } from "./rules/type-cycles.js";
+import { typeDirectives } from "./rules/type-directives.js";
 import { type Rule, sourceFile } from "./source-file.js";
 
 const entries = publicEntries(["simurgh", "simurgh/testing"]);
@@ -20,7 +19,6 @@ const knownLayers = testLayers(["rooms", "auth"]);
 type Violation = readonly [rule: Rule, path: string, text: string, line: number];
 
 const violations: readonly Violation[] = [
-  [syntax, "src/shared/a.ts", "f();\nconst = 1;", 2],
   [folderImports, "src/channels/a.ts", '\nimport { x } from "../history/x.js";', 2],
   [folderImports, "src/channels/protocol/a.ts", 'import { x } from "../session.js";', 1],
   [folderImports, "src/auth/a.ts", 'import { x } from "../presence/x.js";', 1],
@@ -46,11 +44,8 @@ const violations: readonly Violation[] = [
   [timeAndRandom, "test/simulator/a.ts", "f(performance.now());", 1],
   [timeAndRandom, "src/auth/a.ts", 'import { randomBytes } from "node:crypto";', 1],
   [timeAndRandom, "src/rooms/a.ts", 'import { setTimeout as s } from "node:timers/promises";', 1],
-  [typeHoles, "src/shared/a.ts", "const a: any = 1;", 1],
-  [typeHoles, "src/shared/a.ts", "f(a!.b);", 1],
-  [typeHoles, "src/shared/a.ts", "f();\n// @ts-ignore\nf();", 2],
-  [typeHoles, "src/shared/a.ts", "/* @ts-expect-error because */ f();", 1],
-  [typeHoles, "src/shared/a.ts", "f(<string>a);", 1],
+  [typeDirectives, "src/shared/a.ts", "\n// @ts-nocheck\nf();", 2],
+  [typeDirectives, "src/shared/a.ts", "/* @ts-expect-error because */ f();", 1],
   [exportDocs, "src/testing/a.ts", "export const a = 1;", 1],
   [exportDocs, "src/testing/a.ts", "// not a doc comment\nexport function f() {}", 2],
   [exportDocs, "src/testing/a.ts", "/** @internal */\nexport class C {}", 2],
@@ -112,8 +107,8 @@ const validCode: readonly (readonly [rule: Rule, path: string, text: string])[] 
   [timeAndRandom, "src/rooms/a.ts", "queueMicrotask(f);\nsetImmediate(f);\nf(new Date(clock.now()));"],
   [timeAndRandom, "src/rooms/a.ts", "socket.setTimeout(0);\nconst a = { setTimeout: 1 };\nclock.now();"],
   [timeAndRandom, "src/rooms/a.ts", 'f("Math.random()"); // Date.now()'],
-  [typeHoles, "src/shared/a.ts", 'const any = !a !== b;\nf("any"); // @ts-check'],
-  [typeHoles, "test/rooms/a.test.ts", "f(a!);"],
+  [typeDirectives, "src/shared/a.ts", "f(); // @ts-check"],
+  [typeDirectives, "test/rooms/a.test.ts", "/* @ts-expect-error because */ f();"],
   [exportDocs, "src/testing/a.ts", "/** What a is. */\nexport const a = 1;\nconst b = 2;"],
   [exportDocs, "src/testing/a.ts", "/** What a is. */\n// biome-ignore x: y\nexport const a = 1;"],
   [
@@ -161,11 +156,8 @@ describe("each rule ignores similar valid code", () => {
 });
 
 describe("import cycles", () => {
-  const cycles = (limit: CycleLimit, files: Record<string, string>) =>
-    findCycles(
-      Object.entries(files).map(([path, text]) => sourceFile(path, text)),
-      limit,
-    );
+  const cycles = (files: Record<string, string>) =>
+    findTypeCycles(Object.entries(files).map(([path, text]) => sourceFile(path, text)));
   /** Files that import each other in a cycle. */
   const ring = (names: string, what: string) =>
     Object.fromEntries(
@@ -179,28 +171,27 @@ describe("import cycles", () => {
     const files = {
       "src/a.ts": 'import { b } from "./x/b.js";',
       "src/x/b.ts": 'export * from "./c.js";',
-      "src/x/c.ts": 'const b = await import("./b.js");',
+      "src/x/c.ts": 'const b = await import("./d.js");',
+      "src/x/d.ts": 'import type { E } from "./e.js";',
+      "src/x/e.ts": 'type B = import("./b.js").B;',
     };
-    expect(cycles(valueCycles, files)).toEqual(["src/x/b.ts, src/x/c.ts"]);
+    expect(cycles(files)).toEqual(["src/x/b.ts, src/x/c.ts, src/x/d.ts, src/x/e.ts"]);
   });
 
   it("of types have at most three files", () => {
-    expect(cycles(typeCycles, ring("abc", "type { X }"))).toEqual([]);
-    expect(cycles(typeCycles, ring("abcd", "type { X }"))).toEqual([
-      "src/a.ts, src/b.ts, src/c.ts, src/d.ts",
-    ]);
-    expect(cycles(valueCycles, ring("abcd", "type { X }"))).toEqual([]);
+    expect(cycles(ring("abc", "type { X }"))).toEqual([]);
+    expect(cycles(ring("abcd", "type { X }"))).toEqual(["src/a.ts, src/b.ts, src/c.ts, src/d.ts"]);
   });
 
   it("with a common file are reported as one", () => {
     const two = { ...ring("abc", "type { X }"), ...ring("cde", "type { X }") };
     const both = `${two["src/c.ts"]}\nimport type { Y } from "./a.js";`;
-    expect(cycles(typeCycles, { ...two, "src/c.ts": both })).toHaveLength(1);
+    expect(cycles({ ...two, "src/c.ts": both })).toHaveLength(1);
   });
 
   it("do not include two imports of the same file", () => {
-    const files = { "src/a.ts": 'import "./b.js"; import "./c.js";', "src/b.ts": 'import "./c.js";' };
-    expect(cycles(valueCycles, files)).toEqual([]);
+    const files = { ...ring("bcd", "type { X }"), "src/a.ts": 'import "./b.js"; import "./c.js";' };
+    expect(cycles(files)).toEqual([]);
   });
 });
 

@@ -17,8 +17,6 @@ export interface SourceFile {
   readonly program: Program;
   readonly comments: readonly Comment[];
   readonly module: EcmaScriptModule;
-  /** The parser errors. */
-  readonly syntaxErrors: readonly { readonly offset: number; readonly message: string }[];
   /** The line of an offset, from 1. */
   lineOf(offset: number): number;
 }
@@ -37,7 +35,7 @@ export interface Rule {
 }
 
 /** Whether the parser can read a file. */
-export const isProgram = (path: string): boolean => /\.(ts|tsx|mts|js|mjs|cjs)$/.test(path);
+const isProgram = (path: string): boolean => /\.(ts|tsx|mts|js|mjs|cjs)$/.test(path);
 
 /** Parses a file. Other files than programs have an empty tree. */
 export function sourceFile(path: string, text: string): SourceFile {
@@ -54,7 +52,6 @@ export function sourceFile(path: string, text: string): SourceFile {
     },
     comments: parsed.comments,
     module: parsed.module,
-    syntaxErrors: parsed.errors.map(({ labels, message }) => ({ offset: labels[0]?.start ?? 0, message })),
     lineOf: (offset) => starts.findLastIndex((start) => start <= offset) + 1,
   };
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { readRepository } from "./repository.js";
 import { allRules, breaks } from "./rules/all.js";
 import { browserEntries, findUsesOfNode } from "./rules/browser.js";
-import { findCycles, typeCycles, valueCycles } from "./rules/cycles.js";
+import { findTypeCycles } from "./rules/type-cycles.js";
 
 const files = readRepository();
 
@@ -27,14 +27,8 @@ describe("the source files", () => {
     expect(findUsesOfNode(files, browserEntries)).toEqual([]);
   });
 
-  it.each([valueCycles, typeCycles])(
-    "have import cycles of at most $filesMax files (types: $types)",
-    (limit) => {
-      const cycles = findCycles(
-        files.filter(({ path }) => path.startsWith("src/")),
-        limit,
-      );
-      if (cycles.length > 0) expect.fail(`import cycles:\n${cycles.join("\n")}`);
-    },
-  );
+  it("have cycles of types between at most three files", () => {
+    const cycles = findTypeCycles(files.filter(({ path }) => path.startsWith("src/")));
+    if (cycles.length > 0) expect.fail(`import cycles:\n${cycles.join("\n")}`);
+  });
 });

@@ -5,10 +5,9 @@ import { exportDocs } from "./export-docs.js";
 import { folderImports } from "./folders.js";
 import { publicEntries, reExports } from "./imports.js";
 import { localReferences } from "./local-references.js";
-import { syntax } from "./syntax.js";
 import { noPrograms, noSkips, noSleep, testLayers } from "./test-habits.js";
 import { timeAndRandom } from "./time-and-random.js";
-import { typeHoles } from "./type-safety.js";
+import { typeDirectives } from "./type-directives.js";
 
 /** The public entries of the package with the source file of each: "simurgh/testing" -> "src/testing/index.ts". */
 export function publicEntryFiles(): Map<string, string> {
@@ -27,12 +26,11 @@ export function publicEntryFiles(): Map<string, string> {
 export function allRules(): Rule[] {
   const entries = publicEntryFiles();
   return [
-    syntax,
     folderImports,
     publicEntries([...entries.keys()]),
     reExports([...entries.values(), "src/client-node.ts"]),
     timeAndRandom,
-    typeHoles,
+    typeDirectives,
     exportDocs,
     noSleep,
     noSkips,

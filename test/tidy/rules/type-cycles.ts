@@ -1,29 +1,20 @@
 import type { SourceFile } from "../source-file.js";
 import { importsOf, targetOf } from "./imports.js";
 
-/** Which imports count, and the maximum number of files in a cycle. */
-export interface CycleLimit {
-  readonly types: boolean;
-  readonly filesMax: number;
-}
-
-/** Imports at run time have no cycles. */
-export const valueCycles: CycleLimit = { types: false, filesMax: 1 };
-
-/** Up to three files can have types that depend on each other. */
-export const typeCycles: CycleLimit = { types: true, filesMax: 3 };
+/** Up to three files can have types that depend on each other. Biome has no such limit, and checks only the imports of values. */
+const FILES_MAX = 3;
 
 /** Returns the import cycles above the limit. */
-export function findCycles(files: readonly SourceFile[], { types, filesMax }: CycleLimit): string[] {
-  const imports = new Map(files.map((file) => [file.path, importedFiles(file, types)]));
+export function findTypeCycles(files: readonly SourceFile[]): string[] {
+  const imports = new Map(files.map((file) => [file.path, importedFiles(file)]));
   return stronglyConnected(imports)
-    .filter((group) => group.length > filesMax)
+    .filter((group) => group.length > FILES_MAX)
     .map((group) => group.sort().join(", "));
 }
 
-function importedFiles(file: SourceFile, types: boolean): string[] {
+function importedFiles(file: SourceFile): string[] {
   return importsOf(file)
-    .filter(({ specifier, typeOnly }) => specifier.startsWith(".") && (types || !typeOnly))
+    .filter(({ specifier }) => specifier.startsWith("."))
     .map(({ specifier }) => targetOf(file.path, specifier));
 }
 
