@@ -1,8 +1,8 @@
 /**
  * `npm test`: installs the tools, builds the demo, lints, and runs the main cases of the tests that need only Node.
- * - `--all`: installs and builds everything, checks all types, audits, and runs all tests with all their rounds. This is
- *   `npm run test:all`.
- * - `--added`: with `--all`, leaves out the lint, which `npm test` has done.
+ * - `--all`: installs and builds everything, checks all types, audits, and adds the slow tests and those that need other programs.
+ *   This is `npm run test:all`.
+ * - `--added`: with `--all`, leaves out what `SIMURGH_SLOW=1 npm test` has done.
  * - Other arguments: installs what is missing, and runs only `vitest run ARGUMENTS`. `rooms` stands for `test/rooms/`.
  *
  * The last line of the output has the totals.
@@ -15,7 +15,7 @@ import { auditPackages } from "./lib/audit.mjs";
 import { condaPackage } from "./lib/conda-package.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
 import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
-import { basicLayers, foldersOf, layers } from "./lib/layers.mjs";
+import { addedLayers, basicLayers, foldersOf, layers } from "./lib/layers.mjs";
 import { run, scriptOf } from "./lib/run.mjs";
 import { findProgram } from "./lib/servers.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
@@ -38,11 +38,11 @@ const skipNotes = join(scratch, "skips");
 const color = process.stdout.isTTY ? { FORCE_COLOR: "1" } : { NO_COLOR: "1" };
 /** @type {NodeJS.ProcessEnv} */
 const env = { ...process.env, ...color, SIMURGH_SKIP_NOTES: skipNotes };
-if (isAll) env.SIMURGH_THOROUGH = "1";
+if (isAll) env.SIMURGH_SLOW = "1";
 const totals = { passed: 0, failed: 0, skipped: 0 };
 /** @type {string[]} a command for each failure */
 const repeats = [];
-/** Ends a run of Vitest that hangs. The longest stage, `servers`, needs over half an hour on two slow cores. */
+/** Ends a run of Vitest that hangs. With all variants, `servers` needs about half an hour on two slow cores. */
 const vitestLimitMs = 60 * 60_000;
 /** How often a running stage prints its progress. */
 const progressMs = 10_000;
@@ -150,7 +150,7 @@ function describeCounts({ passed, failed, skipped }) {
 }
 
 /**
- * Runs Vitest. It prints the measurements of the tests, and for each failure its reason and the command that repeats it.
+ * Runs Vitest. It prints the slowest files, the measurements of the tests, and for each failure its reason and the command that repeats it.
  *
  * @param {string} name
  * @param {readonly string[]} args
@@ -159,6 +159,7 @@ function vitestStage(name, args, { echo = false } = {}) {
   return stage(name, async () => {
     const results = join(scratch, `${name}.json`);
     const measurements = join(scratch, `${name}.report`);
+    const slowest = join(scratch, `${name}.slowest`);
     const reporters = [
       `--reporter=${echo ? "default" : "minimal"}`,
       "--reporter=./scripts/lib/progress-reporter.mjs",
@@ -172,6 +173,7 @@ function vitestStage(name, args, { echo = false } = {}) {
         env: {
           ...env,
           SIMURGH_PROGRESS: progressFileOf(name),
+          SIMURGH_SLOWEST: slowest,
           ...(!echo && { SIMURGH_REPORT: measurements }),
         },
         limitMs: vitestLimitMs,
@@ -192,7 +194,7 @@ function vitestStage(name, args, { echo = false } = {}) {
     return {
       failed,
       note: describeCounts({ ...report, failed }),
-      output: readIfExists(measurements) + reasons,
+      output: readIfExists(slowest) + readIfExists(measurements) + reasons,
     };
   });
 }
@@ -247,10 +249,17 @@ async function runBasic() {
 }
 
 async function runAll() {
-  if (!isOnlyAdded) await lintStage();
-  await typesStage();
-  await Promise.all([programsStage(), auditStage()]);
-  await runLayers(layers);
+  const chosen = isOnlyAdded ? addedLayers : layers;
+
+  // Installing programs mostly waits for the network, and the tests in one process need none.
+  async function checkSources() {
+    if (!isOnlyAdded) await lintStage();
+    await typesStage();
+    await runLayers(chosen.filter(isInProcess));
+  }
+  await Promise.all([programsStage(), auditStage(), checkSources()]);
+
+  await runLayers(chosen.filter((layer) => !isInProcess(layer)));
 }
 
 /** @param {readonly string[]} given arguments for Vitest */

@@ -1,7 +1,10 @@
 import { readdirSync } from "node:fs";
 
-/** Whether the tests of `npm test` run with all their rounds, seeds and variants. `npm run test:all` sets the variable. */
+/** Whether the tests run with all their rounds, seeds and variants. `npm run test:release` sets the variable. */
 export const isThorough = process.env.SIMURGH_THOROUGH === "1";
+
+/** Whether the folders of `npm test` also run their slow tests. `npm run test:all` sets the variable. */
+export const runsSlowTests = isThorough || process.env.SIMURGH_SLOW === "1";
 
 /**
  * The parts of the test suite. Each is a project of Vitest.
@@ -20,7 +23,7 @@ const featureFolders = readdirSync(new URL("../../src", import.meta.url), { with
   .map(({ name }) => name);
 
 /**
- * What `npm test` runs. These folders need only Node, and no root. With all their rounds, they get the time limit of
+ * What `npm test` runs. These folders need only Node, and no root. With their slow tests, they get the time limit of
  * the slow tests.
  *
  * @type {readonly Layer[]}
@@ -29,7 +32,7 @@ export const basicLayers = [
   {
     name: "features",
     folders: [...featureFolders, "contracts", "examples", "judges", "simulator", "tidy"],
-    testTimeoutMs: isThorough ? 60_000 : 20_000,
+    testTimeoutMs: runsSlowTests ? 60_000 : 20_000,
   },
   { name: "processes", testTimeoutMs: 60_000, workers: 1 },
 ];

@@ -29,7 +29,7 @@ export function readReport(path, env) {
   const statuses = files.flatMap(({ assertionResults }) => assertionResults.map(({ status }) => status));
   const count = (/** @type {string} */ wanted) => statuses.filter((status) => status === wanted).length;
 
-  const prefix = ["SIMURGH_SEED", "SIMURGH_THOROUGH"]
+  const prefix = ["SIMURGH_SEED", "SIMURGH_SLOW", "SIMURGH_THOROUGH"]
     .flatMap((name) => (env[name] === undefined ? [] : `${name}=${env[name]} `))
     .join("");
   const repeats = files.filter(({ status }) => status === "failed").flatMap(commandsOf);

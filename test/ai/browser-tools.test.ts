@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { type Chat, createChat, type Init, openTab } from "../support/ai/tabs.js";
 import { openReactPage } from "../support/browser/react-page.js";
-import { slowVariants } from "../support/rounds.js";
+import { releaseVariants } from "../support/rounds.js";
 import { deferred, until } from "../support/wait.js";
 import { answersOf, contentOf, eventually, startRoom, streamOf } from "./chats.js";
 import { type Sdk, sdk6, sdk7 } from "./sdks.js";
@@ -73,7 +73,7 @@ const untilWaiting = (chat: Chat) =>
     "a call waits",
   );
 
-describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
+describe.each([sdk7, ...releaseVariants(sdk6)])("version $version", (sdk) => {
   it("runs a call that has waited for a tab, but not one that has its result", async () => {
     const room = await start(sdk, answer(step(call("a"), result("a"), call("b"))), ending);
     await room.ask();

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import type { ChatInit, UIMessage, UIMessageChunk } from "ai7";
 import { MockLanguageModelV3 } from "ai7/test";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { slowVariants } from "../support/rounds.js";
+import { releaseVariants } from "../support/rounds.js";
 import {
   type Answer,
   answersOf,
@@ -46,7 +46,7 @@ function withClosedTexts(messages: UIMessage[]): unknown {
   return JSON.parse(JSON.stringify(contentOf(messages)).replaceAll('"state":"streaming"', '"state":"done"'));
 }
 
-describe.each([sdk7, ...slowVariants(sdk6)])("version $version", (sdk) => {
+describe.each([sdk7, ...releaseVariants(sdk6)])("version $version", (sdk) => {
   const ownScripts = scripts.filter(({ sinceVersion = 6 }) => sinceVersion <= sdk.version);
 
   async function throughRoute(requests: readonly UIMessageChunk[][]) {

@@ -1,7 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
-import { slowTest, slowVariants } from "../support/rounds.js";
+import { slowTest, releaseVariants } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 
@@ -33,7 +33,7 @@ async function startBusyRoom() {
 const openRooms = () => cluster().live.map(({ endpoint }) => endpoint.stats().rooms?.open);
 
 describe("a busy room", () => {
-  it.each(["kill", ...slowVariants("freeze")] as const)(
+  it.each(["kill", ...releaseVariants("freeze")] as const)(
     "goes on within a second after a %s of its owner, and deduplicates all retried calls",
     async (fault) => {
       const { owner, others } = await startBusyRoom();

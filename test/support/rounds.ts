@@ -1,25 +1,25 @@
-/** `npm test` runs the main cases of each feature. `npm run test:all` runs the same files with all rounds, seeds and variants. */
+/** `npm test` runs the main cases of each feature, `test:all` adds the slow ones, and `test:release` all rounds, seeds and variants. */
 
 import { it } from "vitest";
-import { isThorough } from "../../scripts/lib/layers.mjs";
+import { isThorough, runsSlowTests } from "../../scripts/lib/layers.mjs";
 
 export { isThorough };
 
-/** The rounds of a test with random input: all in `test:all`, and a tenth in `npm test`. */
+/** The rounds of a test with random input: all in `test:release`, and otherwise a tenth. */
 export function rounds(count: number): number {
   return isThorough ? count : Math.ceil(count / 10);
 }
 
-/** Variants of a test that only `test:all` runs. */
-export function slowVariants<const Variants extends readonly unknown[]>(
+/** Variants of a test that only `test:release` runs. */
+export function releaseVariants<const Variants extends readonly unknown[]>(
   ...variants: Variants
 ): Variants[number][] {
   return isThorough ? [...variants] : [];
 }
 
+type Test = ((name: string, run: () => unknown) => void) & Pick<typeof it, "each">;
+
 const leftOut = Object.assign(() => {}, { each: () => () => {} });
 
-/** `it` for a test that only `test:all` runs: a large or long-running case. */
-export const slowTest: ((name: string, run: () => unknown) => void) & Pick<typeof it, "each"> = isThorough
-  ? it
-  : leftOut;
+/** `it` for a test that `npm test` leaves out: a large or long-running case. */
+export const slowTest: Test = runsSlowTests ? it : leftOut;

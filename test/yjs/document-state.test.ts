@@ -5,7 +5,7 @@ import { checkUpdate } from "../../src/yjs/check-update.js";
 import { append, stateOf } from "../../src/yjs/document-state.js";
 import { docOf, toBase64 } from "../../src/yjs/protocol.js";
 import { Prng } from "../support/prng.js";
-import { slowVariants } from "../support/rounds.js";
+import { releaseVariants } from "../support/rounds.js";
 import { typist } from "../support/typing.js";
 
 /** A document whose every edit is appended to a state. */
@@ -25,7 +25,7 @@ function storing(doc: Y.Doc) {
 describe("the state of a document", () => {
   it.each<readonly [string, number, number]>([
     ["a new document", 0, 0],
-    ...slowVariants(
+    ...releaseVariants(
       ["a document of 30,000 earlier edits", 30_000, 0],
       ["a pasted text of 100 KB", 0, 100_000],
     ),

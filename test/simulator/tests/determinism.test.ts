@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { slowTest, slowVariants } from "../../support/rounds.js";
+import { slowTest, releaseVariants } from "../../support/rounds.js";
 import { simulate } from "../simulate.js";
 
 describe("a simulation", () => {
   it("has the same result for the same seed", async () => {
-    for (const seed of [5, ...slowVariants(77, 2 ** 40 + 3)]) {
+    for (const seed of [5, ...releaseVariants(77, 2 ** 40 + 3)]) {
       const first = await simulate({ seed });
       const second = await simulate({ seed });
       expect(second).toEqual(first);

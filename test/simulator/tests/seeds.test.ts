@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { slowVariants } from "../../support/rounds.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { simulate } from "../simulate.js";
 import { violationsOf } from "../violations.js";
 
@@ -13,7 +13,7 @@ describe("a simulated cluster on the mesh", () => {
     expect(violationsOf([await simulate({ seed })])).toEqual([]);
   });
 
-  it.each([101, ...slowVariants(102, 103, 104, 105)])("has no violation with seed %i", async (seed) => {
+  it.each([101, ...releaseVariants(102, 103, 104, 105)])("has no violation with seed %i", async (seed) => {
     expect(violationsOf([await simulate({ seed })])).toEqual([]);
   });
 });

@@ -40,7 +40,7 @@ export function replaceFlush(
 
 /**
  * Lets the file store commit without waiting for the disk, until the test ends. A commit flushes four to ten times, a laptop can take 20 ms
- * for each, and only a power failure would show the difference. Use it in a test with more than ten rooms or twenty commits. `test:all`
+ * for each, and only a power failure would show the difference. Use it in a test with more than ten rooms or twenty commits. `test:release`
  * keeps the flushes.
  */
 export function skipFlushes(): void {
