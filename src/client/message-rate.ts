@@ -31,7 +31,7 @@ export class MessageRate {
     this.#gapMs = 0;
   }
 
-  /** The server has refused a message. This also tells the rate of a server that has not told its limits. */
+  /** The server has refused a message, as it can if a stalled network delivers many at once. The next ones leave more slowly. */
   refused(retryAfterMs: number, nowMs: number): void {
     this.#pausedUntilMs = nowMs + retryAfterMs;
     this.#gapMs = retryAfterMs;

@@ -2,6 +2,12 @@
 
 import type { ServerReply } from "./wire.js";
 
+/** Phoenix sends no codes. A crashed join is its only temporary refusal, and gets the code that Simurgh would send. */
+export function withPhoenixCode(reply: ServerReply): ServerReply {
+  const isCrash = reply.status === "error" && Object(reply.response).reason === "join crashed";
+  return isCrash ? { ...reply, code: "join_crashed" } : reply;
+}
+
 /** Milliseconds that the server or the application asks the client to wait. Undefined: it does not ask. */
 export function retryAfterMsOf({ response }: ServerReply): number | undefined {
   const { retry_after_ms: delayMs } = Object(response);
@@ -41,7 +47,7 @@ export function isFromServer({ code }: ServerReply): boolean {
   return code !== undefined;
 }
 
-/** Whether a join may succeed once the client has left another topic. Earlier releases send no code with this refusal. */
+/** Whether a join may succeed once the client has left another topic. Phoenix has this refusal too, without a code. */
 export function isOverChannelLimit({ response }: ServerReply): boolean {
   return Object(response).reason === "too many channels joined";
 }

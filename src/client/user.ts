@@ -1,6 +1,6 @@
+import type { Identity } from "./hello.js";
 import { Listeners } from "./listeners.js";
 import type { Push, Pushes } from "./pushes.js";
-import type { Identity } from "./server-features.js";
 
 const otherUser = { reason: "another user has signed in" };
 const otherClaims = { reason: "claims changed" };

@@ -9,7 +9,7 @@ import { openReactPage } from "../support/browser/react-page.js";
 import { mountSvelte } from "../support/browser/svelte-page.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { nextStatus } from "../support/clients/next-status.js";
-import { asOldServer, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
+import { tappedClient } from "../support/clients/tapped-client.js";
 import { deferred, until } from "../support/wait.js";
 
 interface State {
@@ -45,40 +45,32 @@ function createApp(gate: Promise<void>) {
 describe("an optimistic push", () => {
   const start = useEndpoints();
 
-  async function open(rewrite?: Rewrite) {
+  async function open() {
     const gate = deferred();
     const app = createApp(gate.promise);
     const { port, endpoint } = await start({ sockets: { "/socket": app } });
-    const tapped = tappedClient<typeof app>(port, rewrite);
+    const tapped = tappedClient<typeof app>(port);
 
     const handle = tapped.client.channel("counter");
     const seen: number[] = [];
     handle.onState(({ count }) => seen.push(count));
     await handle.join();
-    // After this reply, the server sends diffs.
-    await handle.push("hidden");
 
     const shows = (count: number) => until(() => handle.state?.count === count, `the count ${count}`, 3_000);
     return { ...tapped, handle, seen, shows, gate, room: endpoint.room("counter") };
   }
 
-  it.each([
-    ["this release", undefined],
-    ["0.3.0", asOldServer],
-  ])(
-    "shows at once and counts once, alone or in a shared commit, with the frames of %s",
-    async (_release, rewrite) => {
-      const { handle, seen } = await open(rewrite);
+  it("shows at once and counts once, alone or in a shared commit", async () => {
+    const { handle, seen } = await open();
 
-      await handle.push("one", {}, plusOne);
-      const pushes = Array.from({ length: 9 }, () => handle.push("one", {}, plusOne));
-      expect(handle.state?.count).toBe(10);
+    await handle.push("one", {}, plusOne);
+    const pushes = Array.from({ length: 9 }, () => handle.push("one", {}, plusOne));
+    expect(handle.state?.count).toBe(10);
 
-      await Promise.all(pushes);
-      await handle.push("hundred");
-      expect(seen).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 110]);
-    },
-  );
+    await Promise.all(pushes);
+    await handle.push("hundred");
+    expect(seen).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 110]);
+  });
 
   it("shows the changes of others while there is always a push under way", async () => {
     const { handle, seen, up, room, shows } = await open();

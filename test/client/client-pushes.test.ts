@@ -150,7 +150,6 @@ describe("a push", () => {
   slowTest("takes the same time if many others wait for their replies", () => {
     let refs = 0;
     const pushes = new Pushes({
-      features: { knowsLatePushes: true, keepsOrder: true },
       connection: { isOpen: true, send: () => {}, check: () => {} },
       createPushId: () => String(++refs),
     });

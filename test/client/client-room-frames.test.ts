@@ -5,13 +5,14 @@ interface App {
   "room:*": { state: unknown; push: { add(): void } };
 }
 
-/** What a server of this release answers to the first heartbeat, as far as rooms depend on it. */
-const hello = { revision: 2, frame_bytes: 1_000_000 };
+/** What Simurgh answers to the first heartbeat, as far as rooms depend on it. */
+const hello: { frame_bytes?: number } = { frame_bytes: 1_000_000 };
 
 /** A client in a room whose server is the test. That server answers heartbeats and joins, and no push. */
 async function joinRoom(greeting: object = hello) {
   const sent: string[] = [];
   const joins: unknown[] = [];
+  const greetings: unknown[] = [];
   const sockets: ScriptedSocket[] = [];
 
   class ScriptedSocket {
@@ -30,6 +31,7 @@ async function joinRoom(greeting: object = hello) {
       sent.push(event);
       if (event === "phx_join") this.joinRef = joinRef;
       if (event === "phx_join") joins.push(payload);
+      if (ref === "hello") greetings.push(payload);
       if (event !== "phx_join" && event !== "heartbeat") return;
 
       const reply = { status: "ok", response: event === "heartbeat" ? greeting : {} };
@@ -61,6 +63,7 @@ async function joinRoom(greeting: object = hello) {
     seen,
     sent,
     joins,
+    greetings,
     cut,
     sendState: (state: unknown, fields: object = {}) =>
       send("room_state", { state, version: 5, epoch: "first", recovered: true, ...fields }),
@@ -254,23 +257,23 @@ describe("equal parts of a state stay the same objects", () => {
 });
 
 describe("a client", () => {
-  it("asks for diffs once after each join", async () => {
-    const { sent, sendState, reconnect } = await joinRoom();
+  it("asks for diffs with the first heartbeat of each connection, and not after a join", async () => {
+    const { sent, greetings, sendState, reconnect } = await joinRoom();
     sendState(0);
     sendState(1, { version: 6 });
 
     await reconnect();
     sendState(1, { version: 6 });
     const requests = sent.filter((event) => event !== "heartbeat");
-    expect(requests).toEqual(["phx_join", "phx_room_diffs", "phx_join", "phx_room_diffs"]);
+    expect(requests).toEqual(["phx_join", "phx_join"]);
+    expect(greetings).toMatchObject([{ diffs: true }, { diffs: true }]);
   });
 
-  it("takes no room_state of a server without rooms for a state", async () => {
-    const { handle, sent, sendState } = await joinRoom({});
+  it("takes no room_state of Phoenix for a state", async () => {
+    const { handle, sendState } = await joinRoom({});
 
     sendState(0);
     expect(handle.state).toBeUndefined();
-    expect(sent).not.toContain("phx_room_diffs");
   });
 });
 
@@ -289,13 +292,13 @@ describe("a push in a room", () => {
   });
 });
 
-it("names its room only to a server that takes the param out of the join", async () => {
+it("names its room only to Simurgh, because Phoenix would pass the param to the application", async () => {
   const greeting = { ...hello };
   const { sendState, reconnect, joins } = await joinRoom(greeting);
   sendState({});
 
   await reconnect();
-  greeting.revision = 1;
+  delete greeting.frame_bytes;
   await reconnect();
 
   expect(joins).toEqual([{}, { phx_room: { epoch: "first", pushes: [], anew: false } }, {}]);

@@ -5,7 +5,7 @@ import { bindChannel } from "../../src/bindings.js";
 import { connect } from "../../src/client.js";
 import { channel, error, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
-import { asOldServer, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
+import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { deferred, until } from "../support/wait.js";
 
 const initial = () => ({ count: 0 });
@@ -195,7 +195,7 @@ describe("the join of a room", () => {
   });
 
   it("does not wait for a state that the server has not promised", async () => {
-    const { client, down } = await open(asOldServer);
+    const { client, down } = await open((frame) => (frame.includes("phx_room_joining") ? undefined : frame));
     down.hold("room_state");
 
     expect(await client.channel("room").join()).toEqual({ seat: 1 });

@@ -5,7 +5,7 @@ import * as simurgh from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
-import { loadRelease, type ReleaseWithStores } from "../support/releases/releases.js";
+import { lastRelease, loadRelease } from "../support/releases/releases.js";
 import { until } from "../support/wait.js";
 
 const noise = (seed: unknown) => createHash("sha256").update(String(seed)).digest("base64url");
@@ -53,6 +53,8 @@ describe("a client that returns to a room", () => {
     const room = endpoint.room(topic);
     const { client, up, down, cut } = tappedClient<App>(port, rewrite);
     const board = client.channel(topic);
+    let states = 0;
+    board.onState(() => states++);
     await board.join();
 
     /** Loses the connection, and all that `meanwhile` changes. Resolves with the frames of the return. */
@@ -60,16 +62,16 @@ describe("a client that returns to a room", () => {
       down.hold();
       await meanwhile();
       const [sent, received] = [up.frames.length, down.frames.length];
-      const diffRequests = up.count("phx_room_diffs");
+      const statesBefore = states;
       cut();
 
-      await until(() => up.count("phx_room_diffs") > diffRequests, "the client has its state again");
+      await until(() => states > statesBefore, "the client has its state again");
       return { sent: up.frames.slice(sent), received: down.frames.slice(received) };
     }
 
     const expectCardsOfServer = async () =>
       expect(JSON.stringify(board.state?.cards)).toBe(JSON.stringify(Object(await room.state()).cards));
-    return { board, room, access, up, down, cut, comeBack, expectCardsOfServer };
+    return { board, room, access, up, down, comeBack, expectCardsOfServer };
   }
 
   it("gets only what it lacks, keeps its unchanged objects, and follows the room again", async () => {
@@ -87,13 +89,11 @@ describe("a client that returns to a room", () => {
   });
 
   it("gets changes, not states, from its first state on", async () => {
-    const { board, room, up, down, cut, expectCardsOfServer } = await open();
+    const { board, room, up, down, comeBack, expectCardsOfServer } = await open();
 
     // On a slow link, the room changes before the client's next message arrives.
-    await until(() => up.count("phx_room_diffs") === 1, "the client has asked for changes");
-    cut();
-    up.hold("phx_room_diffs");
-    await until(() => up.count("phx_room_diffs") === 2, "the client has its state again");
+    await comeBack();
+    up.hold();
     await room.call("move", { id: 1 });
     await until(() => board.state?.cards[1]?.x === 100, "the client has the change");
 
@@ -168,25 +168,22 @@ describe("a client that returns to a room", () => {
     expect(sent.join()).not.toContain("blocks");
   });
 
-  it.each(["0.4.0", "0.5.0"])(
-    "gets the whole state from release %s, whose join sees no hashes",
-    async (version) => {
-      const release = await loadRelease<ReleaseWithStores>(version);
-      const { app, params } = createApp(release);
-      const endpoint = release.createEndpoint({ sockets: { "/socket": app }, logger: silentLogger });
-      onTestFinished(() => endpoint.stop());
-      const { client, up, down, cut } = tappedClient<App>(
-        (await endpoint.listen({ port: 0, host: "127.0.0.1" })).port,
-      );
-      const board = client.channel("board:900");
-      await board.join();
+  it("gets pieces and then changes from the last release, whose join sees no hashes", async () => {
+    const release = await loadRelease(lastRelease);
+    const { app, params } = createApp(release);
+    const endpoint = release.createEndpoint({ sockets: { "/socket": app }, logger: silentLogger });
+    onTestFinished(() => endpoint.stop());
+    const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    const { client, down, cut } = tappedClient<App>(port);
+    const board = client.channel("board:900");
+    await board.join();
 
-      cut();
-      await until(() => down.count('"room_state"') === 2, "the client has its state again");
+    cut();
+    await until(() => down.count("phx_room_pieces") === 1, "the client has its state again");
+    await board.push("move", { id: 0 });
 
-      expect(up.count('"hashes"')).toBe(1);
-      expect(params).toEqual([{}, {}]);
-      expect(board.state?.cards).toEqual(cardsOf(900));
-    },
-  );
+    expect(params).toEqual([{}, {}]);
+    expect([down.count('"room_state"'), down.count('"room_diff"')]).toEqual([1, 1]);
+    expect(board.state?.cards).toEqual(cardsOf(900).map((card) => ({ ...card, x: card.id === 0 ? 100 : 0 })));
+  });
 });

@@ -171,7 +171,8 @@ describe("a client in a room", () => {
     expect(await reply).toEqual({ count: 1 });
     expect(await handle.push("add", { item: "b" })).toEqual({ count: 2 });
     expect(seen).toEqual(["", "a", "a,b"]);
-    expect([count(wire.sent, "add"), count(wire.sent, "phx_room_diffs")]).toEqual([3, 2]);
+    expect(count(wire.sent, "add")).toBe(3);
+    expect([count(wire.received, "room_state"), count(wire.received, "room_diff")]).toEqual([2, 1]);
     expect(wire.sent.join()).not.toContain("since");
   });
 
@@ -372,7 +373,7 @@ describe("a client in a room", () => {
   });
 
   it("leaves the events room_state and room_diff to a channel without state", async () => {
-    const { client, wire, count } = await open();
+    const { client } = await open();
     const handle = client.channel("plain:1");
     const seats: number[] = [];
     handle.on("room_state", (payload) => seats.push(payload.seats));
@@ -382,7 +383,7 @@ describe("a client in a room", () => {
     await handle.push("look");
 
     expect(seats).toEqual([1, 2]);
-    expect(count(wire.sent, "phx_room_diffs")).toBe(0);
+    expect(handle.state).toBeUndefined();
   });
 
   it("shows the state in a binding, in React and in Vue", async () => {

@@ -19,7 +19,7 @@ import { useEndpoints } from "../support/channels/endpoints.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { nextStatus } from "../support/clients/next-status.js";
 import { outcome, phoenixVariants } from "../support/clients/phoenix-clients.js";
-import { type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
+import { greetingAsPhoenix, type Rewrite, tappedClient } from "../support/clients/tapped-client.js";
 import { openWire, sendJson } from "../support/clients/wire-client.js";
 import { memoryEngine } from "../support/engines/memory-engine.js";
 import { lasting } from "../support/lasting.js";
@@ -366,9 +366,9 @@ describe("a presence that clients set", () => {
     await eventually(() => warnings).toEqual([expect.stringContaining("add .presence(…) to the channel")]);
   });
 
-  it("sends nothing to a server of 0.5, which would pass it to the application", async () => {
+  it("sends nothing to Phoenix, which would pass it to the application", async () => {
     const { open } = await start();
-    const { handle, up } = await open((frame) => frame.replace(/"revision":\d+/, '"revision":3'));
+    const { handle, up } = await open(greetingAsPhoenix);
     setPresence(handle, { x: 1 });
 
     await lasting(200);

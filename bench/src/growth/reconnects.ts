@@ -99,13 +99,15 @@ async function comeBack(
   await room.join();
 
   way.isOpen = false;
-  way.frames = [];
   await side.restart();
   const expected = await change(side, topic, changes);
+
+  // The listener is first called with the state that the client still has.
+  let states = 0;
+  room.onState(() => states++);
   way.isOpen = true;
 
-  const hasState = (): boolean => way.frames.some((frame) => frame.includes("phx_room_diffs"));
-  await until(() => hasState() && (provider?.isSynced ?? true), "the client is back");
+  await until(() => states > 1 && (provider?.isSynced ?? true), "the client is back");
   if (contentOf(room.state) !== expected) throw new Error(`a client of ${topic} has a wrong state`);
 
   const { bytesRead = Number.NaN, bytesWritten = Number.NaN } = way.socket ?? {};

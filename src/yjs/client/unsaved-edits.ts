@@ -1,8 +1,8 @@
 import * as Y from "yjs";
 import { Backoff } from "../../client/backoff.js";
 import { ChannelError } from "../../client/errors.js";
+import type { Identity } from "../../client/hello.js";
 import { isFromServer, isTemporary } from "../../client/refusals.js";
-import type { Identity } from "../../client/server-features.js";
 import { docOf, events, READ_ONLY, toBase64 } from "../protocol.js";
 import type { DocumentChannel } from "./document-channel.js";
 

@@ -43,10 +43,7 @@ export function checkPushes({ pushes }: Page, server: SimulatedServer): string[]
     if (keptTimes > 1) found.push(`push ${n} was kept ${keptTimes} times`);
     if (isOk && kind === "kept" && keptTimes === 0) found.push(`push ${n} was answered, but not kept`);
 
-    // Earlier releases do not drop the events of a repeated or late push.
-    const broadcasts = server.plainBroadcasts.filter(
-      (broadcast) => broadcast.n === n && !(kind === "typing" && broadcast.isOfEarlierRelease),
-    );
+    const broadcasts = server.plainBroadcasts.filter((broadcast) => broadcast.n === n);
     if (broadcasts.length > 1) found.push(`${kind} push ${n} was broadcast ${broadcasts.length} times`);
 
     const delayMs = (broadcasts[0]?.atMs ?? atMs) - atMs;

@@ -5,12 +5,9 @@ import type { SimulatedWorld } from "./world.js";
 /** Milliseconds that the server knows the ids of pushes. */
 const idsMs = 120_000;
 
-/** What the server speaks. Release 0.1 answers the first heartbeat as Phoenix does. */
-export type Release = "0.1" | "0.2" | "current";
-
 interface Session {
   readonly end: ServerEnd;
-  readonly release: Release;
+  readonly isPhoenix: boolean;
   readonly user: string;
   /** The join_ref of each joined topic. */
   readonly joined: Map<string, string>;
@@ -40,9 +37,9 @@ export interface PlainBroadcast {
   readonly n: number;
   /** When the push reached the server. */
   readonly atMs: number;
-  /** Whether a server of an earlier release made it, which cannot know that a push is repeated. */
-  readonly isOfEarlierRelease: boolean;
 }
+
+const hello = { frame_bytes: 1_000_000 };
 
 /** The position of the message with this number. */
 const positionOf = (n: number) => `sim-${n.toString(36)}`;
@@ -56,8 +53,8 @@ export class SimulatedServer implements ServerSide {
   dialFailure: DialFailure = "close";
   /** Whether it refuses and fails. */
   isFaulty = true;
-  /** That of new connections. */
-  release: Release = "current";
+  /** Whether new connections reach Phoenix. It sends no codes, renews no token, and has no history, so its join of `kept` crashes. */
+  isPhoenix = false;
   /** Milliseconds that each join takes. Later messages of the connection wait for it. */
   joinMs = 0;
   /** The messages in `kept`. */
@@ -82,9 +79,15 @@ export class SimulatedServer implements ServerSide {
     return [...this.#sessions.keys()];
   }
 
+  /** Shuts down the servers that run Phoenix. */
+  finishMigration(): void {
+    this.isPhoenix = false;
+    for (const { end, isPhoenix } of [...this.#sessions.values()]) if (isPhoenix) end.cut(1012);
+  }
+
   opened(end: ServerEnd, user: string): void {
     this.connects++;
-    this.#sessions.set(end, { end, release: this.release, user, joined: new Map(), held: undefined });
+    this.#sessions.set(end, { end, isPhoenix: this.isPhoenix, user, joined: new Map(), held: undefined });
   }
 
   closed(end: ServerEnd): void {
@@ -102,7 +105,7 @@ export class SimulatedServer implements ServerSide {
   #route(request: Request): void {
     const { session, joinRef, topic, event, payload } = request;
     if (session.held) session.held.push(request);
-    else if (event === "heartbeat") reply(request, "ok", payload.client ? helloOf(session.release) : {});
+    else if (event === "heartbeat") reply(request, "ok", payload.client && !session.isPhoenix ? hello : {});
     else if (event === "access_token") this.#renew(request);
     else if (event === "phx_join") this.#beginJoin(request);
     else if (session.joined.get(topic) === joinRef) this.#handleInChannel(request);
@@ -113,7 +116,8 @@ export class SimulatedServer implements ServerSide {
   }
 
   #renew(request: Request): void {
-    if (this.#fails(0.2)) refuse(request, "token unavailable");
+    if (request.session.isPhoenix) refuse(request, "unmatched topic");
+    else if (this.#fails(0.2)) refuse(request, "token unavailable");
     else if (request.payload.access_token !== request.session.user) refuse(request, "token other subject");
     else reply(request, "ok", {});
   }
@@ -140,14 +144,16 @@ export class SimulatedServer implements ServerSide {
     const { session, joinRef, topic, payload } = request;
     // As when an answer of long polling is lost.
     if (this.#fails(0.02)) return;
-    if (this.#fails(0.1)) {
+    if (!session.isPhoenix && this.#fails(0.1)) {
       refuse(request, "too many joins", 200);
       return;
     }
 
     const before = session.joined.get(topic);
     session.joined.delete(topic);
-    if (this.#fails(0.15)) refuse(request, this.#prng.pick(["join crashed", "join timeout"]) ?? "");
+    const failures = session.isPhoenix ? ["join crashed"] : ["join crashed", "join timeout"];
+    const fails = this.#fails(0.15) || (session.isPhoenix && topic === "kept");
+    if (fails) refuse(request, this.#prng.pick(failures) ?? "");
     else if (topic === "members" && session.user !== "member")
       reply(request, "error", { reason: "join not allowed" });
     else {
@@ -156,8 +162,7 @@ export class SimulatedServer implements ServerSide {
     }
     if (before !== undefined) session.end.send([before, before, topic, "phx_close", {}]);
 
-    const resumes = payload.since !== undefined || session.release !== "0.1";
-    if (topic === "kept" && session.joined.has(topic) && resumes) this.#replay(session, payload.since);
+    if (topic === "kept" && session.joined.has(topic)) this.#replay(session, payload.since);
   }
 
   #handleInChannel(request: Request): void {
@@ -168,10 +173,9 @@ export class SimulatedServer implements ServerSide {
       reply(request, "ok", {});
       session.end.send([joinRef, joinRef, topic, "phx_close", {}]);
     } else if (event === "phx_history") {
-      if (session.release === "0.1") refuse(request, "unmatched event");
-      else if (this.#fails(0.2)) refuse(request, "history not available");
+      if (this.#fails(0.2)) refuse(request, "history not available");
       else this.#replay(session, payload.since, ref);
-    } else if (this.#fails(0.02)) {
+    } else if (!session.isPhoenix && this.#fails(0.02)) {
       refuse(request, "rate limited", 300);
     } else if (this.#fails(0.03)) {
       refuse(request, "channel crashed");
@@ -187,22 +191,19 @@ export class SimulatedServer implements ServerSide {
     const { n = 0 } = request.payload;
     this.handledAs.set(n, (this.handledAs.get(n) ?? new Set<string>()).add(session.user));
 
-    const isEarlier = session.release !== "current";
-    const isMarked = ref.startsWith("late:");
-    // An earlier release would take the whole ref for no id.
-    const id = isMarked && isEarlier ? undefined : ref.slice("once:".length);
+    const isLate = ref.startsWith("late:");
+    const id = ref.slice(ref.indexOf(":") + 1);
 
     if (topic === "kept" && event === "say") this.#append(id, n, request.arrivedAtMs);
-    else if (!isMarked)
-      this.plainBroadcasts.push({ n, atMs: request.arrivedAtMs, isOfEarlierRelease: isEarlier });
+    else if (!isLate) this.plainBroadcasts.push({ n, atMs: request.arrivedAtMs });
     reply(request, "ok", { n });
   }
 
   /** Its time is that of the arrival, because the timer of a slow join stands still while the client's computer sleeps. */
-  #append(id: string | undefined, n: number, nowMs: number): void {
-    const knownMs = id === undefined ? undefined : this.#ids.get(id);
+  #append(id: string, n: number, nowMs: number): void {
+    const knownMs = this.#ids.get(id);
     if (knownMs !== undefined && nowMs - knownMs < idsMs) return;
-    if (id !== undefined) this.#ids.set(id, nowMs);
+    this.#ids.set(id, nowMs);
 
     this.log.push(n);
     const message = [null, positionOf(this.log.length), "kept", "new_msg", { n }];
@@ -210,25 +211,19 @@ export class SimulatedServer implements ServerSide {
   }
 
   /** Sends the messages after a position, or the latest ones. */
-  #replay({ end, release }: Session, since = "", request?: string): void {
-    const [text = ""] = since.split(",");
-    const isPosition = text.startsWith("sim-");
+  #replay({ end }: Session, since = "", request?: string): void {
+    const isPosition = since.startsWith("sim-");
     const from = Math.max(
       0,
-      isPosition ? Number.parseInt(text.slice(4), 36) : this.log.length + Number(text),
+      isPosition ? Number.parseInt(since.slice(4), 36) : this.log.length + Number(since),
     );
 
     const notice = { recovered: true, count: this.log.length - from, for: request };
-    end.send([null, positionOf(from), "kept", release === "0.1" ? "history" : "phx_history", notice]);
+    end.send([null, positionOf(from), "kept", "phx_history", notice]);
     for (let at = from; at < this.log.length; at++) {
       end.send([null, positionOf(at + 1), "kept", "new_msg", { n: this.log[at] }]);
     }
   }
-}
-
-function helloOf(release: Release): object {
-  if (release === "0.1") return {};
-  return release === "0.2" ? { frame_bytes: 1_000_000 } : { frame_bytes: 1_000_000, revision: 1 };
 }
 
 function reply(
@@ -242,6 +237,6 @@ function reply(
 
 /** A refusal of the server itself. */
 function refuse(request: Request, reason: string, retryAfterMs?: number): void {
-  const code = request.session.release === "current" ? reason.replaceAll(" ", "_") : undefined;
+  const code = request.session.isPhoenix ? undefined : reason.replaceAll(" ", "_");
   reply(request, "error", { reason, retry_after_ms: retryAfterMs }, code);
 }

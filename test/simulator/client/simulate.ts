@@ -30,8 +30,8 @@ function breakNetwork(world: SimulatedWorld, server: SimulatedServer, prng: Prng
       server.isUp = true;
     });
   }
-  // During a deploy some servers are of an earlier release.
-  if (prng.chance(0.3)) server.release = prng.pick(["0.1", "0.2", "current"] as const) ?? "current";
+  // During a migration, some servers still run Phoenix.
+  server.isPhoenix = prng.chance(0.15);
 }
 
 function usePage(page: Page, prng: Prng, step: number): void {
@@ -62,7 +62,8 @@ export async function simulateClient(seed: number): Promise<ClientSimulation> {
     else usePage(page, prng, step);
   }
 
-  Object.assign(server, { isUp: true, isFaulty: false, release: "current" });
+  Object.assign(server, { isUp: true, isFaulty: false });
+  server.finishMigration();
   page.isFaulty = false;
   await world.run(recoveryMs);
   const violations = checkTopics(page);

@@ -152,16 +152,19 @@ describe("the client in time", () => {
     client.disconnect();
   });
 
-  /** Connects to a server that refuses the first join with a code. Resolves with the topic's status a minute later. */
-  async function statusAfterRefusal(code: string): Promise<string> {
+  /** Connects to a server that refuses the first join. Resolves with the topic's status a minute later. */
+  async function statusAfterRefusal(
+    refusal: object,
+    hello: object = { frame_bytes: 1_000_000 },
+  ): Promise<string> {
     let joins = 0;
     const { world, client } = start((world) => {
       const acceptor = new Acceptor(world);
       acceptor.received = (end, data) => {
         const [joinRef, ref, topic, event] = JSON.parse(data);
         const isRefused = event === "phx_join" && ++joins === 1;
-        const response = event === "heartbeat" ? { revision: 2, frame_bytes: 1_000_000 } : {};
-        const reply = isRefused ? { status: "error", code, response } : { status: "ok", response };
+        const response = event === "heartbeat" ? hello : {};
+        const reply = isRefused ? { status: "error", response, ...refusal } : { status: "ok", response };
         end.send([joinRef, ref, topic, "phx_reply", reply]);
       };
       return acceptor;
@@ -190,12 +193,20 @@ describe("the client in time", () => {
     "room_busy",
     "store_full",
   ])("joins again after the refusal %s", async (code) => {
-    expect(await statusAfterRefusal(code)).toBe("joined");
+    expect(await statusAfterRefusal({ code })).toBe("joined");
   });
 
   it("does not join again after a final refusal", async () => {
-    expect(await statusAfterRefusal("unmatched_topic")).toBe("closed");
-    expect(await statusAfterRefusal("action_crashed")).toBe("closed");
+    expect(await statusAfterRefusal({ code: "unmatched_topic" })).toBe("closed");
+    expect(await statusAfterRefusal({ code: "action_crashed" })).toBe("closed");
+  });
+
+  it.each([
+    ["join crashed", "joined"],
+    ["join not allowed", "closed"],
+    ["join timeout", "closed"],
+  ])("takes Phoenix's refusal %j, which has no code, and is then %s", async (reason, status) => {
+    expect(await statusAfterRefusal({ response: { reason } }, {})).toBe(status);
   });
 
   it("says after some seconds why it cannot connect, until it can", async () => {
@@ -257,11 +268,15 @@ describe("the client in time", () => {
         received(end, data) {
           const [joinRef, ref, topic, event, payload] = JSON.parse(data);
           const refusal = limiter.charge(data.length, world.now());
-          const reply = (status: string, response: object) =>
-            end.send([joinRef, ref, topic, "phx_reply", { status, response }]);
+          const reply = (status: string, response: object, code?: string) =>
+            end.send([joinRef, ref, topic, "phx_reply", { status, response, code }]);
           if (refusal) {
             counts.refused++;
-            return reply("error", { reason: "rate limited", retry_after_ms: refusal.retryAfterMs });
+            return reply(
+              "error",
+              { reason: "rate limited", retry_after_ms: refusal.retryAfterMs },
+              "rate_limited",
+            );
           }
           if (event === "say") counts.accepted.push(payload.n);
           const own = { frame_bytes: 1_000_000, bytes_per_s: all.bytesPerS, bytes_burst: all.bytesBurstMax };

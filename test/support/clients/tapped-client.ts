@@ -44,9 +44,8 @@ class Lane {
 /** Changes a text frame of the server. Undefined drops it. */
 export type Rewrite = (frame: string) => string | undefined;
 
-/** Takes out what a server of 0.3.0 does not send. */
-export const asOldServer: Rewrite = (frame) =>
-  /phx_room_(joining|counted)/.test(frame) ? undefined : frame.replace(/"revision":\d+/, '"revision":1');
+/** Empties the reply to the first heartbeat, so that the client takes the server for Phoenix. */
+export const greetingAsPhoenix: Rewrite = (frame) => frame.replace(/\{[^{}]*"frame_bytes"[^{}]*\}/, "{}");
 
 /** A `simurgh/client` whose frames the test can count, hold and lose. */
 export function tappedClient<App extends object>(port: number, rewrite: Rewrite = (frame) => frame) {
