@@ -24,7 +24,7 @@ async function bundle(path: string, imported = "*") {
 const socketIo = "node_modules/socket.io/client-dist/socket.io.esm.min.js";
 
 it("simurgh/client without cursors is at most 43 % larger than the client of Socket.IO", async () => {
-  const withoutCursors = "{ connect, ChannelError, history, presenceList }";
+  const withoutCursors = "{ connect, ChannelError, presenceList }";
   const [ours, theirs] = await Promise.all([bundle("src/client.ts", withoutCursors), bundle(socketIo)]);
   expect(ours.bytes).toBeLessThan(theirs.bytes * 1.43);
 });

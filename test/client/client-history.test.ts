@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
-import { type Client, connect, history } from "../../src/client.js";
+import { type Client, connect } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
@@ -68,7 +68,7 @@ describe("the typed client in a topic with history", () => {
   });
 
   function open(port: number): Client<App> {
-    const client = connect<App>(`ws://127.0.0.1:${port}/socket`, { transport: LossySocket, history });
+    const client = connect<App>(`ws://127.0.0.1:${port}/socket`, { transport: LossySocket });
     clients.push(client);
     return client;
   }

@@ -2,7 +2,7 @@
 
 import { expectTypeOf } from "vitest";
 import { z } from "zod";
-import { type ChannelError, connect, history, type Issue } from "../../src/client.js";
+import { type ChannelError, connect, type Issue } from "../../src/client.js";
 import { channel, error, reply, socket, stop } from "../../src/index.js";
 import { useChannel, useConnectionStatus, useEvent, usePresence } from "../../src/react.js";
 
@@ -48,11 +48,11 @@ const kept = channel<{ new_msg: Message; typing: object }>()
   .history("new_msg")
   .join(z.object({ name: z.string() }), () => {});
 const keeping = socket().channel("room:*", kept).channel("vault", vault);
-const resuming = connect<typeof keeping>("/socket", { history });
+const resuming = connect<typeof keeping>("/socket");
 
 export async function historyUses(): Promise<void> {
-  // Neither the option `history` nor `since` is required.
-  await connect<typeof keeping>("/socket").channel("room:lobby").join({ name: "Ada" });
+  // `since` is not required.
+  await resuming.channel("room:lobby").join({ name: "Ada" });
   const resumed = resuming.channel("room:lobby");
   await resumed.join({ name: "Ada", since: "-50" });
   resumed.on("history", ({ recovered, count }) => {
