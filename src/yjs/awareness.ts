@@ -26,7 +26,7 @@ export const awareness: ClientPresence = {
     meta_too_large: `awareness state above ${META_BYTES_MAX} bytes`,
     too_many_presences: "too many providers",
   },
-  // For the providers of 0.5.
+  // If the application intercepts `presence_diff`, providers must stay with Phoenix's events. The compact ones would bypass it.
   isListedUnasked: true,
   clockOf: ({ clock }) => Number(clock),
 };

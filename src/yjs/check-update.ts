@@ -10,8 +10,8 @@ export interface CheckedUpdate {
   readonly update: string;
   /** The characters and items that it deletes. */
   readonly deletedLength: number;
-  /** What it adds to a decoded document. Infinity: too much to check it. Nodes of 0.6 leave this out. */
-  readonly heapBytes?: number;
+  /** What it adds to a decoded document. Infinity: too much to check it. */
+  readonly heapBytes: number;
 }
 
 /** Undefined unless `update` is the base64 of a Yjs update that changes something. */

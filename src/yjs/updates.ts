@@ -38,7 +38,7 @@ function isTooLarge({ response }: Reply): boolean {
 /** Returns a refusal if the document would take too much memory. The action must return it, which undoes the changes. */
 export function appendEdit(
   room: Room<DocumentState, object>,
-  { update, deletedLength, heapBytes = 0, mustCompact }: Edit,
+  { update, deletedLength, heapBytes, mustCompact }: Edit,
 ): Reply | undefined {
   const { state } = room;
   const estimate = state.heapBytes ?? heapBytesOf(docOf(state));
@@ -51,7 +51,7 @@ export function appendEdit(
   if (mustCompact || needsMeasuring) compact(state);
 
   // A document that was loaded above the limit can still shrink.
-  // Its earlier size is measured, because nodes of 0.6 don't update the estimate.
+  // Its earlier size is measured, because a stored estimate is too low if release 0.6 has edited the room.
   if (state.heapBytes > documentBytesMax && state.heapBytes > heapBytesOf(docOf(stateBefore()))) {
     RoomChange.loggerOf(room).warn("room refused a change", {
       topic: room.topic,

@@ -71,7 +71,7 @@ export class OwnCaret {
   }
 }
 
-/** Keeps `presenceList` current from the compact format, so that the page has one list with every release of the server. */
+/** Keeps `presenceList` current from the compact format, so that the page has one list even if `intercept` keeps the server from using that format. */
 function copyToPresenceList(others: TopicOthers, topic: Topic): void {
   others.observer = ({ entries, count }) => {
     const carets = entries.map(({ key, meta }) => ({ key, metas: [{ ...Object(meta), phx_ref: key }] }));
