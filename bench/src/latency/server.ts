@@ -23,8 +23,7 @@ const room = channel<{ shout: { key: number } }>()
   .on("shout", (ch, payload) => ch.broadcast("shout", Object(payload)))
   .on("compute", (_ch, payload) => compute(Object(payload).ms))
   .on("compute in worker", (_ch, payload) => computeInWorker(Object(payload).ms));
-// Versions up to 0.2.0 have no `latest`.
-const latest = room.latest?.("shout", ({ key }) => key) ?? room;
+const latest = room.latest("shout", ({ key }) => key);
 
 /** `meshPorts` are those of all nodes, beginning with this one. Resolves with the port for clients. */
 async function listen(meshPorts: readonly number[]): Promise<number> {
