@@ -6,6 +6,8 @@ import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import type { Json } from "../../src/shared/json.js";
+import { fixture } from "../support/program.js";
+import { lastRelease } from "../support/releases/releases.js";
 import { rounds } from "../support/rounds.js";
 
 const longText = "a long text that grows";
@@ -36,12 +38,12 @@ const bytesOf = (value: unknown) => Buffer.byteLength(JSON.stringify(value));
 const listOf = <Item>(length: number, itemAt: (index: number) => Item) =>
   Array.from({ length }, (_item, index) => itemAt(index));
 
-/** The client of 0.3.0 does not export its `applyChanges`. */
+/** The client of the last release does not export its `applyChanges`, so this evaluates a part of its bundle. */
 function releasedApplyChanges(): typeof applyChanges {
-  const bundle = readFileSync(new URL("../fixtures/release-clients/0.3.0.mjs", import.meta.url), "utf8");
-  const functions =
-    bundle.match(/^function (apply(Changes|At|Here)|is(List|Object|Record))\(.*?^\}/gms) ?? [];
-  return new Function(`${functions.join("\n")} return applyChanges;`)();
+  const bundle = readFileSync(fixture(`release-clients/${lastRelease}.mjs`), "utf8");
+  const modules = bundle.split(/^(?=\/\/ src\/)/m);
+  const needed = modules.filter((text) => /^\/\/ src\/(shared|rooms\/state)\//.test(text));
+  return new Function(`${needed.join("")} return applyChanges;`)();
 }
 
 /** Counts how often all keys of an object are read, as a copy or a comparison does. */
@@ -61,7 +63,7 @@ function spyOn(object: Json) {
 describe("the changes between two states", () => {
   it.each([
     ["this release", applyChanges],
-    ["0.3.0", releasedApplyChanges()],
+    ["the last release", releasedApplyChanges()],
   ])("give the first the text of the second in a client of %s", (_release, apply) => {
     fc.assert(
       fc.property(pairs, fc.boolean(), ([before, second], sharesParts) => {

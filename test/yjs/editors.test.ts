@@ -5,7 +5,7 @@ import * as Y from "yjs";
 import { OwnPresence } from "../../src/client/own-presence.js";
 import { editDocument } from "../../src/yjs.js";
 import { documentProvider } from "../../src/yjs-client.js";
-import { loadReleasedProvider } from "../support/releases/releases.js";
+import { lastRelease, loadReleasedProvider } from "../support/releases/releases.js";
 import { until } from "../support/wait.js";
 import { catchWarnings, docWith, eventually, saved, start, statesOf } from "./site.js";
 
@@ -131,10 +131,10 @@ describe("a provider", () => {
     expect((await site.room.state())?.unsavedEdits).toBe(1);
   });
 
-  it("works beside a provider of 0.5.0", async () => {
+  it("works beside a provider of the last release", async () => {
     const site = await start();
     const ada = await site.synced("ada");
-    const released = await loadReleasedProvider("0.5.0");
+    const released = await loadReleasedProvider(lastRelease);
     const client = released.connect(site.url, { params: { name: "bob" } });
     const old = released.documentProvider(client, "doc:1");
     onTestFinished(() => client.disconnect());

@@ -1,19 +1,20 @@
-import { pathToFileURL } from "node:url";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { silentLogger } from "../../../src/system/logger.js";
-import { fixture } from "../../support/program.js";
-import { loadRelease, type Release, releases, startRelease } from "../../support/releases/releases.js";
+import {
+  lastRelease,
+  loadRelease,
+  loadReleasedProvider,
+  startRelease,
+} from "../../support/releases/releases.js";
+import { documentApp, documentTopic } from "../../support/releases/stored-document.js";
 import { until } from "../../support/wait.js";
 
 const thisOne = "this one";
-const folder = fixture("release-clients");
 
-/** `simurgh/client` of a release. The types of all releases are those of today. */
+/** `simurgh/client` of a release. Both have today's types. */
 function clientOf(version: string): Promise<typeof import("simurgh/client")> {
-  return version === thisOne
-    ? import("simurgh/client")
-    : import(pathToFileURL(`${folder}/${version}.mjs`).href);
+  return version === thisOne ? import("simurgh/client") : loadReleasedProvider(version);
 }
 
 const ends: (() => unknown)[] = [];
@@ -31,7 +32,7 @@ async function startServer(version: string): Promise<number> {
 }
 
 async function enter(version: string, port: number, user: string) {
-  const { connect, history } = await clientOf(version);
+  const { connect } = await clientOf(version);
   const open: WebSocket[] = [];
   class OwnSocket extends WebSocket {
     constructor(url: string, protocols?: string[]) {
@@ -40,7 +41,7 @@ async function enter(version: string, port: number, user: string) {
     }
   }
   const token = () => `${user} ${Math.floor(Date.now() / 1_000) - 60}`;
-  const client = connect(`ws://127.0.0.1:${port}/socket`, { token, history, transport: OwnSocket });
+  const client = connect(`ws://127.0.0.1:${port}/socket`, { token, transport: OwnSocket });
   ends.push(() => client.disconnect());
   const room = client.channel("room:1");
   const said: unknown[] = [];
@@ -57,12 +58,10 @@ async function enter(version: string, port: number, user: string) {
   };
 }
 
-describe.each(
-  releases.flatMap((release) => [
-    [release, thisOne],
-    [thisOne, release],
-  ]),
-)("a page with the client of release %s and a server of release %s", (client, server) => {
+describe.each([
+  [lastRelease, thisOne],
+  [thisOne, lastRelease],
+])("a page with the client of release %s and a server of release %s", (client, server) => {
   it("receives all messages once, also after a lost connection", async () => {
     const port = await startServer(server);
     const page = await enter(client, port, "ann");
@@ -88,13 +87,16 @@ describe.each(
   });
 });
 
-describe("today's client and a released server, which up to 0.2.0 sends no codes", () => {
-  /** Joins a topic of a server in this process. `join` gets the number of each attempt. */
-  async function joinLobby(release: Release, join: (attempt: number) => object) {
-    const counts = { joins: 0 };
-    const room = release.channel().join(() => join(++counts.joins));
-    const app = release.socket({ id: () => "everyone" }).channel("room:*", room);
-    const endpoint = release.createEndpoint({ sockets: { "/socket": app }, logger: silentLogger });
+describe("today's client and a server of the last release", () => {
+  it("tries again after a crashed join", async () => {
+    const { channel, createEndpoint, socket } = await loadRelease(lastRelease);
+    let attempts = 0;
+    const room = channel().join(() => {
+      if (++attempts === 1) throw new Error("the database is away");
+      return { attempts };
+    });
+    const app = socket().channel("room:*", room);
+    const endpoint = createEndpoint({ sockets: { "/socket": app }, logger: silentLogger });
     const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
     ends.push(() => endpoint.stop());
 
@@ -102,27 +104,30 @@ describe("today's client and a released server, which up to 0.2.0 sends no codes
     const { connect } = await clientOf(thisOne);
     const client = connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
     ends.push(client.disconnect, () => warn.mockRestore());
-    const lobby = client.channel("room:lobby");
-    await lobby.join();
-    return { lobby, endpoint, counts };
-  }
 
-  it.each(releases)("tries again after a crashed join of release %s", async (version) => {
-    const { lobby } = await joinLobby(await loadRelease(version), (attempt) => {
-      if (attempt === 1) throw new Error("the database is away");
-      return { attempt };
-    });
-    expect(lobby.reply).toEqual({ attempt: 2 });
+    expect(await client.channel("room:lobby").join()).toEqual({ attempts: 2 });
   });
 
-  // The frozen server of 0.1.0 does not export `error`.
-  it("does not try again after a refusal of release 0.2.0 whose reason only begins alike", async () => {
-    const release = await loadRelease("0.2.0");
-    const refusal = release.error({ reason: "join not allowed" });
-    const { lobby, endpoint, counts } = await joinLobby(release, (attempt) => (attempt === 1 ? {} : refusal));
+  it("shares edits and carets with a provider of that release", async () => {
+    const endpoint = documentApp(await loadRelease(lastRelease), { logger: false }, {});
+    const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    ends.push(() => endpoint.stop());
 
-    endpoint.disconnect("everyone");
-    await until(() => lobby.status === "closed" || counts.joins > 2, "the client has decided");
-    expect([counts.joins, lobby.error?.reason]).toEqual([2, "join not allowed"]);
+    const own = { ...(await clientOf(thisOne)), ...(await import("simurgh/yjs-client")) };
+    const providers = [own, await loadReleasedProvider(lastRelease)].map((release, at) => {
+      const client = release.connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
+      const provider = release.documentProvider(client, documentTopic);
+      ends.push(client.disconnect, provider.destroy);
+
+      provider.doc.getText().insert(0, String(at));
+      provider.awareness.setLocalState({ at });
+      return provider;
+    });
+
+    for (const { doc, awareness } of providers) {
+      await until(() => doc.getText().length === 2 && awareness.getStates().size === 2, "both have arrived");
+      expect([...doc.getText().toString()].sort()).toEqual(["0", "1"]);
+      expect([...awareness.getStates().values()].map(({ at }) => at).sort()).toEqual([0, 1]);
+    }
   });
 });

@@ -2,14 +2,13 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { fixture, startProgram } from "../../support/program.js";
-import { moduleOf } from "../../support/releases/releases.js";
 import { requireBun } from "../../support/servers.js";
 
 const bun = requireBun();
 const LIMIT_MS = 120_000;
 
-async function check(runtime: string, version: string, seed: number, commits: number) {
-  const args = [fixture("large-objects/check.mjs"), moduleOf(version), String(seed), String(commits)];
+async function check(runtime: string, seed: number, commits: number, ...faults: string[]) {
+  const args = [fixture("large-objects/check.mjs"), String(seed), String(commits), ...faults];
   const program = startProgram(runtime, args);
   onTestFinished(() => void program.child.kill("SIGKILL"));
   const { code } = await program.ended;
@@ -20,7 +19,7 @@ async function check(runtime: string, version: string, seed: number, commits: nu
 }
 
 async function expectNoDifference(runtime: string, seed: number): Promise<void> {
-  const { differences, counts } = await check(runtime, "this one", seed, 60);
+  const { differences, counts } = await check(runtime, seed, 60);
 
   expect(differences).toEqual([]);
   expect(counts.drafts).toBeGreaterThan(0.8 * counts.actions);
@@ -39,9 +38,9 @@ test.skipIf(bun.missing)(
 );
 
 test(
-  "the check notices that a merge drops the cards in 0.5.0",
+  "the check notices that a merge drops cards that have a Symbol.toStringTag",
   async () => {
-    const { differences } = await check(process.execPath, "0.5.0", 1, 0);
+    const { differences } = await check(process.execPath, 1, 0, "--tagged-cards");
 
     expect(differences).toContainEqual(expect.stringMatching(/^replies of plain:first .*defu/));
   },
