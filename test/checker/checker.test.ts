@@ -2,6 +2,7 @@ import { rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startProgram } from "../support/program.js";
+import { lastRelease } from "../support/releases/releases.js";
 import { requireServer } from "../support/servers.js";
 
 const programs = [
@@ -60,7 +61,7 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
 
   test.each([
     ["rooms", "postgres", "current"],
-    ["rooms", "files", "0.4.0"],
+    ["rooms", "files", lastRelease],
     ["chat", "redis", "current"],
   ])("finds pushes in order after a long outage: %s on %s, client %s", async (workload, store, client) => {
     const line = `--seeds 1 --engine mesh --workload ${workload} --store ${store} --client ${client} --faults store-outage`;
@@ -106,8 +107,8 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
-  test("fails with the documents of release 0.5.0, whose provider loses its last edits", async () => {
-    const { code, output } = await check(`${documents} --faults none --release 0.5.0`);
+  test("fails with documents if a provider loses its last edit", async () => {
+    const { code, output } = await check(`${documents} --faults none --no-last-edit`);
 
     expect(output).toMatch(/! lost at close .* a new tab has ""/);
     expect(code).toBe(1);
@@ -122,8 +123,8 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     expect(output).toContain("1 of 1 seeds held");
   });
 
-  test("fails with the tokens of release 0.5.0, which keeps revocations only in memory", async () => {
-    const { code, output } = await check(`${tokens} --release 0.5.0`);
+  test("fails with tokens if revocations end with the nodes", async () => {
+    const { code, output } = await check(`${tokens} --no-stored-revocations`);
 
     expect(output).toContain("! admitted");
     expect(code).toBe(1);
@@ -141,8 +142,8 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
     removeLogs(output);
   });
 
-  test("fails with release 0.2.0, whose outbox swaps events, and says how to repeat the run", async () => {
-    const line = "--seeds 1 --engine mesh --workload outbox --faults none --nodes 2 --release 0.2.0";
+  test("fails if the outbox swaps events, and says how to repeat the run", async () => {
+    const line = "--seeds 1 --engine mesh --workload outbox --faults none --nodes 2 --no-outbox-order";
     const { code, output } = await check(line);
 
     expect(output).toMatch(/misordered .* of the same transaction/);

@@ -98,9 +98,9 @@ export class Cluster {
     if (this.#hasEnded) throw new Error("the run has ended");
 
     journal.note(`start ${name} (${this.release})`);
-    const { hasHealthPorts: hasHealthPort, skipsVersionCheck } = plan;
+    const { hasHealthPorts: hasHealthPort, defects } = plan;
     const usualTraits = { clockOffsetMs: 0, stateVersion: this.stateVersion };
-    const settings = { name, hasHealthPort, skipsVersionCheck, logLevel, parts, ...usualTraits, ...traits };
+    const settings = { name, hasHealthPort, defects, logLevel, parts, ...usualTraits, ...traits };
     const node = new NodeProcess(program, settings, join(logFolder, `${name}.log`), journal);
     this.#started.push(node);
     this.#balancer.add(node);

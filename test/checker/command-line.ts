@@ -1,8 +1,7 @@
-import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { fixture } from "../support/program.js";
 import { lastRelease } from "../support/releases/releases.js";
-import { allowsPostgresEngine, type Choices, engines, faults, workloads } from "./plan.js";
+import { defects } from "./node/messages.js";
+import { type Choices, engines, faults, workloads } from "./plan.js";
 import { currentRelease } from "./releases.js";
 import { stores } from "./setups/stores.js";
 
@@ -25,10 +24,15 @@ Instead of what the seed chooses:
   --pooler           the nodes reach PostgreSQL through PgBouncer in transaction mode
 
 Instead of the sources:
-  --release 0.2.0    the nodes and simurgh/client of a release
-  --client 0.2.0     simurgh/client of a release, or "current"
-  --from 0.6.0       begin with nodes of the last release, deploy, and roll back. There is no other fault
-  --no-version-check a store that accepts every write, with which rooms must fail`;
+  --release ${lastRelease}    the nodes and simurgh/client of the last release
+  --client ${lastRelease}     simurgh/client of the last release, or "current"
+  --from ${lastRelease}       begin with nodes of the last release, deploy, and roll back. There is no other fault
+
+Defects, with which a run must fail:
+  --no-version-check       the store accepts every write; for rooms
+  --no-stored-revocations  no node reads the revocations that another has stored; for tokens
+  --no-outbox-order        the outbox reverses the events of a transaction; for outbox
+  --no-last-edit           a provider that closes saves only the first of its last edits; for documents`;
 
 export interface Command {
   readonly seeds: readonly number[];
@@ -65,9 +69,11 @@ function faultsOf(text: string): Choices["faults"] {
   return text === "none" ? [] : text.split(",").map((name) => byName("faults", faults, name));
 }
 
-function releaseOf(name: string): string {
-  if (name === currentRelease || existsSync(fixture(`releases/${name}.mjs.br`))) return name;
-  throw new Error(`there is no release "${name}" in test/fixtures/releases`);
+function releaseOf(option: string, name: string): string {
+  if (name === currentRelease || name === lastRelease) return name;
+  throw new Error(
+    `--${option} needs ${lastRelease} or ${currentRelease}, not "${name}": only the last release is supported`,
+  );
 }
 
 function ifGiven<Value>(text: string | undefined, read: (text: string) => Value): Value | undefined {
@@ -86,7 +92,6 @@ export function readCommand(args: readonly string[]): Command {
       help: { type: "boolean", default: false },
       engine: { type: "string" },
       store: { type: "string" },
-      "no-version-check": { type: "boolean", default: false },
       workload: { type: "string" },
       faults: { type: "string" },
       nodes: { type: "string" },
@@ -94,28 +99,20 @@ export function readCommand(args: readonly string[]): Command {
       release: { type: "string" },
       client: { type: "string" },
       from: { type: "string" },
+      "no-version-check": { type: "boolean" },
+      "no-stored-revocations": { type: "boolean" },
+      "no-outbox-order": { type: "boolean" },
+      "no-last-edit": { type: "boolean" },
     },
   });
-  const {
-    seeds,
-    parallel,
-    busy,
-    verbose,
-    help,
-    pooler,
-    "no-version-check": skipsVersionCheck,
-    ...fixed
-  } = values;
+  const { seeds, parallel, busy, verbose, help, pooler, ...fixed } = values;
   if (fixed.from !== undefined && fixed.faults !== undefined) throw new Error("--from allows no --faults");
-  if (fixed.from !== undefined && ![lastRelease, currentRelease].includes(fixed.from))
-    throw new Error(`--from needs ${lastRelease}: only nodes of two successive releases work in one cluster`);
-  if (fixed.engine === "postgres" && !allowsPostgresEngine({ release: fixed.release }))
-    throw new Error("releases before 0.4.0 have no --engine postgres");
 
-  const repeatArguments = Object.entries(fixed).flatMap(([option, value]) => [`--${option}`, value]);
+  const repeatArguments = Object.entries(fixed).flatMap(([option, value]) =>
+    typeof value === "string" ? [`--${option}`, value] : [`--${option}`],
+  );
   if (busy) repeatArguments.push("--busy");
   if (pooler) repeatArguments.push("--pooler");
-  if (skipsVersionCheck) repeatArguments.push("--no-version-check");
 
   return {
     seeds: seedsOf(seeds),
@@ -127,14 +124,14 @@ export function readCommand(args: readonly string[]): Command {
     choices: {
       engine: ifGiven(fixed.engine, (name) => byName("engine", engines, name)),
       store: ifGiven(fixed.store, (name) => byName("store", stores, name)),
-      skipsVersionCheck,
+      defects: defects.filter((defect) => fixed[defect]),
       hasPooler: pooler,
       workload: ifGiven(fixed.workload, (name) => byName("workload", workloads, name)),
       faults: ifGiven(fixed.faults, faultsOf),
       nodes: ifGiven(fixed.nodes, (text) => wholeNumber("nodes", text, 2)),
-      release: ifGiven(fixed.release, releaseOf),
-      clientRelease: ifGiven(fixed.client, releaseOf),
-      deployFrom: ifGiven(fixed.from, releaseOf),
+      release: ifGiven(fixed.release, (name) => releaseOf("release", name)),
+      clientRelease: ifGiven(fixed.client, (name) => releaseOf("client", name)),
+      deployFrom: ifGiven(fixed.from, (name) => releaseOf("from", name)),
     },
   };
 }

@@ -1,10 +1,4 @@
 import { Prng } from "../support/prng.js";
-import {
-  releases,
-  releasesWithDocuments,
-  releasesWithMembers,
-  releasesWithStores,
-} from "../support/releases/releases.js";
 import { jumpClock, wrongClock } from "./faults/clocks.js";
 import { cutClients, cutDatabase, cutLinks, loseAnswers } from "./faults/connections.js";
 import { deploy, deployBack } from "./faults/deploy.js";
@@ -13,6 +7,7 @@ import { kill, killAll, outage, pause, slowReturn, slowStart } from "./faults/no
 import { freezeOwner, freezeSaver, split } from "./faults/rooms.js";
 import { failover, restartOf, storeOutage } from "./faults/services.js";
 import { slowStore, slowTakeover } from "./faults/slow-store.js";
+import type { Defect } from "./node/messages.js";
 import { currentRelease } from "./releases.js";
 import type { Fault, Setup, Workload } from "./scene.js";
 import { mesh } from "./setups/mesh.js";
@@ -29,9 +24,9 @@ import { outbox } from "./workloads/outbox.js";
 import { rooms } from "./workloads/rooms.js";
 import { tokens } from "./workloads/tokens.js";
 
-const enginesOfAllReleases: readonly Setup[] = [mesh, nats, redis];
+const alternatingEngines: readonly Setup[] = [mesh, nats, redis];
 
-export const engines: readonly Setup[] = [...enginesOfAllReleases, postgresEngine];
+export const engines: readonly Setup[] = [...alternatingEngines, postgresEngine];
 
 /** A workload that is listed more often is chosen more often. */
 export const workloads: readonly Workload[] = [
@@ -79,13 +74,11 @@ export const faults: readonly Fault[] = [
 
 const faultsPerRun = 3;
 
-const releasesWithStoredRevocations = releases.slice(releases.indexOf("0.5.0") + 1);
-
 /** What the command line has fixed. The seed chooses the rest. */
 export interface Choices {
   readonly engine?: Setup | undefined;
   readonly store?: Setup | undefined;
-  readonly skipsVersionCheck?: boolean | undefined;
+  readonly defects?: readonly Defect[] | undefined;
   readonly hasPooler?: boolean | undefined;
   readonly workload?: Workload | undefined;
   readonly faults?: readonly Fault[] | undefined;
@@ -106,8 +99,7 @@ export interface Plan {
   /** Whether the first node serves the clients alone before the others start. */
   readonly beginsWithOne: boolean;
   readonly hasHealthPorts: boolean;
-  /** True breaks the store on purpose. */
-  readonly skipsVersionCheck: boolean;
+  readonly defects: readonly Defect[];
   /** True puts PgBouncer between the nodes and PostgreSQL. */
   readonly hasPooler: boolean;
   readonly balancerClosesWhenDown: boolean;
@@ -131,7 +123,7 @@ function chooseFaults(
   setups: readonly Setup[],
   choices: Choices,
 ): readonly Fault[] {
-  // The nodes of an earlier release have its bugs, which other faults would find.
+  // The nodes of the last release have its bugs, which other faults would find.
   if (choices.deployFrom !== undefined) return [deploy, deployBack];
 
   const hasSetup = ({ needs, needsServer }: Fault) =>
@@ -156,39 +148,17 @@ function chooseFaults(
   return own.length > 0 && random.chance(0.5) ? chosen.with(-1, pickFrom(own, random)) : chosen;
 }
 
-/** Adds the fault in the middle, so that it meets only new nodes in a deploy from an earlier release. */
+/** Adds the fault in the middle, so that it meets only new nodes in a deploy from the last release. */
 function withRequiredFault(chosen: readonly Fault[], { requiredFault }: Workload): readonly Fault[] {
   if (requiredFault === undefined || chosen.includes(requiredFault)) return chosen;
   return chosen.toSpliced(Math.ceil(chosen.length / 2), 0, requiredFault);
 }
 
-function areAllAmong(allowed: readonly string[], chosen: readonly (string | undefined)[]): boolean {
-  return chosen.every((name) => name === undefined || name === currentRelease || allowed.includes(name));
-}
-
-function chooseWorkload(seed: number, { workload, release, clientRelease }: Choices): Workload {
-  const chosen = [release, clientRelease];
-  const haveAllRooms = areAllAmong(releasesWithStores, chosen);
-  const haveAllMembers = areAllAmong(releasesWithMembers, chosen);
-  const possible = workloads
-    .filter(({ needsStore }) => haveAllRooms || !needsStore)
-    .filter(({ needsRecentRelease }) => haveAllMembers || !needsRecentRelease)
-    .filter((one) => one !== documents || areAllAmong(releasesWithDocuments, chosen))
-    .filter((one) => one !== tokens || areAllAmong(releasesWithStoredRevocations, [release]));
-
-  return workload ?? pickFrom(possible, new Prng(seed, "workload"));
-}
-
-/** Whether all nodes have the engine on PostgreSQL. */
-export function allowsPostgresEngine({ release }: Choices): boolean {
-  return areAllAmong(releasesWithMembers, [release]);
-}
-
 /** Every fifth seed has PostgreSQL alone. The others take turns with three engines and four stores, so 24 seeds in a row have each pair. */
-function chooseEngine(seed: number, choices: Choices): Setup {
-  if (allowsPostgresEngine(choices) && seed % 5 === 0) return postgresEngine;
+function chooseEngine(seed: number): Setup {
+  if (seed % 5 === 0) return postgresEngine;
 
-  return enginesOfAllReleases[seed % enginesOfAllReleases.length] ?? mesh;
+  return alternatingEngines[seed % alternatingEngines.length] ?? mesh;
 }
 
 function chooseStore(seed: number, engine: Setup, workload: Workload): Setup | undefined {
@@ -199,8 +169,8 @@ function chooseStore(seed: number, engine: Setup, workload: Workload): Setup | u
 
 /** Each choice has its own random numbers, so that fixing one does not change the others. */
 export function planOf(seed: number, choices: Choices): Plan {
-  const engine = choices.engine ?? chooseEngine(seed, choices);
-  const workload = chooseWorkload(seed, choices);
+  const engine = choices.engine ?? chooseEngine(seed);
+  const workload = choices.workload ?? pickFrom(workloads, new Prng(seed, "workload"));
   const store = choices.store ?? chooseStore(seed, engine, workload);
   const setups = [engine, ...workload.setups, ...(store === undefined ? [] : [store])];
   const chosenFaults = withRequiredFault(chooseFaults(seed, engine, workload, setups, choices), workload);
@@ -215,7 +185,7 @@ export function planOf(seed: number, choices: Choices): Plan {
     nodes: choices.nodes ?? nodesOfFault ?? pickFrom([3, 3, 3, 4], new Prng(seed, "nodes")),
     beginsWithOne: new Prng(seed, "beginning").chance(0.5),
     hasHealthPorts: new Prng(seed, "health ports").chance(0.75),
-    skipsVersionCheck: choices.skipsVersionCheck === true,
+    defects: choices.defects ?? [],
     hasPooler: choices.hasPooler === true,
     balancerClosesWhenDown: new Prng(seed, "balancer").chance(0.5),
     release,

@@ -1,9 +1,8 @@
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { codeBlocks } from "../support/manual/code-blocks.js";
 import { root } from "../support/package/installed-package.js";
-import { fixture } from "../support/program.js";
 import { loadReleasedProvider, moduleOf } from "../support/releases/releases.js";
 
 /** The name of the release that the sources in `src` are. */
@@ -24,10 +23,9 @@ function entriesOf(release: string): Plugin {
         return { path: "all entries", namespace: "frozen" };
       });
 
-      // As CommonJS, so that a part can import a name that an earlier release lacks. The bundle of 0.1.0 has no `lineLogger`, so its nodes
-      // get the default log.
+      // As CommonJS, so that a part can import a name that the last release lacks.
       bundler.onLoad({ filter: /.*/, namespace: "frozen" }, () => ({
-        contents: `module.exports = { lineLogger() {}, ...require(${JSON.stringify(frozen)}) };`,
+        contents: `module.exports = require(${JSON.stringify(frozen)});`,
         resolveDir: root,
       }));
     },
@@ -82,7 +80,7 @@ export async function bundleNode(release: string, folder: string): Promise<strin
 /** Loads `simurgh/client` of a release. */
 export function loadClient(release: string): Promise<ClientModule> {
   if (release === currentRelease) return import("../../src/client-node.js");
-  return import(pathToFileURL(fixture(`release-clients/${release}.mjs`)).href);
+  return loadReleasedProvider(release);
 }
 
 export type ProviderModule = ClientModule & typeof import("../../src/yjs-client.js");

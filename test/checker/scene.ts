@@ -63,8 +63,6 @@ export interface Workload {
   readonly setups: readonly Setup[];
   /** Whether the nodes need a store. The seed or `--store` chooses it. */
   readonly needsStore?: boolean;
-  /** Whether releases before 0.4.0 lack the promises that it judges. The seed then does not choose it for them. */
-  readonly needsRecentRelease?: boolean;
   /** Its faults, instead of those that the seed would choose. */
   readonly faults?: readonly Fault[];
   /** A fault that each of its runs has, in addition to the others. */

@@ -178,14 +178,13 @@ describe("the plans of the checker", () => {
     expect(new Set(chosen)).toEqual(new Set(possible));
   });
 
-  it("have PostgreSQL alone in every fifth seed, unless nodes are of a release before 0.4.0", () => {
+  it("have PostgreSQL alone in every fifth seed", () => {
     const namesOf = (...args: string[]) =>
       planOf(5, readCommand(["--workload", "chat", ...args]).choices).setups.map(({ name }) => name);
 
     expect(namesOf()).toEqual(["postgres", "postgres"]);
-    expect(namesOf("--release", "0.3.0")).toEqual(["redis"]);
     expect(namesOf("--from", lastRelease)).toEqual(["postgres", "postgres"]);
-    expect(namesOf("--release", "0.4.0")).toEqual(["postgres", "postgres"]);
+    expect(namesOf("--release", lastRelease)).toEqual(["postgres", "postgres"]);
   });
 
   it.each(["--from", "--release", "--client"])(
@@ -193,19 +192,20 @@ describe("the plans of the checker", () => {
     (option) => {
       const { choices } = readCommand([option, lastRelease, "--engine", "postgres"]);
       const chosen = plans.map(({ seed }) => planOf(seed, choices).workload);
-      const lacksTokens = option === "--release" && lastRelease === "0.5.0";
-      const expected = workloads.filter(({ name }) => !(lacksTokens && name === "tokens"));
-      expect(new Set(chosen)).toEqual(new Set(expected));
+      expect(new Set(chosen)).toEqual(new Set(workloads));
     },
   );
 
-  it("have no workload that release 0.3.0 lacks", () => {
-    const { choices } = readCommand(["--release", "0.3.0"]);
-    const chosen = plans.map(({ seed }) => planOf(seed, choices).workload.name);
-    expect(new Set(chosen)).toEqual(new Set(["chat", "outbox", "rooms"]));
+  it("have the defects of the command line, which also repeats them", () => {
+    const args = ["--no-outbox-order", "--workload", "outbox", "--no-last-edit"];
+    const { choices, repeatArguments } = readCommand(args);
+
+    expect(planOf(1, choices).defects).toEqual(["no-outbox-order", "no-last-edit"]);
+    expect(repeatArguments).toEqual(args);
+    expect(planOf(1, readCommand([]).choices).defects).toEqual([]);
   });
 
-  it("have only the deploy and its rollback when they begin with an earlier release", () => {
+  it("have only the deploy and its rollback when they begin with the last release", () => {
     const { choices } = readCommand(["--from", lastRelease, "--workload", "chat"]);
     expect(planOf(1, choices).faults.map(({ name }) => name)).toEqual(["deploy", "deploy-back"]);
   });
@@ -222,9 +222,9 @@ describe("the plans of the checker", () => {
   it.each([
     ["--seeds 5-3", "--seeds needs a whole number from 5"],
     ["--engine kafka", "choose from mesh, nats, redis"],
-    ["--from 0.3.0", "only nodes of two successive releases"],
-    ["--release 0.3.0 --engine postgres", "releases before 0.4.0 have no --engine postgres"],
-    ["--release 9.9.9", 'no release "9.9.9"'],
+    ["--from 0.6.0", `--from needs ${lastRelease} or current`],
+    ["--client 0.6.0", `--client needs ${lastRelease} or current`],
+    ["--release 9.9.9", `--release needs ${lastRelease} or current`],
     [`--from ${lastRelease} --faults kill`, "--from allows no --faults"],
   ])("are refused for %s", (line, error) => {
     expect(() => readCommand(line.split(" "))).toThrow(error);

@@ -7,11 +7,10 @@ import {
   type TokenEvidence,
 } from "../checker/workloads/token-judge.js";
 
-const revoker: ProbedNode = { id: "revoker", startedAtMs: 0, readsStore: true };
-const running: ProbedNode = { id: "running", startedAtMs: 0, readsStore: true };
-const later: ProbedNode = { id: "later", startedAtMs: 10_001, readsStore: true };
-const old: ProbedNode = { ...later, readsStore: false };
-const restarted: ProbedNode = { id: "restarted", startedAtMs: 50_100, readsStore: true };
+const revoker: ProbedNode = { id: "revoker", startedAtMs: 0 };
+const running: ProbedNode = { id: "running", startedAtMs: 0 };
+const later: ProbedNode = { id: "later", startedAtMs: 10_001 };
+const restarted: ProbedNode = { id: "restarted", startedAtMs: 50_100 };
 
 function served(node: ProbedNode, sentAtMs: number, servedAtMs = sentAtMs, tokenId = "revoked"): Probe {
   return { tokenId, node, sentAtMs, servedAtMs, refusal: undefined };
@@ -53,7 +52,6 @@ describe("the checker's judge of tokens", () => {
       served(running, 30_000),
       [apart("running"), apart("running", 20_000, 25_000)],
     ],
-    ["a node of the old release has just started", served(old, 17_000)],
     ["an unconfirmed revocation is lost", served(restarted, 51_000, 51_000, "unconfirmed")],
     ["an unconfirmed revocation holds", turnedAway("unconfirmed", 401)],
     ["a valid token gets no answer", turnedAway("valid", undefined)],
@@ -70,7 +68,6 @@ describe("the checker's judge of tokens", () => {
     ["admitted", "while a third node is separated", served(running, 10_301), [apart("third")]],
     ["admitted", "in a later separation", served(running, 12_000), [apart("running", 11_000)]],
     ["admitted", "long after a separation", served(running, 22_801), [apart("running")]],
-    ["admitted", "by an old node long after its start", served(old, 18_000)],
     ["stayed open", "after the sweep", served(running, 9_000, 10_701)],
     ["stayed open", "long after a separation", served(running, 9_000, 23_201), [apart("running")]],
     ["refused", "with 401", turnedAway("valid", 401)],

@@ -28,7 +28,6 @@ export function simurghUser(
     join(topic, since, listener) {
       const channel = client.channel(topic);
       for (const event of listener.events) channel.on(event, (payload) => listener.onEvent(event, payload));
-      // Clients of earlier releases have no `onState`, and run only workloads without state.
       if (listener.onState !== undefined) channel.onState(listener.onState);
       channel.onStatus(() => {
         if (channel.status === "joined") listener.onJoin(channel.reply);

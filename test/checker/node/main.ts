@@ -2,6 +2,7 @@
 
 import { createEndpoint, lineLogger, socket } from "simurgh";
 import { watchStalls } from "../stall-watch.js";
+import { withoutStoredRevocations } from "./forgetful-store.js";
 import {
   type ClockJump,
   historyLimits,
@@ -52,8 +53,11 @@ for (const [pattern, channel] of parts.flatMap(({ channels = {} }) => Object.ent
 }
 
 const options = Object.assign({}, ...parts.map((part) => part.options));
-if (settings.skipsVersionCheck && options.store !== undefined)
-  options.store = withoutVersionCheck(options.store);
+if (options.store !== undefined) {
+  if (settings.defects.includes("no-version-check")) options.store = withoutVersionCheck(options.store);
+  if (settings.defects.includes("no-stored-revocations"))
+    options.store = withoutStoredRevocations(options.store);
+}
 
 const endpoint = createEndpoint({
   name: settings.name,

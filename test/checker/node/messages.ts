@@ -24,11 +24,21 @@ export interface NodeTraits {
   readonly stateVersion: 1 | 2;
 }
 
+/** The options that break a promise on purpose, to prove that the checker notices. */
+export const defects = [
+  "no-version-check",
+  "no-stored-revocations",
+  "no-outbox-order",
+  "no-last-edit",
+] as const;
+
+export type Defect = (typeof defects)[number];
+
 /** The argument of the program of a node, as JSON. */
 export interface NodeSettings extends NodeTraits {
   readonly name: string;
   readonly hasHealthPort: boolean;
-  readonly skipsVersionCheck: boolean;
+  readonly defects: readonly Defect[];
   readonly logLevel: LogLevel;
   readonly parts: NodeParts;
 }

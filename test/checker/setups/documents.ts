@@ -11,7 +11,6 @@ export const documentsTable: Setup = {
     const { url, nodeUrl, crash } = await postgresOf(stage);
     await psql(url, "create table documents (topic text primary key, content bytea not null)");
 
-    const settings = { url: nodeUrl, overwrites: stage.plan.release === "0.5.0" };
-    return { url, partsFor: async () => ({ documents: settings }), restart: crash };
+    return { url, partsFor: async () => ({ documents: { url: nodeUrl } }), restart: crash };
   },
 };

@@ -25,20 +25,13 @@ export const chat: Workload = {
       waitingPushes.set(seat, (waitingPushes.get(seat) ?? 0) + change);
     }
 
-    /** Up to 0.2.0, a repeated push broadcasts an event without history again. Client and node must both be newer. */
-    function promiseWithoutHistory(): Sent["promise"] {
-      const { plan } = scene;
-      const hasMixedReleases = plan.clientRelease !== plan.release;
-      return hasMixedReleases ? "may repeat" : "at most once";
-    }
-
     async function push(seat: Seat, event: "kept" | "plain"): Promise<Sent> {
       const { client, topic } = seat.view;
       const number = audience.sent.length;
       const message: Sent = {
         id: `${client}/${event}/${number}`,
         topic,
-        promise: event === "kept" ? "kept" : promiseWithoutHistory(),
+        promise: event === "kept" ? "kept" : "at most once",
         sender: client,
         number,
         isRepeated: event === "kept" && seat.user.repeatsPushes,

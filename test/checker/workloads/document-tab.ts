@@ -10,7 +10,7 @@ export const WAIT_MS = 90_000;
 
 let tabs = 0;
 
-/** A client with one provider. It uses only what the providers of all releases have. */
+/** A client with one provider. */
 export class DocumentTab {
   readonly client: Client<AnyChannels>;
   readonly provider: DocumentProvider;

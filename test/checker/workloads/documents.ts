@@ -8,6 +8,7 @@ import type { Judgement, Scene, Workload } from "../scene.js";
 import { documentsTable } from "../setups/documents.js";
 import { type DocumentStory, judgeDocument, type Word } from "./document-judge.js";
 import { DocumentTab } from "./document-tab.js";
+import { LaggingDoc } from "./lagging-doc.js";
 
 /** The first fault meets saves that are under way. */
 const HEAD_START_MS = 4_000;
@@ -111,7 +112,8 @@ class Users {
 
   /** A job replaces the text, and closes at once. */
   readonly replace = async (story: DocumentStory): Promise<void> => {
-    const tab = await this.open(story.topic, undefined, 0);
+    const doc = this.#scene.plan.defects.includes("no-last-edit") ? new LaggingDoc() : undefined;
+    const tab = await this.open(story.topic, doc, 0);
 
     tab.text.delete(0, tab.text.length);
     tab.text.insert(0, "[new]");

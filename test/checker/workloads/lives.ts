@@ -23,7 +23,6 @@ export const lives: Workload = {
   name: "lives",
   setups: [],
   needsStore: true,
-  needsRecentRelease: true,
   parts: { match: {} },
 
   async start(scene) {

@@ -15,7 +15,6 @@ export const members: Workload = {
   name: "members",
   setups: [],
   needsStore: true,
-  needsRecentRelease: true,
   parts: { club: {} },
 
   async start(scene) {

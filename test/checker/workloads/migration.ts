@@ -25,7 +25,6 @@ export const migration: Workload = {
   name: "migration",
   setups: [],
   needsStore: true,
-  needsRecentRelease: true,
   faults: [canary, upgrade, rollback],
   parts: { list: {} },
 

@@ -26,8 +26,6 @@ export interface Revocation {
 export interface ProbedNode {
   readonly id: string;
   readonly startedAtMs: number;
-  /** False for the release that a deploy replaces, which learns of revocations only from other nodes. */
-  readonly readsStore: boolean;
 }
 
 /** One connection with a token. */
@@ -92,11 +90,9 @@ function mustKnowAtMs(
   separations: readonly Separation[],
 ): number {
   const beganLater = node.startedAtMs > confirmedAtMs;
-  if (node.id === revokerId || (beganLater && node.readsStore)) return confirmedAtMs;
+  if (node.id === revokerId || beganLater) return confirmedAtMs;
 
   let knownAtMs = confirmedAtMs + broadcastMs;
-  if (!node.readsStore) knownAtMs = Math.max(knownAtMs, node.startedAtMs + repairMs);
-
   for (const { nodeIds, fromMs, untilMs } of separations) {
     const isBetweenThem = nodeIds.includes(node.id) || nodeIds.includes(revokerId);
     if (isBetweenThem && fromMs <= knownAtMs) knownAtMs = Math.max(knownAtMs, untilMs + repairMs);

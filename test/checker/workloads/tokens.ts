@@ -4,7 +4,6 @@ import { until } from "../../support/wait.js";
 import { killAll } from "../faults/nodes.js";
 import { API_KEY, type Token } from "../node/token-format.js";
 import type { NodeProcess } from "../node-process.js";
-import { currentRelease } from "../releases.js";
 import type { Judgement, Scene, Traffic, Workload } from "../scene.js";
 import { judgeTokens, type Probe, type ProbedNode, type Revocation, repairMs } from "./token-judge.js";
 import { runProbe } from "./token-probe.js";
@@ -58,12 +57,9 @@ class Holders implements Traffic {
     scene.atEnd(() => this.#stop());
   }
 
-  /** Each fault begins right after a confirmation. Nodes of the release that a deploy replaces give none. */
+  /** Each fault begins right after a confirmation. */
   async beforeFault(): Promise<void> {
-    const { cluster, plan } = this.#scene;
     const { length } = this.#confirmed;
-    if (cluster.release !== plan.release) return;
-
     await until(() => this.#confirmed.length > length, "a revocation is confirmed", 30_000);
   }
 
@@ -106,14 +102,11 @@ class Holders implements Traffic {
   }
 
   #greetNewNodes(): void {
-    const { cluster, plan } = this.#scene;
-
-    for (const process of cluster.nodes) {
+    for (const process of this.#scene.cluster.nodes) {
       const { id, startedAtMs, ports } = process;
       if (ports === undefined || this.#seen.has(process)) continue;
 
-      const node = { id, startedAtMs, readsStore: cluster.release === plan.release };
-      const target = { node, port: ports.clients };
+      const target = { node: { id, startedAtMs }, port: ports.clients };
       this.#seen.set(process, target);
       for (const token of this.#confirmed.slice(-tokensAtStart)) void this.#insist(token, target);
     }
@@ -167,10 +160,7 @@ class Holders implements Traffic {
       body: JSON.stringify(names),
     }).catch(() => undefined);
     void response?.body?.cancel().catch(() => {});
-
-    // Releases up to 0.5.0 answer 202 at once. That counts only if such a release is under test.
-    const isAccepted = response?.status === 202 && this.#scene.plan.release !== currentRelease;
-    if (response?.status !== 200 && !isAccepted) return;
+    if (response?.status !== 200) return;
 
     revocation.confirmedAtMs = Date.now();
     this.#confirmed.push(token);

@@ -1,6 +1,6 @@
 /** Stands for `documents.ts` of docs/recipes/yjs.md, which `releases.ts` puts into the bundle. */
 
-import type { Recipe } from "./settings.js";
+import type * as Y from "yjs";
 
-export const load: Recipe["load"];
-export const save: Recipe["save"];
+export function load(topic: string): Promise<Uint8Array>;
+export function save(topic: string, doc: Y.Doc): Promise<void>;

@@ -4,26 +4,15 @@ import { channel } from "simurgh";
 import { editDocument, withDocument } from "simurgh/yjs";
 import type * as Y from "yjs";
 import { lasting } from "../../../support/lasting.js";
-import { IDLE_MS, type Recipe } from "../documents/settings.js";
+import { IDLE_MS } from "../documents/settings.js";
 import type { NodePart, PartHost } from "../messages.js";
 
 /** The time before a save writes, in which its node can freeze. */
 const SAVE_MS = 3_000;
 
-interface Settings {
-  readonly url: string;
-  /** True: the recipe of 0.5.0, which overwrites what is stored. */
-  readonly overwrites: boolean;
-}
-
-export default async function documentsPart(
-  { url, overwrites }: Settings,
-  host: PartHost,
-): Promise<NodePart> {
+export default async function documentsPart({ url }: { url: string }, host: PartHost): Promise<NodePart> {
   process.env.DATABASE_URL = url;
-  const recipe: Recipe = await (overwrites
-    ? import("../documents/overwriting.js")
-    : import("../documents/recipe.js"));
+  const recipe = await import("../documents/recipe.js");
 
   async function save(topic: string, doc: Y.Doc): Promise<void> {
     await lasting(SAVE_MS);
@@ -39,9 +28,6 @@ export default async function documentsPart(
     .join(() => {})
     .on("type", async (_ch, payload) => {
       const { topic, word } = Object(payload);
-      // Release 0.5.0 lacks the function.
-      if (editDocument === undefined) return { isStored: false };
-
       await editDocument(host.room(topic), (doc) => doc.getText().insert(0, word));
       return { isStored: true };
     });
