@@ -43,7 +43,9 @@ const results = Object.entries(suites)
 
 console.log();
 for (const { name, isOk, minutes } of results)
-  console.log(`${name.padEnd(10)} ${(isOk ? "ok" : "FAILED").padEnd(6)} ${minutes.toFixed(1).padStart(6)} min`);
+  console.log(
+    `${name.padEnd(10)} ${(isOk ? "ok" : "FAILED").padEnd(6)} ${minutes.toFixed(1).padStart(6)} min`,
+  );
 
 const failed = results.filter(({ isOk }) => !isOk).length;
 console.log(`suites: ${results.length - failed} passed, ${failed} failed`);

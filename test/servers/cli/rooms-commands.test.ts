@@ -146,7 +146,7 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
 
   it("exports the rooms of 0.3.0, and imports them into a new store", async () => {
     const [source, target] = [await startStore(kind), await startStore(kind)];
-    expect(await source.tryRun("export")).toMatchObject({
+    expect(await target.tryRun("export")).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("store_unusable"),
     });

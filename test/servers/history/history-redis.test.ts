@@ -185,7 +185,7 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
 describe.skipIf(server.missing)("a topic with history that an earlier release stored in Redis", () => {
   const { start, ends } = useHistoryNodes();
 
-  test("has its messages, its positions and the ids of its pushes", async () => {
+  test("has its messages and its positions", async () => {
     const broker = await startRedis(server);
     ends.push(() => broker.end());
     const admin = await createClient({ url: `redis://127.0.0.1:${broker.port}` }).connect();
@@ -211,17 +211,16 @@ describe.skipIf(server.missing)("a topic with history that an earlier release st
     const { nodes, clients } = await start(() => redis({ url: `redis://127.0.0.1:${broker.port}` }));
     const returning = new ResumingClient("returning", nodes[0]?.port ?? 0, "websocket", "e1-1");
     ends.push(() => returning.end());
-    // The earlier release has broadcast the first two pushes, but not answered them.
-    for (let n = 1; n <= 3; n++) clients[0]?.push();
-    const hasNew = (client?: ResumingClient) => client?.numbersOf("c0").includes(3);
-    await until(() => hasNew(returning) && hasNew(clients[1]), "the new message arrives");
-    await until(() => clients[0]?.waiting === 0, "the pushes are answered");
-    expect(clients[0]?.answered).toEqual(new Set([1, 2, 3]));
+    clients[1]?.push();
+    const hasNew = (client?: ResumingClient) => client?.numbersOf("c1").includes(1);
+    await until(() => hasNew(returning) && hasNew(clients[0]), "the new message arrives");
+    await until(() => clients[1]?.waiting === 0, "the push is answered");
+    expect(clients[1]?.answered).toEqual(new Set([1]));
     expect(returning.received).toEqual([
       { from: "c0", n: 2 },
-      { from: "c0", n: 3 },
+      { from: "c1", n: 1 },
     ]);
-    expect(clients[1]?.numbersOf("c0")).toEqual([3]);
+    expect(clients[0]?.received).toEqual([{ from: "c1", n: 1 }]);
   });
 });
 

@@ -12,10 +12,12 @@ import { compilerFaults, importsOf, isAvailable } from "../../support/manual/cod
 import { allMetrics } from "../../support/monitoring/metric-list.js";
 import { startMeasured } from "../../support/monitoring/metrics.js";
 import { root, runIn } from "../../support/package/installed-package.js";
+import { createDatabase } from "../../support/postgres/postgres.js";
 import { runLoad, simurgh, startProgram } from "../../support/program.js";
 import { releasedFolder, releasedPrograms, writeFiles } from "../../support/releases/released-files.js";
 import { lastRelease as release } from "../../support/releases/releases.js";
 import { upgraded, upgradeSteps } from "../../support/releases/upgrade-steps.js";
+import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
 /** Has the programs of the last release, in a place from which they find the packages of this repository. */
@@ -29,6 +31,9 @@ copyFileSync(join(releasedFolder, "tsconfig.json"), join(folder, "tsconfig.json"
 
 /** The page of the manual with a server and a client for Node. */
 const readmePage = "manual/readme";
+
+/** It needs a database to start. */
+const teamChat = "examples/team-chat";
 
 /** Pages are compiled together with servers here, so they see the timers of Node instead of those of a browser. */
 const isTimerOfPage = (fault: string) =>
@@ -90,6 +95,8 @@ describe("the programs of the last release", () => {
     const servers = scripts.filter((path) => {
       const text = readFileSync(join(built, path), "utf8");
       const names = importsOf({ page: "", path, text });
+      if (path.startsWith(teamChat)) return false;
+
       const areAvailable = names.every((name) => name.startsWith("simurgh") || isAvailable(name));
       // Clients need a browser or their server, and certificates in /etc do not exist here.
       return areAvailable && names.includes("simurgh") && !/[/-](client|react|testing)"|`\/etc\//.test(text);
@@ -117,6 +124,19 @@ describe("the programs of the last release", () => {
     mkdirSync(join(chat, "dist/web"), { recursive: true });
     writeFileSync(join(chat, "dist/web/index.html"), "");
     const program = simurgh(["node", join(chat, "src/server.js"), "--port", "0"]);
+    await program.line("n1@127.0.0.1 listens");
+    program.child.kill();
+    expect(await program.ended).toMatchObject({ code: 0 });
+  });
+
+  it.skipIf(requireServer("pg_ctlcluster").missing)("start the team chat on PostgreSQL", async () => {
+    const { url, end } = await createDatabase();
+    onTestFinished(end);
+    const schema = `${teamChat}/src/server/schema.sql`;
+    copyFileSync(join(folder, release, schema), join(built, schema));
+
+    const server = join(built, teamChat, "src/setup/server.js");
+    const program = simurgh(["node", server, "--port", "0"], { DATABASE_URL: url });
     await program.line("n1@127.0.0.1 listens");
     program.child.kill();
     expect(await program.ended).toMatchObject({ code: 0 });

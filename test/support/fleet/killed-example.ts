@@ -52,4 +52,3 @@ export async function kill(fleet: Fleet, node: string, work: () => Promise<unkno
   while (isWaiting) await Promise.all([work(), Promise.race([back, lasting(pauseMs)])]);
   await back;
 }
-

@@ -16,7 +16,11 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   { name: "simurgh/io-uring", paths: /^names\/simurgh-io-uring/, removed: /.+/gs },
   { name: "sendBatch", paths: /^names\/simurgh\./, removed: / \| "sendBatch"/g },
   { name: "isNew", paths: /^names\/simurgh\./, removed: / \| "isNew"/g },
-  { name: "Room", paths: /^names\/simurgh-(bindings|react|svelte|vue)/, removed: / type Room,/g },
+  {
+    name: "Room",
+    paths: /^names\/simurgh-(bindings|react|svelte|vue)/,
+    removed: / type Room,|  Has<released\.Room\b.*\n/g,
+  },
   { name: "history", paths: /^names\/simurgh-client/, removed: / history,|"history" \| (?="longPoll)/g },
   { name: "history", paths: /^examples\/chat\/src\/web\/connection/, removed: /, history(?= })|history, /g },
 ];
