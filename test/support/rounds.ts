@@ -23,3 +23,20 @@ const leftOut = Object.assign(() => {}, { each: () => () => {} });
 
 /** `it` for a test that `npm test` leaves out: a large or long-running case. */
 export const slowTest: Test = runsSlowTests ? it : leftOut;
+
+/** `it` for a test that only `test:release` runs. A shorter test must check the same promise. */
+export const releaseTest: Test = isThorough ? it : leftOut;
+
+/** All pairs in `test:release`. Otherwise just enough of them that each item of both lists is in one. */
+export function pairsOf<First, Second>(
+  firsts: readonly First[],
+  seconds: readonly Second[],
+): [First, Second][] {
+  const count = Math.min(firsts.length, seconds.length);
+
+  return firsts.flatMap((first, row) =>
+    seconds
+      .filter((_second, column) => isThorough || row % count === column % count)
+      .map((second): [First, Second] => [first, second]),
+  );
+}

@@ -1,14 +1,16 @@
 /** The cases of `ai/guides.test.ts` on two real nodes behind a load balancer. The node that asks the model is killed in each request. */
+
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { sdks } from "../../ai/sdks.js";
 import { expectSameAsRoute, guideCases } from "../../support/ai/guide-cases.js";
 import { startFleet } from "../../support/fleet/fleet.js";
+import { pairsOf } from "../../support/rounds.js";
 import { until } from "../../support/wait.js";
 
 /** Starts the nodes, and the server at which their models pause. */
@@ -37,26 +39,22 @@ async function start(version: number) {
   return { fleet, paused };
 }
 
-describe.each(sdks)("version $version", (sdk) => {
-  it.each(Object.keys(guideCases))(
-    "shows the same for %s",
-    async (name) => {
-      const { fleet, paused } = await start(sdk.version);
-      const untilPaused = () => until(() => paused[0], "the model is asked", 40_000);
+for (const [sdk, name] of pairsOf(sdks, Object.keys(guideCases))) {
+  it(`version ${sdk.version} shows the same for ${name}`, async () => {
+    const { fleet, paused } = await start(sdk.version);
+    const untilPaused = () => until(() => paused[0], "the model is asked", 40_000);
 
-      await expectSameAsRoute(sdk, name, `ws://127.0.0.1:${fleet.port}/socket`, {
-        reloads: false,
-        untilPaused,
-        async goOn() {
-          const { pid } = paused.shift() ?? expect.fail("no model has paused");
-          process.kill(pid, "SIGKILL");
+    await expectSameAsRoute(sdk, name, `ws://127.0.0.1:${fleet.port}/socket`, {
+      reloads: false,
+      untilPaused,
+      async goOn() {
+        const { pid } = paused.shift() ?? expect.fail("no model has paused");
+        process.kill(pid, "SIGKILL");
 
-          const next = await untilPaused();
-          expect(next.pid).not.toBe(pid);
-          paused.shift()?.response.end();
-        },
-      });
-    },
-    120_000,
-  );
-});
+        const next = await untilPaused();
+        expect(next.pid).not.toBe(pid);
+        paused.shift()?.response.end();
+      },
+    });
+  }, 120_000);
+}

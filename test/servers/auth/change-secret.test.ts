@@ -4,6 +4,7 @@ import { connect } from "../../../src/client-node.js";
 import { meshSteps, NEW, OLD, startSecretFleet, testFolder } from "../../support/fleet/secret-fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { fixture, type Program, simurgh } from "../../support/program.js";
+import { releaseTest } from "../../support/rounds.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { startPolling } from "../../support/transports/poll-client.js";
 import { until } from "../../support/wait.js";
@@ -127,7 +128,7 @@ describe("the steps for the mesh", () => {
     await expectOldSecretRefused(Number(command[command.indexOf("--mesh-port") + 1]), fleet.log);
   });
 
-  it("change the secret of nodes that restart one by one", async () => {
+  releaseTest("change the secret of nodes that restart one by one", async () => {
     const meshPorts = [await freePort(), await freePort()] as const;
     const argsOf = (index: number) => [
       ...["--name", `n${index}@127.0.0.1`, "--mesh-port", String(meshPorts[index])],
@@ -171,7 +172,9 @@ describe.each(storesWithServers)("the step for $name", ({ name, start }) => {
     };
   }
 
-  it("changes the secret under simurgh up, and back again", async () => {
+  const underUp = name === "PostgreSQL" ? it : releaseTest;
+
+  underUp("changes the secret under simurgh up, and back again", async () => {
     const fleet = await startSecretFleet(["--nodes", "2"], { ...(await startBroker()), SIMURGH_SECRET: OLD });
     const game = await beginGame(fleet.port);
     expect(await fleet.refusal(meshSteps[0])).toContain("one deploy with the new SIMURGH_SECRET");

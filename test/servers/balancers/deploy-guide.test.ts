@@ -6,10 +6,11 @@ import { behindProxy, expectLosslessDeploy } from "../../support/balancer/deploy
 import { proxies, startProxy } from "../../support/balancer/proxies.js";
 import { ask, freePort } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireProxy } from "../../support/servers.js";
 
 describe("with the configs of the guide for proxies, a deploy under load loses no request and no push", () => {
-  for (const name of ["nginx", "caddy", "haproxy", "traefik"] as const)
+  for (const name of ["nginx", ...releaseVariants("caddy", "haproxy", "traefik")] as const)
     it.skipIf(requireProxy(name).missing)(name, async () => expectLosslessDeploy(await behindProxy(name)));
 });
 

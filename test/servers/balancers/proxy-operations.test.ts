@@ -1,8 +1,10 @@
 /** Each operation of `deploy/haproxy/production.cfg` and the guide for proxies, followed by a reload and by the crash of a node. */
+
 import { describe, expect, it } from "vitest";
 import { ask as askHaproxy } from "../../../src/cli/balancer/haproxy/runtime-socket.js";
 import { type ProxyName, proxies } from "../../support/balancer/proxies.js";
 import { type NodeName, type Site, startSite } from "../../support/balancer/proxy-site.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireProxy } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -156,29 +158,32 @@ async function reload(site: Site, serving: readonly NodeName[]): Promise<void> {
   expect(countCloses()).toEqual(expected);
 }
 
-describe.each([...ofGuide, "production.cfg"] as const)("%s, with a reload and a crash afterwards", (name) => {
-  const { program, config } = proxies[name];
-  const { missing } = requireProxy(program);
+describe.each([...releaseVariants(...ofGuide), "production.cfg"] as const)(
+  "%s, with a reload and a crash afterwards",
+  (name) => {
+    const { program, config } = proxies[name];
+    const { missing } = requireProxy(program);
 
-  for (const operation of operations.filter((one) => one.proxies.includes(name))) {
-    it.skipIf(missing)(operation.name, async () => {
-      const { before, after } = operation;
-      const site = await startSite(name, before.includes("n3") ? withN3(config) : config, before);
-      await site.expectServing(before);
-      await site.connectTo(before);
+    for (const operation of operations.filter((one) => one.proxies.includes(name))) {
+      it.skipIf(missing)(operation.name, async () => {
+        const { before, after } = operation;
+        const site = await startSite(name, before.includes("n3") ? withN3(config) : config, before);
+        await site.expectServing(before);
+        await site.connectTo(before);
 
-      await operation.run(site);
-      await site.untilClientsOn(before);
-      await reload(site, after);
-      await site.connectTo(after);
+        await operation.run(site);
+        await site.untilClientsOn(before);
+        await reload(site, after);
+        await site.connectTo(after);
 
-      const survivors = after.filter((node) => node !== "n2");
-      await site.stop("n2", "SIGKILL");
-      await site.expectServing(survivors, { tolerated: toleratedBy(site) });
+        const survivors = after.filter((node) => node !== "n2");
+        await site.stop("n2", "SIGKILL");
+        await site.expectServing(survivors, { tolerated: toleratedBy(site) });
 
-      // A drained or removed node keeps the WebSockets from before the reload until it is stopped.
-      if (!after.includes("n1")) await site.stop("n1", "SIGTERM");
-      await site.untilClientsOn(survivors);
-    });
-  }
-});
+        // A drained or removed node keeps the WebSockets from before the reload until it is stopped.
+        if (!after.includes("n1")) await site.stop("n1", "SIGTERM");
+        await site.untilClientsOn(survivors);
+      });
+    }
+  },
+);

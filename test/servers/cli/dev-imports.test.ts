@@ -1,9 +1,11 @@
 /** `simurgh dev` and the imported files outside the folder of the application. */
+
 import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lasting } from "../../support/lasting.js";
 import { UserProject } from "../../support/package/user-project.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireBun } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -43,8 +45,7 @@ function createWorkspace(type: keyof typeof formats, ending: "js" | "ts") {
 
 test.each([
   ["module", "js"],
-  ["commonjs", "js"],
-  ["module", "ts"],
+  ...releaseVariants(["commonjs", "js"], ["module", "ts"]),
   ["commonjs", "ts"],
 ] as const)("simurgh dev restarts after a change of an imported file: %s, %s", async (type, ending) => {
   const { project, app, setRule, setWord } = createWorkspace(type, ending);

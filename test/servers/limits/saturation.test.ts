@@ -12,6 +12,7 @@ import { lasting } from "../../support/lasting.js";
 import { sampleOf } from "../../support/monitoring/metrics.js";
 import { descendants, fixture, isRunning, simurgh, startProgram } from "../../support/program.js";
 import { joinRoom } from "../../support/rooms/room-client.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -60,7 +61,7 @@ async function sendHandshake(port: number): Promise<Socket> {
   return socket;
 }
 
-for (const balancer of ["none", "haproxy", "embedded"]) {
+for (const balancer of ["none", ...releaseVariants("haproxy"), "embedded"]) {
   const isMissing = balancer === "haproxy" && requireServer("haproxy").missing;
 
   describe.skipIf(isMissing)(`a saturated node, with the load balancer ${balancer}`, () => {

@@ -1,4 +1,5 @@
 /** Starts the server of each recipe with the commands that its page prints. `npm run test:versions` does so on each version of Node. */
+
 import { chmodSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -8,12 +9,15 @@ import { codeBlocks, isAvailable, packagesOf, pageFiles } from "../../support/ma
 import { root } from "../../support/package/installed-package.js";
 import { UserProject } from "../../support/package/user-project.js";
 import { descendants, startProgram } from "../../support/program.js";
+import { isThorough } from "../../support/rounds.js";
 
 /** This recipe prints no server. It explains `examples/team-chat`, which `test/browser/team-chat.test.ts` starts. */
 const teamChat = "chat.md";
 
 const pages = readdirSync(join(root, "docs/recipes"))
   .filter((name) => name !== teamChat)
+  // The commands differ little, and `test/examples` runs the code of each recipe.
+  .filter((name) => isThorough || ["board.md", "next.md"].includes(name))
   .map((name) => `docs/recipes/${name}`);
 
 /** The files of a page, in a project as `docs/install.md` creates it. The packages of this repository stand in for `npm install`. */

@@ -7,6 +7,7 @@ import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { play, startPostgresNode } from "../../support/postgres/postgres-node.js";
 import { Relay } from "../../support/relay.js";
 import { readStored } from "../../support/releases/releases.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
@@ -19,7 +20,10 @@ const countSessions = "select count(*) from pg_stat_activity where application_n
 
 describe.skipIf(requireServer("pg_ctlcluster").missing || pgbouncer.missing)("the sessions of a node", () => {
   it.each([
-    { route: "directly, with the functions of 0.4.0", sql: readStored("0.4.0", "postgres-install.sql") },
+    ...releaseVariants({
+      route: "directly, with the functions of 0.4.0",
+      sql: readStored("0.4.0", "postgres-install.sql"),
+    }),
     { route: "through PgBouncer", sql: installSql() },
   ])(
     "stay few while commits wait for a standby that is gone, $route",

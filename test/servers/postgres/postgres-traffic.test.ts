@@ -10,6 +10,7 @@ import { startCluster } from "../../support/postgres/postgres-cluster.js";
 import { Relay } from "../../support/relay.js";
 import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import { until } from "../../support/wait.js";
@@ -33,8 +34,10 @@ async function bytesPerSecond(relay: Relay): Promise<number> {
 describe.skipIf(isMissing || pgbouncer.missing)("what PostgreSQL sends to an idle node", () => {
   it.each([
     { way: "directly", idlePeriodMs: 0, bytesMax: 3_200 },
-    { way: "directly", idlePeriodMs: 30_000, bytesMax: 1_200 },
-    { way: "through PgBouncer", idlePeriodMs: 0, bytesMax: 7_000 },
+    ...releaseVariants(
+      { way: "directly", idlePeriodMs: 30_000, bytesMax: 1_200 },
+      { way: "through PgBouncer", idlePeriodMs: 0, bytesMax: 7_000 },
+    ),
     { way: "through PgBouncer", idlePeriodMs: 30_000, bytesMax: 2_500 },
   ])(
     "$way, with an idle period of $idlePeriodMs ms, is below $bytesMax bytes a second",
@@ -80,9 +83,11 @@ describe.skipIf(isMissing || pgbouncer.missing)("what PostgreSQL sends to an idl
 
 describe.skipIf(isMissing)("a quiet node and one of the last release, with the functions of 0.4.0", () => {
   it.each([
-    { newIdleMs: 0, oldIdleMs: 0, oldHasHistory: true },
-    { newIdleMs: 30_000, oldIdleMs: 0, oldHasHistory: true },
-    { newIdleMs: 30_000, oldIdleMs: 30_000, oldHasHistory: true },
+    ...releaseVariants(
+      { newIdleMs: 0, oldIdleMs: 0, oldHasHistory: true },
+      { newIdleMs: 30_000, oldIdleMs: 0, oldHasHistory: true },
+      { newIdleMs: 30_000, oldIdleMs: 30_000, oldHasHistory: true },
+    ),
     // Only then do both nodes rest.
     { newIdleMs: 30_000, oldIdleMs: 30_000, oldHasHistory: false },
   ])("keep each other in their lists: %j", { timeout: 60_000 }, async (setUp) => {

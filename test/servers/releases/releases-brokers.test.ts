@@ -4,6 +4,7 @@ import { startNats, startRedis } from "../../support/brokers/brokers.js";
 import { createDatabase, psql } from "../../support/postgres/postgres.js";
 import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -67,12 +68,14 @@ async function talk(nodes: Awaited<ReturnType<typeof start>>): Promise<void> {
 
 describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two releases on one broker", () => {
   test.each([
-    ["nats", "without history", false, false],
     ["nats", "with history", true, true],
-    ["nats", "while a deploy adds history", false, true],
-    ["redis", "without history", false, false],
     ["redis", "with history", true, true],
-    ["redis", "while a deploy adds history", false, true],
+    ...releaseVariants(
+      ["nats", "without history", false, false],
+      ["nats", "while a deploy adds history", false, true],
+      ["redis", "without history", false, false],
+      ["redis", "while a deploy adds history", false, true],
+    ),
   ] as const)("exchange messages on %s %s", async (engine, _, older, newer) => {
     const before = await loadRelease(lastRelease);
     await talk(

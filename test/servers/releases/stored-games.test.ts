@@ -18,6 +18,7 @@ import {
   playedAtMs,
   waitMs,
 } from "../../support/releases/stored-games.js";
+import { pairsOf } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores, runOn } from "../../support/stores/lasting-stores.js";
 import { firstPage, openRooms } from "../../support/stores/room-stores.js";
@@ -174,8 +175,9 @@ async function expectHistory({ endpoint }: Node): Promise<void> {
   expect(await payloadsOf("game:erased")).toEqual([]);
 }
 
-describe.each(releasesWithMembers)("the games of release %s", (version) => {
-  for (const lasting of lastingStores) {
+// `stored-data.test.ts` opens the dump of each release in each store.
+for (const [version, lasting] of pairsOf(releasesWithMembers, lastingStores)) {
+  describe(`the games of release ${version}`, () => {
     const { name, file, program, keepsHistory } = lasting;
     const isMissing = program !== undefined && requireServer(program).missing;
 
@@ -216,5 +218,5 @@ describe.each(releasesWithMembers)("the games of release %s", (version) => {
       await expectStates(node);
       expect(node.errors).toEqual([]);
     });
-  }
-});
+  });
+}

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { fixture, startProgram } from "../../support/program.js";
+import { isThorough } from "../../support/rounds.js";
 import { requireBun } from "../../support/servers.js";
 
 const bun = requireBun();
@@ -19,7 +20,7 @@ async function check(runtime: string, seed: number, commits: number, ...faults: 
 }
 
 async function expectNoDifference(runtime: string, seed: number): Promise<void> {
-  const { differences, counts } = await check(runtime, seed, 60);
+  const { differences, counts } = await check(runtime, seed, isThorough ? 60 : 20);
 
   expect(differences).toEqual([]);
   expect(counts.drafts).toBeGreaterThan(0.8 * counts.actions);

@@ -8,6 +8,7 @@ import { freePort } from "../../support/http.js";
 import { createDatabase, pgDump } from "../../support/postgres/postgres.js";
 import { fixture, main, runSimurgh, startProgram } from "../../support/program.js";
 import { lastRelease, loadRelease } from "../../support/releases/releases.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { until } from "../../support/wait.js";
 
 let folder = "";
@@ -119,8 +120,10 @@ describe("simurgh up", () => {
 
 it.each([
   ["another secret", "the secret of production", "the secret of a developer"],
-  ["no secret", "the secret of production", ""],
-  ["a secret that the first lacks", "", "the secret of a developer"],
+  ...releaseVariants(
+    ["no secret", "the secret of production", ""],
+    ["a secret that the first lacks", "", "the secret of a developer"],
+  ),
 ])(
   "a later cluster on PostgreSQL with %s runs no task until the first stops",
   async (_name, ofFirst, ofLater) => {
