@@ -31,7 +31,7 @@ export class MessageRate {
     this.#gapMs = 0;
   }
 
-  /** The server has refused a message, as it can if a stalled network delivers many at once. The next ones leave more slowly. */
+  /** The server has refused a message, as it can if a stalled network delivers many at once. Later messages are sent more slowly. */
   refused(retryAfterMs: number, nowMs: number): void {
     this.#pausedUntilMs = nowMs + retryAfterMs;
     this.#gapMs = retryAfterMs;

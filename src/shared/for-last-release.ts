@@ -1,6 +1,6 @@
 /**
- * What this release sends only because 0.7 reads it, during a deploy or in a page that is still open. Nothing here reads these values, so
- * the release after 0.8 deletes this file.
+ * What this release sends only because 0.7 reads it, during a deploy or in a page that is still open. This release reads none of these values,
+ * so the release after 0.8 deletes this file.
  */
 export const forLastRelease = {
   /** In a node's status. Without it, 0.7 logs that its peer runs 0.3 or older. */

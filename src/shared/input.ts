@@ -1,6 +1,6 @@
 /** Reads numbers and names from options and files. `simurgh` and `phoenix-load` have the same copy of this file. */
 
-/** A value, or a text that says how to correct the input. */
+/** A value, or a message that says how to correct the input. */
 export type Reading = number | string;
 
 /** Reads `2000` or `1.5`. Separators are refused, because `1,500` and `10.000` mean different numbers in different countries. */

@@ -121,7 +121,7 @@ describe("a scenario", () => {
 
   it.each([
     ["empty.json", "", "is empty"],
-    ["latin1.json", '{"name": "Zoé"}', "save it with this encoding"],
+    ["latin1.json", '{"name": "Zoé"}', "save it as UTF-8"],
     ["nan.json", '{\n\n  "connections": NaN\n}', "nan.json:3: expected JSON"],
   ])("is refused with the cause: %s", async (name, text, reason) => {
     await expect(planFor({}, await fileOf(name, text, "latin1"))).rejects.toThrow(reason);

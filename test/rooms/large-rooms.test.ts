@@ -5,9 +5,7 @@ import { LOG_MS } from "../../src/rooms/record.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { RoomStorage } from "../../src/rooms/storage/room-storage.js";
 import { SLOTS } from "../../src/rooms/storage/snapshots.js";
-import { readFormat } from "../../src/rooms/storage/store-format.js";
-import { FORMAT_KEY, slotKey } from "../../src/rooms/storage/system-keys.js";
-import { writeSystemRecord } from "../../src/rooms/storage/system-records.js";
+import { slotKey } from "../../src/rooms/storage/system-keys.js";
 import { Pacer } from "../../src/shared/pacer.js";
 import { systemClock } from "../../src/system/clock.js";
 import { systemRandom } from "../../src/system/random.js";
@@ -423,43 +421,6 @@ describe("the limit of a state", () => {
 
     expect(await settled(call(node, { kind: "resize", n: 100 }), 50)).toMatchObject(TOO_LARGE);
     expect(node.log.join()).toContain("size of a record in the store");
-  });
-});
-
-describe("the format setting, which the last release follows", () => {
-  const setting = async () => (await readFormat(await cluster().open()))?.value;
-
-  async function setFormat1(): Promise<void> {
-    const value = { roomFormat: 1, isGuess: true };
-    await writeSystemRecord(await cluster().open(), FORMAT_KEY, undefined, { value }, newContext().ids);
-  }
-
-  it.each([
-    ["a new store", async () => {}],
-    ["a store with format 1", setFormat1],
-  ])("is 2 once a node has started on %s", async (_store, prepare) => {
-    await prepare();
-    await cluster().start(boards);
-
-    expect(await setting()).toEqual({ roomFormat: 2 });
-  });
-
-  it("is written once", async () => {
-    await cluster().start(boards);
-    const first = await readFormat(await cluster().open());
-    await cluster().start(boards);
-
-    expect(await readFormat(await cluster().open())).toEqual(first);
-  });
-
-  it("is 2 although a node of the last release has chosen 1 at the same moment", async () => {
-    const store = storeWith({}, async (request, method, key) => {
-      if (method === "write" && key === FORMAT_KEY) await setFormat1();
-      return request();
-    });
-    await cluster().start(boards, { store });
-
-    expect(await setting()).toEqual({ roomFormat: 2 });
   });
 });
 

@@ -38,6 +38,9 @@ describe.each([
     ["250ms", 250],
     ["50 ms", 50],
     ["500us", 0.5],
+    ["850 µs", 0.85],
+    ["1hr 5 mins 30secs", 3_930_000],
+    ["2 HRS", 7_200_000],
     ["300", 300],
     ["0s", 0],
     ["10S", 10_000],
@@ -56,6 +59,8 @@ describe.each([
 
   it.each([
     ...["1,5s", "1,500ms", "1 5s", "1.2.3s", "1:30", "00:01:30", "1h30", "PT1M30S", "30s1m", "1s1s"],
+    // The library skips a unit with the Greek letter, which looks like the micro sign.
+    "1s 850\u03bcs",
     ...["5 months", "1mo", "1w", "1y", "3Od", "10 apples", "1m 30x", "-1d", "1h-5m", "", "s", "soon"],
   ])("is refused: %j", (text) => {
     expect(read(text)).toContain("each with the unit");
@@ -99,9 +104,9 @@ describe.each([
   });
 
   it.each([
-    ["Latin-1", Buffer.from(text, "latin1"), "not UTF-8 text"],
-    ["UTF-16 without a byte order mark", utf16("{}"), "not UTF-8 text"],
-    ["UTF-16 with half a character", utf16("\uFEFF{} ").subarray(0, -1), "not UTF-8 text"],
+    ["Latin-1", Buffer.from(text, "latin1"), "save it as UTF-8"],
+    ["UTF-16 without a byte order mark", utf16("{}"), "save it as UTF-8"],
+    ["UTF-16 with half a character", utf16("\uFEFF{} ").subarray(0, -1), "save it as UTF-8"],
     ["empty", " \n", "is empty"],
     ["missing a comma", '{\n  "a": 1\n  "b": 2\n}', "3: expected JSON (CommaExpected)"],
     ["two values", "{}\n{}", "2: expected JSON"],

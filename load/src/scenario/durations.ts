@@ -1,10 +1,10 @@
 import parseDuration from "parse-duration";
 import { type Reading, readNumber } from "../input.js";
 
-const units = ["d|days?", "h|hours?", "m|min|minutes?", "s|sec|seconds?", "ms", "us"];
+const units = ["d|days?", "h|hrs?|hours?", "m|mins?|minutes?", "s|secs?|seconds?", "ms", "[uµ]s"];
 
 /** `parse-duration` refuses almost nothing: it skips unknown units, and reads `1,5s` as 15 seconds. */
-const form = new RegExp(`^${units.map((unit) => `(\\d*\\.?\\d+ ?(${unit}) ?)?`).join("")}$`, "i");
+const form = new RegExp(`^${units.map((unit) => `(\\d*\\.?\\d+ ?(${unit}) ?)?`).join("")}$`);
 
 /** Reads `250ms`, `10s`, `1m30s`, or a number of milliseconds. Undefined: a negative number, or a value of another type. */
 export function durationMs(value: unknown): Reading | undefined {
@@ -17,7 +17,7 @@ function readDuration(text: string): Reading {
   const count = readNumber(text);
   if (typeof count === "number") return count;
 
-  const ms = form.test(text.trim()) ? parseDuration(text) : null;
+  const ms = form.test(text.trim().toLowerCase()) ? parseDuration(text) : null;
   return ms ?? "use plain numbers, each with the unit d, h, m, s or ms, largest first";
 }
 

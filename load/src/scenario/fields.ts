@@ -56,7 +56,7 @@ export class Fields {
     return this.#path === "" ? name : `${this.#path}.${name}`;
   }
 
-  /** Reports an invalid field. `reading`: how to correct it, if it is a text. */
+  /** Reports an invalid field. `reading`: how to correct it, if it is a message. */
   fault(name: string, expected: string, reading?: Reading): void {
     const why = typeof reading === "string" ? `: ${reading}` : "";
     this.#findings.faults.push({

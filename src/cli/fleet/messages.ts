@@ -102,7 +102,7 @@ export type NodeMessage =
       readonly healthPort?: number | undefined;
       /** The node may take this much longer than usual to stop. */
       readonly extraStopMs?: number;
-      /** Those behind its `simurgh_fleet_nodes_wanted`. Undefined if the application's own object has none. */
+      /** The signals behind its `simurgh_fleet_nodes_wanted`. Undefined if the application's own object has none. */
       readonly signals?: Signals | undefined;
     }
   /** Sent once a second, and when the stage changes. */

@@ -5,7 +5,7 @@ import { type AutoscalePolicy, policyDefaults, type SignalTarget } from "./polic
 
 /**
  * Checks the content of a policy file, and adds defaults. The policy is valid if there are no `problems`. `readMs` reads a duration
- * that is given as a text.
+ * that is given as a string.
  */
 export function readPolicy(
   given: unknown,

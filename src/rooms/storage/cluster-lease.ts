@@ -2,6 +2,7 @@ import { matches } from "../../channels/routes.js";
 import { SingleFlight } from "../../shared/single-flight.js";
 import type { RoomContext } from "../room-context.js";
 import type { RoomStore } from "../store.js";
+import { migrateStore } from "./store-format.js";
 import { CLUSTER_LEASE_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
@@ -76,6 +77,7 @@ export class ClusterLease {
   #startedAtMs: number | undefined = undefined;
   /** Monotonic. */
   #nextLookAtMs = Number.NEGATIVE_INFINITY;
+  #isStoreMigrated = false;
   readonly #looking = new SingleFlight();
 
   constructor(store: RoomStore, context: RoomContext, user: LeaseUser) {
@@ -100,7 +102,7 @@ export class ClusterLease {
     if (clusterIds === undefined || this.#looking.current !== undefined || !isTime) return;
 
     try {
-      await this.#looking.run(() => this.#look(clusterIds));
+      await this.#looking.run(() => this.#look(clusterIds).then(() => this.#migrateStore()));
     } catch (cause) {
       // The primary cluster may be unable to write, too.
       if (this.#role.kind === "secondary") this.#role.silentMs = 0;
@@ -126,6 +128,8 @@ export class ClusterLease {
     const { clock } = this.#context;
     const stored = await readSystemRecord<Lease>(this.#store, CLUSTER_LEASE_KEY);
     this.#startedAtMs ??= clock.now();
+    // A store that has lost its lease has lost its format too.
+    if (stored === undefined) this.#isStoreMigrated = false;
 
     if (stored === undefined || clusterIds.has(stored.value.mark)) {
       clusterIds.ofLease = stored?.value.mark;
@@ -147,6 +151,14 @@ export class ClusterLease {
 
     const returning = isBack ? undefined : { mark, untilMs: clock.now() + RETURN_MS };
     if (await this.#write(stored, this.#renewed(clusterIds.own, returning))) this.#becomePrimary();
+  }
+
+  /** Only the primary cluster changes the store's format. After a failure, the next look tries again. */
+  async #migrateStore(): Promise<void> {
+    if (this.#role.kind !== "primary" || this.#isStoreMigrated) return;
+
+    await migrateStore(this.#store, this.#context.ids);
+    this.#isStoreMigrated = true;
   }
 
   async #hold(stored: SystemRecord<Lease> | undefined, clusterId: string): Promise<void> {

@@ -1,4 +1,4 @@
-/** What nodes send each other for long poll. Nodes of earlier releases read these formats too. */
+/** What nodes send each other for long poll. Nodes of the last release read these formats too. */
 
 import type { PollAnswer } from "./poll-answer.js";
 

@@ -51,6 +51,8 @@ for (const { name, program, start } of faultyStores) {
       expect(node.countLines("answers again")).toBe(recoveries);
       expect(node.countLines("store refused a request")).toBeGreaterThan(0);
 
+      // After `store unavailable`, a write can still be under way, and would commit once the store heals. A read waits for it.
+      await until(() => node.endpoint.room("board:1").state(), "the last write has failed");
       await heal();
       await until(() => user.write("after").then(() => true), "an action counts");
       await until(() => user.say("after").then(() => true), "a message is kept");

@@ -262,7 +262,6 @@ export async function addInRollingDeploy(
   createEngine?: CreateEngine,
 ): Promise<unknown[]> {
   const startNode = clusterOfNodes(createEngine);
-  // The release has these functions, too.
   const old = await startNode("old", undefined, { code: await loadRelease(lastRelease) });
   const onOld = await join("onOld", old.port);
   await pushAll([onOld], 3);

@@ -75,7 +75,7 @@ export function storeStatements(schema: string): string {
 
 function storeTables(schema: string): string {
   return `if to_regclass('${schema}.store') is null then
-  -- Nothing reads is_new, but a dump of the data alone can have it.
+  -- Nothing reads is_new, but a data-only dump may include it.
   create table ${schema}.store (id text not null, format int not null, is_new boolean not null default true);
 
   -- An unlogged table is empty whenever commits may be missing: after a crash, on a promoted standby, and in a restored backup.

@@ -1,0 +1,95 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import { channel } from "../../src/index.js";
+import { Ids } from "../../src/rooms/room-context.js";
+import { readFormat } from "../../src/rooms/storage/store-format.js";
+import { CLUSTER_LEASE_KEY, FORMAT_KEY } from "../../src/rooms/storage/system-keys.js";
+import { removeSystemRecords, writeSystemRecord } from "../../src/rooms/storage/system-records.js";
+import { systemRandom } from "../../src/system/random.js";
+import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+
+const cluster = useRoomCluster();
+
+/** Longer than a node waits between two looks at its cluster's lease. */
+const LOOK_MS = 12_000;
+
+const counter = channel()
+  .state(() => ({ count: 0 }))
+  .join();
+
+beforeEach(() => {
+  cluster().storeName = "shared";
+});
+
+function startApart(secret = "production"): Promise<RoomNode> {
+  cluster().side++;
+  return cluster().start(counter, { secretKeyBase: `the secret of the cluster ${secret}` });
+}
+
+const stored = async () => readFormat(await cluster().open());
+const format = async () => (await stored())?.value.roomFormat;
+
+/** As a node of the last release does in a store that it takes for an old one. */
+async function setFormat1(): Promise<void> {
+  const value = { roomFormat: 1, isGuess: true } as const;
+  await writeSystemRecord(await cluster().open(), FORMAT_KEY, await stored(), { value }, new Ids(systemRandom));
+}
+
+const loseStore = async () => removeSystemRecords(await cluster().open(), [CLUSTER_LEASE_KEY, FORMAT_KEY]);
+
+describe("the format setting, which the last release follows", () => {
+  it.each([
+    ["a new store", async () => {}],
+    ["a store with format 1", setFormat1],
+  ])("is 2 once a node has started on %s", async (_store, prepare) => {
+    await prepare();
+    await startApart();
+
+    expect((await stored())?.value).toEqual({ roomFormat: 2 });
+  });
+
+  it("is written once", async () => {
+    await startApart();
+    const first = await stored();
+    await startApart();
+    await pass(LOOK_MS);
+
+    expect(await stored()).toEqual(first);
+  });
+
+  it("is written again after the store has lost everything", async () => {
+    await startApart();
+    await loseStore();
+    await pass(LOOK_MS);
+
+    expect(await format()).toBe(2);
+  });
+
+  it.each([
+    ["has failed", () => Promise.reject(new Error("the store is full")), 1],
+    ["has lost to a node of the last release", setFormat1, 0],
+  ])("is written again if the first write %s", async (_how, disturb, failures) => {
+    const node = await startApart();
+    let writes = 0;
+    node.writeFault = async ({ room }, passOn) => {
+      if (room === FORMAT_KEY && ++writes === 1) await disturb();
+      return passOn();
+    };
+    await loseStore();
+    await pass(2 * LOOK_MS);
+
+    expect([await format(), writes]).toEqual([2, 2]);
+    expect(node.endpoint.stats().rooms?.store_errors_total).toBe(failures);
+  });
+
+  it("is left alone by a secondary cluster, until that takes over", async () => {
+    const primary = await startApart();
+    await setFormat1();
+    await startApart("laptop");
+    await pass(LOOK_MS);
+    expect(await format()).toBe(1);
+
+    await settled(primary.endpoint.stop());
+    await pass(LOOK_MS);
+    expect(await format()).toBe(2);
+  });
+});
