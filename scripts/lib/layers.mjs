@@ -38,17 +38,18 @@ export const basicLayers = [
 ];
 
 /**
- * What `npm run test:all` adds. These folders need other programs or Linux, or take long.
+ * What `npm run test:all` adds. These folders need other programs or Linux, or take long. Their tests mostly wait, for
+ * timers and for other processes, so two cores serve several files at once.
  *
  * @type {readonly Layer[]}
  */
 export const addedLayers = [
   { name: "slow", folders: [], testTimeoutMs: 60_000 },
-  { name: "servers", testTimeoutMs: 60_000, workers: 2 },
-  { name: "load", testTimeoutMs: 60_000, workers: 1 },
-  { name: "hosts", testTimeoutMs: 60_000, workers: 1 },
+  { name: "servers", testTimeoutMs: 60_000, workers: 5 },
+  { name: "load", testTimeoutMs: 60_000, workers: 3 },
+  { name: "hosts", testTimeoutMs: 60_000, workers: 2 },
   { name: "checker", testTimeoutMs: 120_000, workers: 1 },
-  { name: "browser", testTimeoutMs: 60_000, workers: 1 },
+  { name: "browser", testTimeoutMs: 60_000, workers: 3 },
 ];
 
 export const layers = [...basicLayers, ...addedLayers];

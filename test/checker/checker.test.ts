@@ -1,8 +1,9 @@
 import { rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
-import { startProgram } from "../support/program.js";
+import { afterAll, describe, expect, test, vi } from "vitest";
+import { type Program, startProgram } from "../support/program.js";
 import { lastRelease } from "../support/releases/releases.js";
+import { releaseVariants } from "../support/rounds.js";
 import { requireServer } from "../support/servers.js";
 
 const programs = [
@@ -10,6 +11,14 @@ const programs = [
   requireServer("redis-server"),
   requireServer("pg_ctlcluster"),
 ];
+
+// A run mostly waits for its faults to end.
+vi.setConfig({ maxConcurrency: 3 });
+
+const checkers: Program[] = [];
+afterAll(() => {
+  for (const { child } of checkers) child.kill();
+});
 
 /** Runs `npm run check` without the installation before it. */
 async function check(line: string) {
@@ -19,7 +28,7 @@ async function check(line: string) {
     "test/checker/main.ts",
     ...line.split(" "),
   ]);
-  onTestFinished(() => void checker.child.kill());
+  checkers.push(checker);
 
   const { code } = await checker.ended;
   return { code, output: checker.stdout + checker.stderr };
@@ -33,7 +42,7 @@ function removeLogs(output: string): void {
   rmSync(dirname(logs), { recursive: true });
 }
 
-describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
+describe.skipIf(programs.some(({ missing }) => missing)).concurrent("the checker", () => {
   test("finds no broken promise on the mesh and NATS when a node is killed and clients are cut off", async () => {
     const line = "--seeds 1,3 --workload chat --nodes 3 --faults slow-start,cut-clients";
     const { code, output } = await check(line);
@@ -61,11 +70,21 @@ describe.skipIf(programs.some(({ missing }) => missing))("the checker", () => {
 
   test.each([
     ["rooms", "postgres", "current"],
-    ["rooms", "files", lastRelease],
-    ["chat", "redis", "current"],
+    ...releaseVariants(["rooms", "files", lastRelease], ["chat", "redis", "current"]),
   ])("finds pushes in order after a long outage: %s on %s, client %s", async (workload, store, client) => {
     const line = `--seeds 1 --engine mesh --workload ${workload} --store ${store} --client ${client} --faults store-outage`;
     const { output } = await check(line);
+
+    expect(output).toContain("1 of 1 seeds held");
+  });
+
+  test.each([
+    ["rooms", "postgres"],
+    ...releaseVariants(["chat", "mesh"], ["members", "redis"], ["documents", "postgres"], ["tokens", "nats"]),
+  ])("finds no loss in a deploy from the last release and back: %s on %s", async (workload, engine) => {
+    const { output } = await check(
+      `--seeds 1 --engine ${engine} --workload ${workload} --from ${lastRelease}`,
+    );
 
     expect(output).toContain("1 of 1 seeds held");
   });

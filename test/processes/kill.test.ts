@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { endAll, kill, nodes, open, start } from "../support/fleet/killed-example.js";
 import type { Fleet } from "../support/fleet/fleet.js";
+import { endAll, kill, nodes, open, start } from "../support/fleet/killed-example.js";
 import { ask } from "../support/http.js";
 import { until } from "../support/wait.js";
 

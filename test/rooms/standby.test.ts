@@ -1,7 +1,7 @@
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
-import { slowTest, releaseVariants } from "../support/rounds.js";
+import { releaseVariants, slowTest } from "../support/rounds.js";
 
 const cluster = useRoomCluster();
 

@@ -31,7 +31,13 @@ const format = async () => (await stored())?.value.roomFormat;
 /** As a node of the last release does in a store that it takes for an old one. */
 async function setFormat1(): Promise<void> {
   const value = { roomFormat: 1, isGuess: true } as const;
-  await writeSystemRecord(await cluster().open(), FORMAT_KEY, await stored(), { value }, new Ids(systemRandom));
+  await writeSystemRecord(
+    await cluster().open(),
+    FORMAT_KEY,
+    await stored(),
+    { value },
+    new Ids(systemRandom),
+  );
 }
 
 const loseStore = async () => removeSystemRecords(await cluster().open(), [CLUSTER_LEASE_KEY, FORMAT_KEY]);

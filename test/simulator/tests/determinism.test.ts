@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { slowTest, releaseVariants } from "../../support/rounds.js";
+import { releaseVariants, slowTest } from "../../support/rounds.js";
 import { simulate } from "../simulate.js";
 
 describe("a simulation", () => {

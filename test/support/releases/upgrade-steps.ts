@@ -19,7 +19,7 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   {
     name: "Room",
     paths: /^names\/simurgh-(bindings|react|svelte|vue)/,
-    removed: / type Room,|  Has<released\.Room\b.*\n/g,
+    removed: / type Room,| {2}Has<released\.Room\b.*\n/g,
   },
   { name: "history", paths: /^names\/simurgh-client/, removed: / history,|"history" \| (?="longPoll)/g },
   { name: "history", paths: /^examples\/chat\/src\/web\/connection/, removed: /, history(?= })|history, /g },
