@@ -4,23 +4,26 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "47 2 * * *"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     name: Node ${{ matrix.node }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
+        # The versions between the oldest and the newest run nightly.
+        node: ${{ fromJSON(github.event_name == 'schedule' && '[22, 24]' || '[20, 26]') }}
     # .ci/run installs HAProxy, Redis and the other servers, which it can do as root on Debian.
     container:
       image: buildpack-deps:bookworm

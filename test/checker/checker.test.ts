@@ -71,23 +71,29 @@ describe.skipIf(programs.some(({ missing }) => missing)).concurrent("the checker
   test.each([
     ["rooms", "postgres", "current"],
     ...releaseVariants(["rooms", "files", lastRelease], ["chat", "redis", "current"]),
-  ])("finds pushes in order after a long outage: %s on %s, client %s", async (workload, store, client) => {
-    const line = `--seeds 1 --engine mesh --workload ${workload} --store ${store} --client ${client} --faults store-outage`;
-    const { output } = await check(line);
+  ] as const)(
+    "finds pushes in order after a long outage: %s on %s, client %s",
+    async (workload, store, client) => {
+      const line = `--seeds 1 --engine mesh --workload ${workload} --store ${store} --client ${client} --faults store-outage`;
+      const { output } = await check(line);
 
-    expect(output).toContain("1 of 1 seeds held");
-  });
+      expect(output).toContain("1 of 1 seeds held");
+    },
+  );
 
   test.each([
     ["rooms", "postgres"],
     ...releaseVariants(["chat", "mesh"], ["members", "redis"], ["documents", "postgres"], ["tokens", "nats"]),
-  ])("finds no loss in a deploy from the last release and back: %s on %s", async (workload, engine) => {
-    const { output } = await check(
-      `--seeds 1 --engine ${engine} --workload ${workload} --from ${lastRelease}`,
-    );
+  ] as const)(
+    "finds no loss in a deploy from the last release and back: %s on %s",
+    async (workload, engine) => {
+      const { output } = await check(
+        `--seeds 1 --engine ${engine} --workload ${workload} --from ${lastRelease}`,
+      );
 
-    expect(output).toContain("1 of 1 seeds held");
-  });
+      expect(output).toContain("1 of 1 seeds held");
+    },
+  );
 
   test("finds that rooms which end and begin again do not mix", async () => {
     const line = "--seeds 1 --engine mesh --workload lives --store redis --nodes 2 --faults cut-clients";

@@ -5,6 +5,7 @@ import { readFormat } from "../../src/rooms/storage/store-format.js";
 import { CLUSTER_LEASE_KEY, FORMAT_KEY } from "../../src/rooms/storage/system-keys.js";
 import { removeSystemRecords, writeSystemRecord } from "../../src/rooms/storage/system-records.js";
 import { systemRandom } from "../../src/system/random.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -51,6 +52,14 @@ describe("the format setting, which the last release follows", () => {
     await startApart();
 
     expect((await stored())?.value).toEqual({ roomFormat: 2 });
+  });
+
+  it("is logged when it replaces format 1", async () => {
+    await setFormat1();
+    const logger = new MemoryLogger();
+    await cluster().start(counter, { logger });
+
+    expect(logger.at("info")).toContainEqual(expect.stringContaining("store switched to format 2"));
   });
 
   it("is written once", async () => {

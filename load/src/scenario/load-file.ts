@@ -22,7 +22,7 @@ export async function readTextFile(file: string): Promise<string> {
   }
 
   const encoding = getBOMEncoding(bytes) ?? "utf-8";
-  const message = `${file} isn't valid UTF-8: save it as UTF-8`;
+  const message = `${file} isn't valid ${encoding.toUpperCase()}: check that it's complete, and save it as UTF-8`;
   // UTF-16 without a byte order mark can be valid UTF-8, with a zero in every other byte.
   if (encoding === "utf-8" && bytes.includes(0)) throw invalid(message);
 

@@ -25,7 +25,7 @@ export async function readJsonFile(path: string): Promise<unknown> {
 }
 
 function decode(bytes: Uint8Array, encoding: string): string {
-  const message = "it isn't valid UTF-8: save it as UTF-8";
+  const message = `it isn't valid ${encoding.toUpperCase()}: check that it's complete, and save it as UTF-8`;
   // UTF-16 without a byte order mark can be valid UTF-8, with a zero in every other byte.
   if (encoding === "utf-8" && bytes.includes(0)) throw new Error(message);
 

@@ -157,7 +157,7 @@ export class ClusterLease {
   async #migrateStore(): Promise<void> {
     if (this.#role.kind !== "primary" || this.#isStoreMigrated) return;
 
-    await migrateStore(this.#store, this.#context.ids);
+    await migrateStore(this.#store, this.#context);
     this.#isStoreMigrated = true;
   }
 

@@ -158,11 +158,13 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     const added = Array.from({ length: 120 }, (_, n) => `notes:${n}`);
     const topics = ["notes:a.b %_*", "notes:чат", ...added];
     await source.run("import -", added.map((topic) => JSON.stringify({ topic, state: {} })).join("\n"));
+    expect(await source.content()).not.toContain("roomFormat");
     const lines = await source.run("export notes:*");
 
     const cut = await target.tryRun("import -", lines.slice(0, -10));
     expect(cut).toMatchObject({ code: 1, stderr: expect.stringContaining("line 122: the line is damaged") });
     expect(await target.run("import -", lines)).toBe("imported: 1, skipped: 121, failed: 0\n");
+    expect(await target.content()).toContain("roomFormat");
 
     const first = JSON.parse(await target.run("list notes:* --json"));
     const second = JSON.parse(await target.run(`list notes:* --json --cursor ${first.cursor}`));
