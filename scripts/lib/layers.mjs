@@ -45,7 +45,7 @@ export const basicLayers = [
  */
 export const addedLayers = [
   { name: "slow", folders: [], testTimeoutMs: 60_000 },
-  { name: "servers", testTimeoutMs: 60_000, workers: 5 },
+  { name: "servers", testTimeoutMs: 60_000, workers: 6 },
   { name: "load", testTimeoutMs: 60_000, workers: 3 },
   { name: "hosts", testTimeoutMs: 60_000, workers: 2 },
   { name: "checker", testTimeoutMs: 120_000, workers: 1 },

@@ -8,6 +8,7 @@ import { startBrowser } from "../support/browser/browser.js";
 import { clientScript } from "../support/browser/client-page.js";
 import { freePort } from "../support/http.js";
 import { fixture, main, startProgram } from "../support/program.js";
+import { releaseVariants } from "../support/rounds.js";
 import { requireBun, requireChromium, requireProxy, requireServer } from "../support/servers.js";
 
 const [chromium, openssl] = [requireChromium(), requireServer("openssl")];
@@ -88,8 +89,7 @@ describe.skipIf(chromium.missing || openssl.missing)("a refused page behind a pr
 
   describe.each([
     ["production.cfg", "Node"],
-    ["caddy", "Node"],
-    ["production.cfg", "Bun"],
+    ...releaseVariants(["caddy", "Node"], ["production.cfg", "Bun"]),
     ["caddy", "Bun"],
   ] as const)("with %s and %s", (proxy, runtime) => {
     const isMissing = requireProxy(proxies[proxy].program).missing || runtimes[runtime].missing;

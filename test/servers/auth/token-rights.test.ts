@@ -1,4 +1,5 @@
 /** No right outlives the token that granted it: with real processes, and only by what clients see. */
+
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Channel } from "phoenix";
@@ -15,6 +16,7 @@ import { codeBlocks } from "../../support/manual/code-blocks.js";
 import { fixture, startProgram } from "../../support/program.js";
 import { Relay } from "../../support/relay.js";
 import { lastRelease, loadReleasedProvider, moduleOf } from "../../support/releases/releases.js";
+import { isThorough } from "../../support/rounds.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
@@ -213,33 +215,36 @@ it("a restore undoes later revocations, until all earlier tokens are revoked", a
   await until(async () => (await next.statusOf(tokenOf("omar"))) === 101, "a new token is admitted");
 });
 
-describe.each(storesWithServers)("while $name is silent", (store) => {
-  it("nodes without rooms start, admit and revoke, and catch up afterwards", async () => {
-    const { env, relay } = await startStore(store);
-    const [ada, omar, kim] = [tokenOf("ada"), tokenOf("omar"), tokenOf("kim")];
-    const first = await startNode(env);
-    await first.publisher.revoke({ user: "ada" }, { wait: true });
-    await first.kill();
+describe.each(storesWithServers.filter(({ name }) => isThorough || name === "PostgreSQL"))(
+  "while $name is silent",
+  (store) => {
+    it("nodes without rooms start, admit and revoke, and catch up afterwards", async () => {
+      const { env, relay } = await startStore(store);
+      const [ada, omar, kim] = [tokenOf("ada"), tokenOf("omar"), tokenOf("kim")];
+      const first = await startNode(env);
+      await first.publisher.revoke({ user: "ada" }, { wait: true });
+      await first.kill();
 
-    relay?.silence();
-    const second = await startNode(env);
-    await until(() => second.log().includes("stored revocations cannot be read"), "the warning");
-    await second.publisher.revoke({ user: "omar" });
-    expect(await Promise.all([ada, omar, kim].map(second.statusOf))).toEqual([101, 401, 101]);
-    await expect(second.publisher.revoke({ user: "lee" }, { wait: true })).rejects.toMatchObject({
-      code: "revocation_not_stored",
-      status: 503,
+      relay?.silence();
+      const second = await startNode(env);
+      await until(() => second.log().includes("stored revocations cannot be read"), "the warning");
+      await second.publisher.revoke({ user: "omar" });
+      expect(await Promise.all([ada, omar, kim].map(second.statusOf))).toEqual([101, 401, 101]);
+      await expect(second.publisher.revoke({ user: "lee" }, { wait: true })).rejects.toMatchObject({
+        code: "revocation_not_stored",
+        status: 503,
+      });
+
+      relay?.heal();
+      await until(() => second.log().includes("in sync with the store again"), "the store is back");
+      expect(await second.statusOf(ada)).toBe(401);
+      await second.kill();
+
+      const third = await startNode(env);
+      expect(await Promise.all([ada, omar, kim].map(third.statusOf))).toEqual([401, 401, 101]);
     });
-
-    relay?.heal();
-    await until(() => second.log().includes("in sync with the store again"), "the store is back");
-    expect(await second.statusOf(ada)).toBe(401);
-    await second.kill();
-
-    const third = await startNode(env);
-    expect(await Promise.all([ada, omar, kim].map(third.statusOf))).toEqual([401, 401, 101]);
-  });
-});
+  },
+);
 
 describe.each(storesWithServers.filter(({ name }) => name === "PostgreSQL"))("on $name alone", (store) => {
   it("nodes of the last release and this one share their revocations, which are no rooms", async () => {

@@ -3,7 +3,7 @@ import { behindProxy, expectLosslessDeploy, inFleet } from "../../support/balanc
 import { proxies } from "../../support/balancer/proxies.js";
 import { hostOf } from "../../support/balancer/proxy-site.js";
 import { DnsServer } from "../../support/discovery/dns-server.js";
-import { releaseVariants } from "../../support/rounds.js";
+import { isThorough } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 
 const withHaproxy = it.skipIf(requireServer("haproxy").missing);
@@ -25,8 +25,8 @@ describe("a deploy under load loses no request and no push", () => {
     await expectLosslessDeploy(await behindProxy("haproxy.cfg", config));
   });
 
-  for (const balancer of releaseVariants("haproxy"))
-    withHaproxy("with simurgh up and HAProxy", async () => expectLosslessDeploy(await inFleet(balancer)));
+  if (isThorough)
+    withHaproxy("with simurgh up and HAProxy", async () => expectLosslessDeploy(await inFleet("haproxy")));
 
   it("with simurgh up and its embedded balancer", async () =>
     expectLosslessDeploy(await inFleet("embedded")));

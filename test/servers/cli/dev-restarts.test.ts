@@ -1,7 +1,9 @@
 /** What a restart of `simurgh dev` does to tasks, and which changes cause none. */
+
 import { expect, test } from "vitest";
 import { lasting } from "../../support/lasting.js";
 import { UserProject } from "../../support/package/user-project.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { until } from "../../support/wait.js";
 
 const countOf = (text: string, part: string) => text.split(part).length - 1;
@@ -77,25 +79,28 @@ test("a node in an endless loop is replaced too", async () => {
   await untilAnswer("new");
 });
 
-test.each(["before", "after"])("files that the program writes %s it listens cause no loop", async (when) => {
-  const writing = `
+test.each([...releaseVariants("before"), "after"])(
+  "files that the program writes %s it listens cause no loop",
+  async (when) => {
+    const writing = `
     for (const name of ["page", "chunk"]) writeFileSync("public/" + name + ".js", "// " + Date.now());`;
-  const app = (text: string) =>
-    `import { writeFileSync } from "node:fs";
+    const app = (text: string) =>
+      `import { writeFileSync } from "node:fs";
     ${when === "before" ? writing + answering(text) : answering(text) + writing}`;
-  const project = new UserProject({ "app.mjs": app('"old"'), "public/index.html": "" });
-  const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
+    const project = new UserProject({ "app.mjs": app('"old"'), "public/index.html": "" });
+    const { program, untilAnswer } = await project.serve(["dev", "app.mjs"]);
 
-  await program.line("not restarting: public/page.js changes on every start");
-  await untilAnswer("old");
-  await lasting(1_000);
-  expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(4);
+    await program.line("not restarting: public/page.js changes on every start");
+    await untilAnswer("old");
+    await lasting(1_000);
+    expect(countOf(program.stdout, "restarting: public/page.js has changed")).toBe(4);
 
-  project.write("app.mjs", app('"new"'));
-  await untilAnswer("new");
-  await lasting(1_000);
-  expect(countOf(program.stdout, " has changed")).toBe(5);
-});
+    project.write("app.mjs", app('"new"'));
+    await untilAnswer("new");
+    await lasting(1_000);
+    expect(countOf(program.stdout, " has changed")).toBe(5);
+  },
+);
 
 test.each([
   ["long after it listens", 'setTimeout(() => write("public/page.js"), 3_200);'],

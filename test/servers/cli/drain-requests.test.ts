@@ -3,6 +3,7 @@ import { startRedis } from "../../support/brokers/brokers.js";
 import { ask, freePort } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -47,14 +48,17 @@ describe("simurgh node after a signal", () => {
     ]);
   });
 
-  it.each(["own", "wrapped"])("answers a slow request if the application's shutdown is %s", async (how) => {
-    const { program, request } = await start("node", [], { TEST_SHUTDOWN: how });
-    const { body } = await request("/slow");
+  it.each(["own", ...releaseVariants("wrapped")])(
+    "answers a slow request if the application's shutdown is %s",
+    async (how) => {
+      const { program, request } = await start("node", [], { TEST_SHUTDOWN: how });
+      const { body } = await request("/slow");
 
-    program.child.kill("SIGTERM");
-    expect(await body).toBe("done");
-    expect(await program.ended).toMatchObject({ code: 0 });
-  });
+      program.child.kill("SIGTERM");
+      expect(await body).toBe("done");
+      expect(await program.ended).toMatchObject({ code: 0 });
+    },
+  );
 
   it("stops waiting for requests at a second signal", async () => {
     const { port, program, request, log } = await start("node", ["--drain-timeout", "600"]);

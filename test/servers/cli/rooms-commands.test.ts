@@ -7,6 +7,7 @@ import { psql } from "../../support/postgres/postgres.js";
 import { runSimurgh } from "../../support/program.js";
 import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
+import { releaseTest } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 import { until } from "../../support/wait.js";
@@ -125,7 +126,10 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     });
   });
 
-  it("erases the idle rooms of a pattern, over several pages", async () => {
+  // `roomStoreCases` checks the pages of each store, and `stored-games.test.ts` imports into each.
+  const onPostgres = kind.name === "postgres" ? it : releaseTest;
+
+  onPostgres("erases the idle rooms of a pattern, over several pages", async () => {
     const { run } = await startStore(kind);
     const topics = Array.from({ length: 130 }, (_, n) => `notes:${n}`).sort();
     const rooms = [
@@ -144,7 +148,7 @@ describe.each(available)("simurgh rooms on $name", (kind) => {
     expect((await run("list")).match(/^\w+:\w+/gm)?.sort()).toEqual(["notes:timer", "other:1"]);
   });
 
-  it("exports the rooms of 0.3.0, and imports them into a new store", async () => {
+  onPostgres("exports the rooms of 0.3.0, and imports them into a new store", async () => {
     const [source, target] = [await startStore(kind), await startStore(kind)];
     expect(await target.tryRun("export")).toMatchObject({
       code: 1,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { startFleet } from "../../support/fleet/fleet.js";
 import { joinRoom } from "../../support/rooms/room-client.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -8,10 +9,7 @@ const HOUR_MS = 3_600_000;
 
 /** The health port of a node answers for 30 s after its event loop has stopped. Without another node, the fleet waits 30 s more. */
 describe.skipIf(requireServer("haproxy").missing).concurrent("a node that hangs", () => {
-  it.for([
-    { balancer: "haproxy", nodes: 2 },
-    { balancer: "embedded", nodes: 1 },
-  ])(
+  it.for([{ balancer: "haproxy", nodes: 2 }, ...releaseVariants({ balancer: "embedded", nodes: 1 })])(
     "is replaced with $balancer and $nodes nodes",
     { timeout: 100_000 },
     async ({ balancer, nodes }, { onTestFinished }) => {

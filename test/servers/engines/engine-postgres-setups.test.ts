@@ -8,6 +8,7 @@ import { copyServer, pgDump, psql } from "../../support/postgres/postgres.js";
 import { urlAt } from "../../support/postgres/postgres-broker.js";
 import { allSent, atRest, send, startCluster, TOPIC } from "../../support/postgres/postgres-cluster.js";
 import { Relay } from "../../support/relay.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { openRooms } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
@@ -15,7 +16,9 @@ import { until } from "../../support/wait.js";
 const { missing } = requireServer("pg_ctlcluster");
 const pgbouncer = requireServer("pgbouncer");
 
-describe.skipIf(missing || pgbouncer.missing).each(["no", "session", "transaction"] as const)(
+describe
+  .skipIf(missing || pgbouncer.missing)
+  .each(["no", ...releaseVariants("session"), "transaction"] as const)(
   "the postgres engine with %s pooling",
   (mode) => {
     /** Only the second node is behind the pooler. */

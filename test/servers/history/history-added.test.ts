@@ -6,6 +6,7 @@ import { ResumingClient } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { lastRelease, loadRelease, type Release } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
@@ -73,7 +74,7 @@ function connect(name: string, port: number): ResumingClient {
 
 const cases = Object.keys(engines).flatMap((engine) => [
   [engine, lastRelease, "nothing"] as const,
-  [engine, "this one", "nothing"] as const,
+  ...releaseVariants([engine, "this one", "nothing"] as const),
   [engine, "this one", "halls"] as const,
 ]);
 

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { startNats } from "../../support/brokers/brokers.js";
 import { askJetStream, startJetStreamCluster } from "../../support/brokers/jetstream.js";
 import { Relay } from "../../support/relay.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import { newPrefix, openRooms, writeAfter } from "../../support/stores/room-stores.js";
@@ -61,21 +62,21 @@ describe.each(storesWithServers)("a distant store in $name", ({ start, storeAt }
   });
   afterAll(() => server.end());
 
-  it.each([
-    [60, 50],
-    [5_000, 1],
-  ])("reads a log of %i entries, with %i of other rooms after each", async (commits, otherRooms) => {
-    const { near, far, relay, inFewTrips } = await openNearAndFar(storeAt, server);
-    const writes = await fillLog(near, commits, otherRooms);
+  it.each([[60, 50], ...releaseVariants([5_000, 1])] as const)(
+    "reads a log of %i entries, with %i of other rooms after each",
+    async (commits, otherRooms) => {
+      const { near, far, relay, inFewTrips } = await openNearAndFar(storeAt, server);
+      const writes = await fillLog(near, commits, otherRooms);
 
-    expectEntries(await inFewTrips(() => far.log("room:0", 0)), writes);
+      expectEntries(await inFewTrips(() => far.log("room:0", 0)), writes);
 
-    for (const missed of [1, 30]) {
-      const bytesBefore = relay.answeredBytes;
-      expectEntries(await inFewTrips(() => far.log("room:0", commits - missed)), writes.slice(-missed));
-      expect(relay.answeredBytes - bytesBefore).toBeLessThan(100_000);
-    }
-  });
+      for (const missed of [1, 30]) {
+        const bytesBefore = relay.answeredBytes;
+        expectEntries(await inFewTrips(() => far.log("room:0", commits - missed)), writes.slice(-missed));
+        expect(relay.answeredBytes - bytesBefore).toBeLessThan(100_000);
+      }
+    },
+  );
 
   it("finds, reads and removes many rooms at once", async () => {
     const { near, far, inFewTrips } = await openNearAndFar(storeAt, server);

@@ -11,6 +11,7 @@ import { startFleet } from "../../support/fleet/fleet.js";
 import { ask, freePort } from "../../support/http.js";
 import { lasting } from "../../support/lasting.js";
 import { fixture, runSimurgh, simurgh } from "../../support/program.js";
+import { isThorough } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { createNotesNode, pushBoth, startNotesNode, startUser } from "../../support/stores/notes-app.js";
 import { openRooms } from "../../support/stores/room-stores.js";
@@ -102,7 +103,7 @@ for (const { name, program, start } of faultyStores) {
       expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "away"]);
     });
 
-    if (keepsHistory) {
+    if (keepsHistory && (isThorough || name === "postgres")) {
       it("has chat messages retried in order through an outage that is longer than a node waits", async () => {
         const { server, node, user } = await setUp();
 

@@ -124,7 +124,7 @@ it.each([
     ["no secret", "the secret of production", ""],
     ["a secret that the first lacks", "", "the secret of a developer"],
   ),
-])(
+] as const)(
   "a later cluster on PostgreSQL with %s runs no task until the first stops",
   async (_name, ofFirst, ofLater) => {
     const postgres = await onPostgres();
