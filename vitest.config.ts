@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
-import { foldersOf, type Layer, layers, SLOW_SUFFIX } from "./scripts/lib/layers.mjs";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { foldersOf, type Layer, layers, longFiles, SLOW_SUFFIX } from "./scripts/lib/layers.mjs";
 
 const root = fileURLToPath(new URL(".", import.meta.url));
 const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
@@ -48,6 +49,15 @@ function schedulingOf({ workers }: Layer, index: number) {
   };
 }
 
+class LongFilesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isLong = ({ moduleId }: TestSpecification) => longFiles.some((path) => moduleId.endsWith(path));
+    const sorted = await super.sort(files);
+
+    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
+  }
+}
+
 function filesOf(layer: Layer) {
   const slowFiles = `test/**/*${SLOW_SUFFIX}`;
   if (layer.name === "slow") return { include: [slowFiles] };
@@ -60,6 +70,7 @@ export default defineConfig({
   test: {
     // Later runs reuse the compiled sources.
     experimental: { fsModuleCache: true },
+    sequence: { sequencer: LongFilesFirst },
     coverage: {
       include: ["src/**/*.ts"],
       // These run only in other processes or in a browser, where Vitest does not measure.
@@ -74,7 +85,7 @@ export default defineConfig({
         ...filesOf(layer),
         testTimeout: layer.testTimeoutMs,
         hookTimeout: layer.testTimeoutMs,
-        // Node loads the bundles of earlier releases as they are. Vitest would take seconds to transform them.
+        // Node loads the bundles of the last release as they are. Vitest would take seconds to transform them.
         server: { deps: { external: [/\/\.simurgh\/releases\//, /\/release-clients\//] } },
         setupFiles: "test/support/seed-properties.ts",
         // Tests leave nothing behind, so files may share a process: loading everything anew for each is half the work.

@@ -200,7 +200,7 @@ function vitestStage(name, args, { echo = false } = {}) {
 }
 
 /**
- * Tests with real processes check promises about time, so each of their folders has the machine to itself.
+ * Tests with real processes check promises about time, so none runs beside those in one process, which keep all cores busy.
  *
  * @param {readonly import("./lib/layers.mjs").Layer[]} chosen
  */

@@ -52,6 +52,18 @@ export const addedLayers = [
   { name: "browser", testTimeoutMs: 60_000, workers: 3 },
 ];
 
+/** These start first. Vitest otherwise goes by the size of a file, and the other workers would wait for them at the end. */
+export const longFiles = [
+  "test/browser/site.test.ts",
+  "test/browser/team-chat-faults.test.ts",
+  "test/hosts/cluster-guide.test.ts",
+  "test/load/manual-apps.test.ts",
+  "test/servers/ai/guides-kill.test.ts",
+  "test/servers/balancers/deploy-shipped.test.ts",
+  "test/servers/cli/up-hangs.test.ts",
+  "test/servers/engines/engine-postgres.test.ts",
+];
+
 export const layers = [...basicLayers, ...addedLayers];
 
 /** A file with this suffix belongs to the layer `slow`, whatever its folder: further seeds, and tests that take many seconds. */
