@@ -481,3 +481,17 @@ it("a running node reads a revocation whose broadcast was lost, when a node goes
   await pass(1_100);
   expect(await staying.statusOf()).toBe(401);
 });
+
+it("a running node reads a revocation whose broadcast was lost, when its engine is back", async () => {
+  const { clock, pass, start } = await setUp();
+  const cluster = new FakeCluster(clock);
+  const node = await start(withoutRooms, { cluster });
+
+  await (await start()).core.revokeAndWait({ user: "ada" });
+  await pass(1_100);
+  expect(await node.statusOf()).toBe(101);
+
+  cluster.reconnect(node.core.name);
+  await pass(1_100);
+  expect(await node.statusOf()).toBe(401);
+});

@@ -67,6 +67,11 @@ export class FakeCluster {
     for (const { host } of this.#reachableFrom(member)) host.changed({ type: "node_down", node, reason });
   }
 
+  /** Tells a node that its engine has connected again. */
+  reconnect(node: string): void {
+    this.#members.get(node)?.host.changed({ type: "engine_up" });
+  }
+
   /** Starts a partition. If `report` is true, the engines report it. */
   cutOff(names: readonly string[], report = true): void {
     for (const name of names) this.#away.add(name);
