@@ -8,8 +8,8 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 /** @type {Record<string, { script: readonly string[], env?: NodeJS.ProcessEnv }>} */
 const suites = {
-  // It comes first, because it installs most of the programs that the others need.
-  all: { script: ["test:all"], env: { SIMURGH_THOROUGH: "1" } },
+  // It comes first, because it installs most of the programs that the others need. With `CI`, a missing one is a failure.
+  all: { script: ["test:all"], env: { SIMURGH_THOROUGH: "1", CI: "true" } },
   random: { script: ["test:random"] },
   browsers: { script: ["test:browsers"] },
   frameworks: { script: ["test:frameworks"] },

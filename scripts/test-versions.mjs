@@ -1,6 +1,6 @@
 /**
  * `npm run test:versions [-- part…]`: tests several versions of the programs and packages around Simurgh, and writes the tested
- * versions to docs/runtimes.md. Versions that this machine cannot get are listed.
+ * versions to docs/runtimes.md. Versions that this machine cannot get are listed, and a part without any tested version is a failure.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -74,4 +74,5 @@ for (const part of chosen.map((name) => parts[name])) {
     }
   }
   if (tested.length > 0) document(part.name, tested);
+  else process.exitCode = 1;
 }

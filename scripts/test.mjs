@@ -251,7 +251,7 @@ async function runBasic() {
 async function runAll() {
   const chosen = isOnlyAdded ? addedLayers : layers;
 
-  // Installing programs mostly waits for the network, and the tests in one process need none.
+  // Installing programs mostly waits for the network, and the in-process tests don't need those programs.
   async function checkSources() {
     if (!isOnlyAdded) await lintStage();
     await typesStage();

@@ -39,7 +39,7 @@ export const basicLayers = [
 
 /**
  * What `npm run test:all` adds. These folders need other programs or Linux, or take long. Their tests mostly wait, for
- * timers and for other processes, so two cores serve several files at once.
+ * timers and for other processes, so several files can run at once on two cores.
  *
  * @type {readonly Layer[]}
  */

@@ -3,7 +3,6 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { authJsApp, betterAuthApp, expressSessionApp } from "../support/auth/cookie-sessions.js";
 import { startBrowser } from "../support/browser/browser.js";
 import { servePages } from "../support/browser/client-page.js";
-import { releaseVariants } from "../support/rounds.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
 
@@ -13,12 +12,11 @@ const room = channel<object, { user: string }>()
   .join(() => {})
   .on("who", (ch) => ({ user: ch.assigns.user }));
 
-describe
-  .skipIf(chromium.missing)
-  .each([
-    ["Auth.js", authJsApp],
-    ...releaseVariants(["Better Auth", betterAuthApp], ["express-session", expressSessionApp]),
-  ] as const)("a cookie session of %s", (library, createApp) => {
+describe.skipIf(chromium.missing).each([
+  ["Auth.js", authJsApp],
+  ["Better Auth", betterAuthApp],
+  ["express-session", expressSessionApp],
+])("a cookie session of %s", (library, createApp) => {
   async function start(lifetimeS: number) {
     const app = createApp({ lifetimeS, revoke: (revocation) => endpoint.revoke(revocation) });
     const users = socket({

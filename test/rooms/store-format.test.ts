@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { channel } from "../../src/index.js";
+import { channel, socket } from "../../src/index.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { readFormat } from "../../src/rooms/storage/store-format.js";
 import { CLUSTER_LEASE_KEY, FORMAT_KEY } from "../../src/rooms/storage/system-keys.js";
 import { removeSystemRecords, writeSystemRecord } from "../../src/rooms/storage/system-records.js";
 import { systemRandom } from "../../src/system/random.js";
 import { MemoryLogger } from "../support/channels/node.js";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -29,7 +29,7 @@ function startApart(secret = "production"): Promise<RoomNode> {
 const stored = async () => readFormat(await cluster().open());
 const format = async () => (await stored())?.value.roomFormat;
 
-/** As a node of the last release does in a store that it takes for an old one. */
+/** As a node of the last release does in a store that it mistakes for an old one. */
 async function setFormat1(): Promise<void> {
   const value = { roomFormat: 1, isGuess: true } as const;
   await writeSystemRecord(
@@ -80,8 +80,8 @@ describe("the format setting, which the last release follows", () => {
   });
 
   it.each([
-    ["has failed", () => Promise.reject(new Error("the store is full")), 1],
-    ["has lost to a node of the last release", setFormat1, 0],
+    ["fails", () => Promise.reject(new Error("the store is full")), 1],
+    ["loses a race with a node of the last release", setFormat1, 0],
   ])("is written again if the first write %s", async (_how, disturb, failures) => {
     const node = await startApart();
     let writes = 0;
@@ -94,6 +94,35 @@ describe("the format setting, which the last release follows", () => {
 
     expect([await format(), writes]).toEqual([2, 2]);
     expect(node.endpoint.stats().rooms?.store_errors_total).toBe(failures);
+  });
+
+  it("is switched by another application in the store, whose rooms need it too", async () => {
+    await startApart();
+    await setFormat1();
+
+    cluster().side++;
+    const sockets = { "/socket": socket().channel("other:*", counter) };
+    await cluster().start(counter, { sockets, secretKeyBase: "the secret of another application" });
+
+    expect(await format()).toBe(2);
+  });
+
+  it("doesn't keep a stopping node from releasing its lease if the write fails", async () => {
+    const node = await startApart();
+    let isWriting = false;
+    node.writeFault = async ({ room }, passOn) => {
+      if (room !== FORMAT_KEY) return passOn();
+
+      isWriting = true;
+      await delay(500);
+      throw new Error("the store is full");
+    };
+    await loseStore();
+    for (let ms = 0; !isWriting && ms < LOOK_MS; ms += 100) await pass(100);
+    await settled(node.endpoint.stop());
+
+    expect(isWriting).toBe(true);
+    expect((await (await cluster().open()).read(CLUSTER_LEASE_KEY)).record).toContain('"isReleased":true');
   });
 
   it("is left alone by a secondary cluster, until that takes over", async () => {

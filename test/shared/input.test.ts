@@ -58,9 +58,21 @@ describe.each([
   });
 
   it.each([
+    ["d day days", 86_400_000],
+    ["h hr hrs hour hours", 3_600_000],
+    ["m min mins minute minutes", 60_000],
+    ["s sec secs second seconds", 1_000],
+    ["ms millisecond milliseconds", 1],
+    ["us µs", 0.001],
+  ])("has a value for each spelling of a unit: %s", (spellings, ms) => {
+    for (const unit of spellings.split(" ")) expect(read(`1 ${unit}`), unit).toBe(ms);
+  });
+
+  it.each([
     ...["1,5s", "1,500ms", "1 5s", "1.2.3s", "1:30", "00:01:30", "1h30", "PT1M30S", "30s1m", "1s1s"],
-    // The library skips a unit with the Greek letter, which looks like the micro sign.
+    // The library skips these units. The first has the Greek letter that looks like the micro sign.
     "1s 850\u03bcs",
+    "1s 5msec",
     ...["5 months", "1mo", "1w", "1y", "3Od", "10 apples", "1m 30x", "-1d", "1h-5m", "", "s", "soon"],
   ])("is refused: %j", (text) => {
     expect(read(text)).toContain("each with the unit");

@@ -1,7 +1,14 @@
 import parseDuration from "parse-duration";
 import { type Reading, readNumber } from "../../shared/input.js";
 
-const units = ["d|days?", "h|hrs?|hours?", "m|mins?|minutes?", "s|secs?|seconds?", "ms", "[uµ]s"];
+const units = [
+  "d|days?",
+  "h|hrs?|hours?",
+  "m|mins?|minutes?",
+  "s|secs?|seconds?",
+  "ms|milliseconds?",
+  "[uµ]s",
+];
 
 /** `parse-duration` refuses almost nothing: it skips unknown units, and reads `1,5s` as 15 seconds. */
 const form = new RegExp(`^${units.map((unit) => `(\\d*\\.?\\d+ ?(${unit}) ?)?`).join("")}$`);

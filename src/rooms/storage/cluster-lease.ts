@@ -95,6 +95,10 @@ export class ClusterLease {
     return role.lease.patterns.some((other) => overlap(pattern, other));
   }
 
+  get #sharesRooms(): boolean {
+    return this.#user.patterns.some((pattern) => this.isSecondaryFor(pattern));
+  }
+
   /** Call it regularly. Rejects if the store fails. */
   async keep(): Promise<void> {
     const { clusterIds } = this.#user;
@@ -115,7 +119,8 @@ export class ClusterLease {
     const { clusterIds } = this.#user;
     if (clusterIds === undefined) return;
 
-    await this.#looking.current;
+    // A look that has failed has told the caller of `keep`.
+    await this.#looking.current?.catch(() => {});
     // A secondary cluster may write in between.
     for (let attempt = 0; attempt < 2 && this.#role.kind === "primary"; attempt++) {
       const stored = await readSystemRecord<Lease>(this.#store, CLUSTER_LEASE_KEY);
@@ -153,9 +158,9 @@ export class ClusterLease {
     if (await this.#write(stored, this.#renewed(clusterIds.own, returning))) this.#becomePrimary();
   }
 
-  /** Only the primary cluster changes the store's format. After a failure, the next look tries again. */
+  /** A cluster leaves the format alone while another runs its rooms. After a failure, the next look tries again. */
   async #migrateStore(): Promise<void> {
-    if (this.#role.kind !== "primary" || this.#isStoreMigrated) return;
+    if (this.#isStoreMigrated || this.#sharesRooms) return;
 
     await migrateStore(this.#store, this.#context);
     this.#isStoreMigrated = true;
@@ -220,8 +225,7 @@ export class ClusterLease {
     this.#nextLookAtMs = lookedAtMs + LOOK_MS;
 
     const reportAtMs = reportedAtMs === undefined ? sinceMs + REPORT_AFTER_MS : reportedAtMs + lease.periodMs;
-    const sharesRooms = this.#user.patterns.some((pattern) => this.isSecondaryFor(pattern));
-    if (lookedAtMs < reportAtMs || !sharesRooms) return;
+    if (lookedAtMs < reportAtMs || !this.#sharesRooms) return;
 
     secondary.reportedAtMs = lookedAtMs;
     this.#context.logger.warn(

@@ -6,7 +6,7 @@
 import type { RoomDetails, RoomPage } from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { psql } from "../../support/postgres/postgres.js";
-import { readStored, releasesWithMembers } from "../../support/releases/releases.js";
+import { lastRelease, readStored, releasesWithMembers } from "../../support/releases/releases.js";
 import { thisRelease, withTime } from "../../support/releases/stored-app.js";
 import {
   type Game,
@@ -176,7 +176,10 @@ async function expectHistory({ endpoint }: Node): Promise<void> {
 }
 
 // `stored-data.test.ts` opens the dump of each release in each store.
-for (const [version, lasting] of pairsOf(releasesWithMembers, lastingStores)) {
+const earlierReleases = releasesWithMembers.filter((version) => version !== lastRelease);
+const pairs = [...pairsOf(earlierReleases, lastingStores), ...pairsOf([lastRelease], lastingStores)];
+
+for (const [version, lasting] of pairs) {
   describe(`the games of release ${version}`, () => {
     const { name, file, program, keepsHistory } = lasting;
     const isMissing = program !== undefined && requireServer(program).missing;
