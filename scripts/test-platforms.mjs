@@ -5,12 +5,18 @@
  * to Vitest, such as `-t Heroku`.
  */
 import { spawnSync } from "node:child_process";
+import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
+import { installTraefik } from "./lib/install-servers.mjs";
 import { prepareFirst } from "./lib/prepare-first.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 prepareFirst();
+
+const traefik = await installTraefik();
+if (traefik !== undefined && "path" in traefik) process.env.PATH += delimiter + traefik.path;
+else if (traefik !== undefined) console.error(traefik.reason);
 
 // The addresses are those of test/platforms/platforms.ts.
 const network = "ip link set lo up && ip address add 10.9.0.1/32 dev lo && ip address add fd09::1/128 dev lo";

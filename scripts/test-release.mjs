@@ -8,12 +8,12 @@ process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 /** @type {Record<string, { script: readonly string[], env?: NodeJS.ProcessEnv }>} */
 const suites = {
-  // It comes first, because it installs most of the programs that the others need. With `CI`, a missing one is a failure.
+  // It comes first, because it installs most of the programs that the others need. With `CI=true`, it fails if it can't.
   all: { script: ["test:all"], env: { SIMURGH_THOROUGH: "1", CI: "true" } },
   random: { script: ["test:random"] },
   browsers: { script: ["test:browsers"] },
   frameworks: { script: ["test:frameworks"] },
-  platforms: { script: ["test:platforms"] },
+  platforms: { script: ["test:platforms"], env: { CI: "true" } },
   kubernetes: { script: ["test:kubernetes"] },
   compose: { script: ["test:compose"] },
   windows: { script: ["test:windows"] },

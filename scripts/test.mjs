@@ -12,12 +12,10 @@ import { cpus, tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { auditPackages } from "./lib/audit.mjs";
-import { condaPackage } from "./lib/conda-package.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
-import { installBun, installServers, newHaproxy } from "./lib/install-servers.mjs";
+import { installBun, installServers, installTraefik, newHaproxy } from "./lib/install-servers.mjs";
 import { addedLayers, basicLayers, foldersOf, layers } from "./lib/layers.mjs";
 import { run, scriptOf } from "./lib/run.mjs";
-import { findProgram } from "./lib/servers.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
@@ -117,14 +115,11 @@ function programsStage() {
       advice.push(whyNoBun);
     }
 
-    // Debian has no package of Traefik. Only a machine with micromamba is expected to get it.
-    if (findProgram("traefik") === undefined && findProgram("micromamba") !== undefined) {
-      const traefik = await condaPackage("traefik", "3.7");
-      if ("path" in traefik) env.PATH = `${env.PATH}${delimiter}${traefik.path}`;
-      else {
-        missing.push("traefik");
-        advice.push(traefik.reason);
-      }
+    const traefik = await installTraefik();
+    if (traefik !== undefined && "path" in traefik) env.PATH = `${env.PATH}${delimiter}${traefik.path}`;
+    else if (traefik !== undefined) {
+      missing.push("traefik");
+      advice.push(traefik.reason);
     }
 
     if (missing.length === 0) return { failed: 0, note: "all installed", output: "" };

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { condaPackage } from "./conda-package.mjs";
 import { cacheFolder, debianProgram } from "./debian-program.mjs";
 import { npmPackage } from "./npm-package.mjs";
 import { run } from "./run.mjs";
@@ -88,6 +89,16 @@ export async function installBun() {
   rmSync(link, { force: true });
   symlinkSync(join(found.path, "bin", "bun"), link);
   return undefined;
+}
+
+/**
+ * Debian has no package of Traefik. Only a machine with micromamba is expected to get it.
+ *
+ * @returns {Promise<{ path: string } | { reason: string } | undefined>} its folder. Undefined: it's in `PATH`, or micromamba isn't
+ */
+export async function installTraefik() {
+  if (findProgram("traefik") !== undefined || findProgram("micromamba") === undefined) return undefined;
+  return condaPackage("traefik", "3.7");
 }
 
 /** @param {readonly string[]} packages */

@@ -113,7 +113,7 @@ describe("a deploy of two instances with Redis loses no message", () => {
     ["caddy", caddy],
     ["traefik", traefik],
   ] as const)("behind %s", ([program, router], { onTestFinished, skip }) => {
-    if (findProgram(program) === undefined) skip(`${program} is not in PATH`);
+    if (findProgram(program) === undefined && process.env.CI !== "true") skip(`${program} is not in PATH`);
     return deploy(docker, router, onTestFinished);
   });
 });

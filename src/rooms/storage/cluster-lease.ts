@@ -119,7 +119,7 @@ export class ClusterLease {
     const { clusterIds } = this.#user;
     if (clusterIds === undefined) return;
 
-    // A look that has failed has told the caller of `keep`.
+    // `keep` already reports a failed look.
     await this.#looking.current?.catch(() => {});
     // A secondary cluster may write in between.
     for (let attempt = 0; attempt < 2 && this.#role.kind === "primary"; attempt++) {
@@ -158,7 +158,7 @@ export class ClusterLease {
     if (await this.#write(stored, this.#renewed(clusterIds.own, returning))) this.#becomePrimary();
   }
 
-  /** A cluster leaves the format alone while another runs its rooms. After a failure, the next look tries again. */
+  /** Does nothing while another cluster holds the lease for any of this node's channels. After a failure, the next look tries again. */
   async #migrateStore(): Promise<void> {
     if (this.#isStoreMigrated || this.#sharesRooms) return;
 
