@@ -3,7 +3,15 @@ import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { foldersOf, type Layer, layers, longFiles, SLOW_SUFFIX } from "./scripts/lib/layers.mjs";
+import {
+  foldersOf,
+  isThorough,
+  type Layer,
+  layers,
+  longFiles,
+  RELEASE_SUFFIX,
+  SLOW_SUFFIX,
+} from "./scripts/lib/layers.mjs";
 
 const root = fileURLToPath(new URL(".", import.meta.url));
 const { exports: entries } = JSON.parse(readFileSync(`${root}package.json`, "utf8"));
@@ -62,7 +70,10 @@ function filesOf(layer: Layer) {
   const slowFiles = `test/**/*${SLOW_SUFFIX}`;
   if (layer.name === "slow") return { include: [slowFiles] };
 
-  return { include: foldersOf([layer]).map((folder) => `test/${folder}/**/*.test.ts`), exclude: [slowFiles] };
+  return {
+    include: foldersOf([layer]).map((folder) => `test/${folder}/**/*.test.ts`),
+    exclude: isThorough ? [slowFiles] : [slowFiles, `test/**/*${RELEASE_SUFFIX}`],
+  };
 }
 
 export default defineConfig({

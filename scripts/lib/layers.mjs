@@ -56,7 +56,7 @@ export const addedLayers = [
 export const longFiles = [
   "test/browser/site.test.ts",
   "test/browser/team-chat-faults.test.ts",
-  "test/hosts/cluster-guide.test.ts",
+  "test/hosts/cluster-guide.release.test.ts",
   "test/load/manual-apps.test.ts",
   "test/servers/ai/guides-kill.test.ts",
   "test/servers/balancers/deploy-shipped.test.ts",
@@ -68,6 +68,9 @@ export const layers = [...basicLayers, ...addedLayers];
 
 /** A file with this suffix belongs to the layer `slow`, whatever its folder: further seeds, and tests that take many seconds. */
 export const SLOW_SUFFIX = ".slow.test.ts";
+
+/** A file with this suffix stays in the layer of its folder, but runs only with all rounds and variants. */
+export const RELEASE_SUFFIX = ".release.test.ts";
 
 /** @param {readonly Layer[]} chosen */
 export const foldersOf = (chosen) => chosen.flatMap(({ name, folders }) => folders ?? [name]);

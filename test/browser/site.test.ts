@@ -1,4 +1,5 @@
-/** Builds the site of the manual, which fails for a broken page or a dead link, and opens each of its pages. */
+/** Builds the site of the manual, which fails for a broken page or a dead link, and opens the first page of each section, or all. */
+
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
@@ -6,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readSections } from "../../docs/.vitepress/pages.mjs";
 import { type Browser, startBrowser } from "../support/browser/browser.js";
 import { root, runIn } from "../support/package/installed-package.js";
+import { isThorough } from "../support/rounds.js";
 import { requireChromium } from "../support/servers.js";
 
 const chromium = requireChromium();
@@ -14,7 +16,8 @@ const docs = join(root, "docs");
 const buildMsMax = 600_000;
 
 const sections = readSections(readFileSync(join(docs, "README.md"), "utf8"));
-const paths = ["", ...sections.flatMap(({ items }) => items.map(({ link }) => link.replace(/\.md$/, "")))];
+const opened = sections.flatMap(({ items }) => (isThorough ? items : items.slice(0, 1)));
+const paths = ["", ...opened.map(({ link }) => link.replace(/\.md$/, ""))];
 
 async function npm(...args: string[]): Promise<void> {
   const { code, stdout, stderr } = await runIn(docs, "npm", args);

@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { sdks } from "../../ai/sdks.js";
 import { expectSameAsRoute, guideCases } from "../../support/ai/guide-cases.js";
 import { startFleet } from "../../support/fleet/fleet.js";
-import { pairsOf } from "../../support/rounds.js";
+import { isThorough, pairsOf } from "../../support/rounds.js";
 import { until } from "../../support/wait.js";
 
 /** Starts the nodes, and the server at which their models pause. */
@@ -39,7 +39,9 @@ async function start(version: number) {
   return { fleet, paused };
 }
 
-for (const [sdk, name] of pairsOf(sdks, Object.keys(guideCases))) {
+const cases = Object.keys(guideCases).slice(0, isThorough ? undefined : 2);
+
+for (const [sdk, name] of pairsOf(sdks, cases)) {
   it(`version ${sdk.version} shows the same for ${name}`, async () => {
     const { fleet, paused } = await start(sdk.version);
     const untilPaused = () => until(() => paused[0], "the model is asked", 40_000);

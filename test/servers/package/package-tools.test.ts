@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { npmPackage } from "../../../scripts/lib/npm-package.mjs";
 import { createProject, installArchive, pack, root, runIn } from "../../support/package/installed-package.js";
+import { releaseTest } from "../../support/rounds.js";
 
 const browserEntries = ["client", "bindings", "react", "vue", "svelte", "ai-client", "yjs-client"];
 const program = (name: string) => join(root, "node_modules", ".bin", name);
@@ -26,7 +27,7 @@ describe("the packed package", () => {
     expect(code, stdout).toBe(0);
   });
 
-  it("passes attw", async () => {
+  releaseTest("passes attw", async () => {
     const { code, stdout } = await runIn(folder, program("attw"), [
       archive,
       "--no-definitely-typed",
@@ -38,7 +39,7 @@ describe("the packed package", () => {
     expect(code, stdout).toBe(0);
   });
 
-  it("builds with Vite 7, whose resolver differs from that of Vite 8", async () => {
+  releaseTest("builds with Vite 7, whose resolver differs from that of Vite 8", async () => {
     const vite = await npmPackage("vite", "7");
     if ("reason" in vite) throw new Error(vite.reason);
     const imports = browserEntries.map(

@@ -18,7 +18,7 @@ import {
   playedAtMs,
   waitMs,
 } from "../../support/releases/stored-games.js";
-import { pairsOf } from "../../support/rounds.js";
+import { isThorough, pairsOf } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores, runOn } from "../../support/stores/lasting-stores.js";
 import { firstPage, openRooms } from "../../support/stores/room-stores.js";
@@ -201,6 +201,9 @@ for (const [version, lasting] of pairs) {
       expect(notes.names).toEqual([]);
       expect(node.errors).toEqual([]);
     });
+
+    // The earlier releases' exports are imported into each store.
+    if (!isThorough && version === lastRelease && name !== "postgres") return;
 
     it.skipIf(isMissing)(`go on after an import into ${name}`, async () => {
       const { address } = await startServer(lasting);
