@@ -39,7 +39,7 @@ async function start(version: number) {
   return { fleet, paused };
 }
 
-const cases = Object.keys(guideCases).slice(0, isThorough ? undefined : 2);
+const cases = isThorough ? Object.keys(guideCases) : ["a body and metadata", "tools in the browser"];
 
 for (const [sdk, name] of pairsOf(sdks, cases)) {
   it(`version ${sdk.version} shows the same for ${name}`, async () => {

@@ -15,7 +15,7 @@ describe("the chat, started by npm", () => {
       await program.ended;
     }
   });
-  /** Skips `prestart` and `prenode`, which install and build. prepare.release.test.ts tests them. */
+  /** Skips `prestart` and `prenode`, which install and build. prepare.test.ts tests them. */
   const npm = (script: string, args: readonly string[], env: NodeJS.ProcessEnv) =>
     start(["run", "--ignore-scripts", script, "--", ...args], env);
   const start = (args: readonly string[], env: NodeJS.ProcessEnv) => {

@@ -16,6 +16,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { isInstalled } from "../../../scripts/lib/freshness.mjs";
 import { runIn } from "../../support/package/installed-package.js";
 import { startProgram } from "../../support/program.js";
+import { releaseTest, releaseVariants } from "../../support/rounds.js";
 
 const scripts = fileURLToPath(new URL("../../../scripts", import.meta.url));
 
@@ -122,20 +123,20 @@ describe("scripts/prepare.mjs", () => {
   const compiledProjects = () => read("compiled").trimEnd().split("\n");
   const timesCompiled = () => compiledProjects().length;
 
-  test("installs and builds once, and then prints nothing", async () => {
+  releaseTest("installs and builds once, and then prints nothing", async () => {
     expect(firstResult).toEqual({ code: 0, output: "installing packages …\nbuilding …\n" });
     expect(existsSync(join(folder, "dist/cli/main.js"))).toBe(true);
     expect(await prepare()).toEqual({ code: 0, output: "" });
     expect(timesCompiled()).toBe(1);
   });
 
-  test("fails with the required version if Node is too old", async () => {
+  releaseTest("fails with the required version if Node is too old", async () => {
     write("package.json", { engines: { node: ">=100.1" } });
     const output = `Simurgh needs Node 100.1 or newer; this is Node ${process.versions.node}\n`;
     expect(await prepare()).toEqual({ code: 1, output });
   });
 
-  test("builds again if a source has changed or the build is missing", async () => {
+  releaseTest("builds again if a source has changed or the build is missing", async () => {
     appendFileSync(join(folder, "src/index.ts"), "// more\n");
     expect(await prepare()).toEqual({ code: 0, output: "building …\n" });
     remove("dist");
@@ -143,7 +144,7 @@ describe("scripts/prepare.mjs", () => {
     expect(await prepare()).toEqual({ code: 0, output: "" });
   });
 
-  test("installs again if the lockfile has changed or the packages are missing", async () => {
+  releaseTest("installs again if the lockfile has changed or the packages are missing", async () => {
     appendFileSync(join(folder, "package-lock.json"), "\n");
     remove("node_modules/.package-lock.json");
     expect((await prepare()).output).toContain("installing packages …\n");
@@ -152,7 +153,7 @@ describe("scripts/prepare.mjs", () => {
     expect(await prepare()).toEqual({ code: 0, output: "" });
   });
 
-  test("installs again if a dependency was added or has another version", async () => {
+  releaseTest("installs again if a dependency was added or has another version", async () => {
     const listing = "node_modules/.package-lock.json";
     const { packages } = JSON.parse(readFileSync(join(folder, listing), "utf8"));
 
@@ -163,27 +164,27 @@ describe("scripts/prepare.mjs", () => {
     expect((await prepare()).output).toBe("installing packages …\n");
   });
 
-  test("builds once if it is started twice at the same time", async () => {
+  releaseTest("builds once if it is started twice at the same time", async () => {
     remove("dist", "compiled");
     const both = await Promise.all([prepare(), prepare()]);
     expect(both.map(({ code }) => code)).toEqual([0, 0]);
     expect(timesCompiled()).toBe(1);
   });
 
-  test("ignores the lock of a process that was killed", async () => {
+  releaseTest("ignores the lock of a process that was killed", async () => {
     remove("dist");
     write(".simurgh/prepare.lock", "4194305");
     expect((await prepare()).code).toBe(0);
   });
 
-  test("prints the errors of a failed build, and builds again the next time", async () => {
+  releaseTest("prints the errors of a failed build, and builds again the next time", async () => {
     write("src/index.ts", "mistake");
     const failed = { code: 1, output: "building …\nsrc/index.ts: a mistake\n\nbuilding failed\n" };
     expect(await prepare()).toEqual(failed);
     expect(await prepare()).toEqual(failed);
   });
 
-  test("removes the types of deleted sources", async () => {
+  releaseTest("removes the types of deleted sources", async () => {
     write("dist/old.d.ts", "");
     write("dist/index.d.ts", "");
     appendFileSync(join(folder, "src/index.ts"), "// more\n");
@@ -201,7 +202,7 @@ describe("scripts/prepare.mjs", () => {
     const installedAndBuilt = { code: 0, output: installed.output + built.output };
     const makeFresh = () => remove("node_modules", "dist", "examples/chat/dist", ".simurgh", "compiled");
 
-    test.each(["development", "production"])(
+    test.each(["production", ...releaseVariants("development")])(
       "installs no workspace and builds only the chat, with NODE_ENV=%s",
       async (NODE_ENV) => {
         makeFresh();
@@ -214,29 +215,32 @@ describe("scripts/prepare.mjs", () => {
       },
     );
 
-    test("leaves the rest to other commands, which keep the demo's packages and the lockfile", async () => {
-      makeFresh();
-      const lockfile = read("package-lock.json");
-      await prepare("--demo");
-      write("node_modules/.in-use", "");
+    releaseTest(
+      "leaves the rest to other commands, which keep the demo's packages and the lockfile",
+      async () => {
+        makeFresh();
+        const lockfile = read("package-lock.json");
+        await prepare("--demo");
+        write("node_modules/.in-use", "");
 
-      expect(await prepare("--package")).toEqual(built);
+        expect(await prepare("--package")).toEqual(built);
+        expect(await prepare("--demo")).toEqual(nothing);
+        expect(await prepare("--packages-only")).toEqual(installed);
+        expect(await prepare("--build-only")).toEqual(built);
+        expect(await prepare()).toEqual(nothing);
+
+        expect(compiledProjects()).toEqual(["examples/chat", "src", "."]);
+        expect(has("node_modules/tests")).toBe(true);
+        expect(has("node_modules/.in-use")).toBe(true);
+        expect(read("package-lock.json")).toBe(lockfile);
+      },
+    );
+
+    releaseTest("does nothing after a full installation and build", async () => {
       expect(await prepare("--demo")).toEqual(nothing);
-      expect(await prepare("--packages-only")).toEqual(installed);
-      expect(await prepare("--build-only")).toEqual(built);
-      expect(await prepare()).toEqual(nothing);
-
-      expect(compiledProjects()).toEqual(["examples/chat", "src", "."]);
-      expect(has("node_modules/tests")).toBe(true);
-      expect(has("node_modules/.in-use")).toBe(true);
-      expect(read("package-lock.json")).toBe(lockfile);
     });
 
-    test("does nothing after a full installation and build", async () => {
-      expect(await prepare("--demo")).toEqual(nothing);
-    });
-
-    test("keeps the workspaces when it updates a full installation", async () => {
+    releaseTest("keeps the workspaces when it updates a full installation", async () => {
       const listing = "node_modules/.package-lock.json";
       const { packages } = JSON.parse(read(listing));
       write(listing, { packages: { ...packages, "node_modules/typescript": { version: "0.9.0" } } });
@@ -245,12 +249,12 @@ describe("scripts/prepare.mjs", () => {
       expect(has("node_modules/tests")).toBe(true);
     });
 
-    test("builds again if the chat has changed", async () => {
+    releaseTest("builds again if the chat has changed", async () => {
       write("examples/chat/server.ts", "");
       expect(await prepare("--demo")).toEqual(built);
     });
 
-    test("outdates the full build, even if the change that it built is undone", async () => {
+    releaseTest("outdates the full build, even if the change that it built is undone", async () => {
       write("src/index.ts", "// more\n");
       await prepare("--demo");
       write("src/index.ts", "");
@@ -261,25 +265,28 @@ describe("scripts/prepare.mjs", () => {
   describe("with --tools", () => {
     const installed = { code: 0, output: "installing packages …\n" };
 
-    test("installs no other workspace and builds nothing, and other commands keep the tools", async () => {
-      remove("node_modules", "dist", ".simurgh", "compiled");
+    releaseTest(
+      "installs no other workspace and builds nothing, and other commands keep the tools",
+      async () => {
+        remove("node_modules", "dist", ".simurgh", "compiled");
 
-      expect(await prepare("--tools")).toEqual(installed);
-      expect(["tests", "simurgh", "all"].map((name) => has(`node_modules/${name}`))).toEqual([
-        true,
-        true,
-        false,
-      ]);
-      expect(has("compiled")).toBe(false);
-      expect(await prepare("--tools")).toEqual({ code: 0, output: "" });
+        expect(await prepare("--tools")).toEqual(installed);
+        expect(["tests", "simurgh", "all"].map((name) => has(`node_modules/${name}`))).toEqual([
+          true,
+          true,
+          false,
+        ]);
+        expect(has("compiled")).toBe(false);
+        expect(await prepare("--tools")).toEqual({ code: 0, output: "" });
 
-      remove("node_modules/simurgh");
-      expect(await prepare("--demo", "--packages-only")).toEqual(installed);
-      expect(has("node_modules/tests")).toBe(true);
+        remove("node_modules/simurgh");
+        expect(await prepare("--demo", "--packages-only")).toEqual(installed);
+        expect(has("node_modules/tests")).toBe(true);
 
-      expect(await prepare("--packages-only")).toEqual(installed);
-      expect(has("node_modules/all")).toBe(true);
-    });
+        expect(await prepare("--packages-only")).toEqual(installed);
+        expect(has("node_modules/all")).toBe(true);
+      },
+    );
 
     test("keeps the packages of a running demo", async () => {
       remove("node_modules");
