@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { ask, freePort } from "../../support/http.js";
 import { root } from "../../support/package/installed-package.js";
-import { createDatabase, startPostgres } from "../../support/postgres/postgres.js";
+import { createDatabase } from "../../support/postgres/postgres.js";
 import { runLoad, runSimurgh, simurgh } from "../../support/program.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
@@ -35,9 +35,7 @@ async function start(command: string, args: readonly string[], env: NodeJS.Proce
 it.skipIf(requireServer("pg_ctlcluster").missing)(
   "warns about a line break after the secret on PostgreSQL, where the node is ready in a cluster of its own",
   async () => {
-    const server = await startPostgres();
-    onTestFinished(() => server.end());
-    const database = await createDatabase(server, "");
+    const database = await createDatabase(undefined, "");
     onTestFinished(() => database.end());
     const startWith = (secret: string) =>
       start("node", ["--engine", "postgres"], { DATABASE_URL: database.url, SIMURGH_SECRET: secret });

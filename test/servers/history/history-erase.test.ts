@@ -1,7 +1,7 @@
 import { createClient } from "redis";
 import type { Store } from "simurgh";
 import { natsStore } from "simurgh/nats";
-import { installSql, postgresStore } from "simurgh/postgres";
+import { postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startRedis } from "../../support/brokers/brokers.js";
@@ -9,7 +9,7 @@ import { askJetStream, startJetStream } from "../../support/brokers/jetstream.js
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
-import { pgDump, psql, startPostgres, urlOf } from "../../support/postgres/postgres.js";
+import { createDatabase, pgDump } from "../../support/postgres/postgres.js";
 import { fixture, startProgram } from "../../support/program.js";
 import { lastRelease, moduleOf } from "../../support/releases/releases.js";
 import { requireServer } from "../../support/servers.js";
@@ -236,10 +236,10 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the history in PostgreS
   let url: string;
 
   beforeAll(async () => {
-    const server = await startPostgres();
-    url = urlOf(server.folder, "postgres");
-    await psql(url, `${installSql()}; alter database postgres set bytea_output = 'escape'`);
-    return () => server.end();
+    const database = await createDatabase();
+    url = database.url;
+    await database.client.query(`alter database ${database.client.database} set bytea_output = 'escape'`);
+    return () => database.end();
   });
 
   testStore(

@@ -4,7 +4,7 @@ import { Dialer } from "../../../src/adapters/postgres/connection/dialer.js";
 import { Pool } from "../../../src/adapters/postgres/connection/pool.js";
 import { systemParts } from "../../support/engines/pubsub-engines.js";
 import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
-import { createDatabase, startPostgres, urlOf } from "../../support/postgres/postgres.js";
+import { createDatabase } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { openRooms, writeAfter } from "../../support/stores/room-stores.js";
 
@@ -38,11 +38,11 @@ async function openStore() {
 
 describe.skipIf(requireServer("pg_ctlcluster").missing)("prepared statements", () => {
   it.skipIf(pgbouncer.missing)("are used on a direct connection, but not through PgBouncer", async () => {
-    const server = await startPostgres();
-    onTestFinished(() => server.end());
-    const { port, end } = await startPgBouncer(pgbouncer, server);
+    const database = await createDatabase(undefined, "");
+    onTestFinished(() => database.end());
+    const { port, end } = await startPgBouncer(pgbouncer, database);
     onTestFinished(end);
-    const url = urlOf(server.folder, "postgres");
+    const { url } = database;
 
     expect(await prepares(url)).toBe(true);
     expect(await prepares(`${url}&port=${port}`)).toBe(false);

@@ -145,15 +145,14 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the store in PostgreSQL
   it.skipIf(pgbouncer.missing)(
     "works through PgBouncer in transaction mode",
     async () => {
-      const server = await startPostgres();
-      onTestFinished(() => server.end());
-      const { folder } = server;
+      const empty = await createDatabase(undefined, "");
+      onTestFinished(() => empty.end());
 
-      const { port, end } = await startPgBouncer(pgbouncer, server);
+      const { port, end } = await startPgBouncer(pgbouncer, empty);
       onTestFinished(end);
 
       const storeOf = (prefix: string) =>
-        postgresStore({ url: `${urlOf(folder, "postgres")}&port=${port}`, prefix, createTables: true });
+        postgresStore({ url: `${empty.url}&port=${port}`, prefix, createTables: true });
 
       for (const { run } of roomStoreCases(openerOf(storeOf))) await run();
       await pushThrough(storeOf("history"), async () => {});

@@ -17,8 +17,9 @@ export async function startPgBouncer(
 ) {
   const port = await freePort();
   const ini = `${folder}/bouncer-${port}.ini`;
+  const users = `${folder}/bouncer-${port}.users`;
 
-  writeFileSync(`${folder}/users`, '"postgres" ""\n');
+  writeFileSync(users, '"postgres" ""\n');
   writeFileSync(
     ini,
     `[databases]
@@ -28,7 +29,7 @@ listen_addr = 127.0.0.1
 listen_port = ${port}
 unix_socket_dir = ${folder}
 auth_type = trust
-auth_file = ${folder}/users
+auth_file = ${users}
 pool_mode = ${mode}
 default_pool_size = ${mode === "session" ? 20 : 2}
 server_login_retry = 1

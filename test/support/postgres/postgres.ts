@@ -1,5 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -94,11 +95,36 @@ function createFolder(folder: string): void {
   if (postgresUser !== undefined) chownSync(folder, postgresUser.uid, postgresUser.gid);
 }
 
+const ownFolder = () => mkdtempSync(join(tmpdir(), "simurgh-postgres-"));
+
+/** Deletes a folder after this process, even if it is killed: that closes the pipe from which the shell reads. */
+function deleteAtExit(folder: string): void {
+  const shell = spawn("sh", ["-c", 'read -r line; rm -rf "$1"', "sh", folder], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  shell.unref();
+  if (shell.stdin instanceof Socket) shell.stdin.unref();
+}
+
+async function createEmptyData(): Promise<string> {
+  const folder = ownFolder();
+  createFolder(folder);
+  deleteAtExit(folder);
+
+  const data = join(folder, "data");
+  await run("initdb", ["-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"]);
+  return data;
+}
+
+/** The files of a server that has never run. A copy takes a tenth of the time of `initdb`, but has the same system identifier. */
+let emptyData: Promise<string> | undefined;
+
 /** Creates a server, and starts it. */
 async function createServer(folder: string, more: readonly string[] = []): Promise<PostgresServer> {
   createFolder(folder);
-  const quick = ["--locale=C", "--no-sync"];
-  await run("initdb", ["-D", join(folder, "data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", ...quick]);
+  emptyData ??= createEmptyData();
+  await copyAsOwner(await emptyData, join(folder, "data"));
   const server = serverAt(folder, more);
   await server.start();
   return server;
@@ -118,9 +144,7 @@ function withEnd(server: PostgresServer): OwnServer {
   return { ...server, end };
 }
 
-const ownFolder = () => mkdtempSync(join(tmpdir(), "simurgh-postgres-"));
-
-/** A server for one test, which may stop it. */
+/** A server for one test, which may stop it or change its settings and roles. Other tests need only `createDatabase`. */
 export async function startPostgres(more?: readonly string[]): Promise<OwnServer> {
   return withEnd(await createServer(ownFolder(), more));
 }
@@ -184,6 +208,8 @@ export function urlOf(folder: string, database: string, role = "postgres"): stri
 /** A new database with the outbox. */
 export interface TestDatabase {
   readonly url: string;
+  /** Of its server. */
+  readonly folder: string;
   readonly client: pg.Client;
   end(): Promise<void>;
 }
@@ -208,6 +234,7 @@ export async function createDatabase(server?: PostgresServer, sql = installSql()
   await client.query(sql);
   return {
     url,
+    folder,
     client,
     end: async () => {
       await client.end();
