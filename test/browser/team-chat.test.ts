@@ -286,6 +286,11 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await ada.createChat("Launch", ["grace"]);
     const [launch] = await cluster.query<{ id: string }>("select id from chats");
 
+    // The reload leaves no timer of the real clock.
+    await ada.page.clock.install();
+    await ada.page.reload();
+    await ada.open("Launch");
+
     const lock = await cluster.connect();
     await lock.query("begin; select from chats for update");
     await ada.submit("Message", "Ghost");
@@ -295,6 +300,7 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await lock.query("commit");
 
     const notSent = ada.page.getByRole("navigation").getByText("not sent");
+    await ada.page.clock.runFor(15_000); // The timeout of a send.
     await notSent.waitFor();
     await ada.click("Close");
     ada.goOnline();

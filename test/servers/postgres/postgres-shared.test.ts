@@ -1,7 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import type { Store } from "simurgh";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
+import type { Clock } from "../../../src/shared/clock.js";
+import { FakeClock } from "../../support/fake-clock.js";
 import { binFolder, createDatabase, psql, startPostgres } from "../../support/postgres/postgres.js";
 import { urlAt } from "../../support/postgres/postgres-broker.js";
 import { startCluster } from "../../support/postgres/postgres-cluster.js";
@@ -63,13 +66,29 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("in a database with logi
   });
 });
 
+/** How often the store looks for a long transaction. */
+const CHECK_MS = 5_000;
+
+/** Only work that is as rare as that check follows the fake clock. Pings and timeouts wait for PostgreSQL, and stay on the real one. */
+function withChecksOn(fake: FakeClock, store: Store): Store {
+  const mix = (real: Clock): Clock => ({
+    now: () => real.now(),
+    monotonic: () => real.monotonic(),
+    after: (delayMs, callback) => real.after(delayMs, callback),
+    every: (periodMs, callback) => (periodMs >= CHECK_MS ? fake : real).every(periodMs, callback),
+  });
+  return { ...store, rooms: (host) => store.rooms({ ...host, clock: mix(host.clock) }) };
+}
+
 describe.skipIf(requireServer("pg_ctlcluster").missing)("beside a long transaction", () => {
   it("a busy node names it and has a metric, until it ends", { timeout: 90_000 }, async () => {
     const { server, admin, openSession } = await startCluster();
     await admin.query(
       "create role app login; create schema simurgh authorization app; create table orders ()",
     );
-    const node = createNotesNode(postgresStore({ url: urlAt(server.port, "app"), createTables: true }));
+    const clock = new FakeClock();
+    const store = postgresStore({ url: urlAt(server.port, "app"), createTables: true });
+    const node = createNotesNode(withChecksOn(clock, store));
     const { port, healthPort } = await node.endpoint.listen({ host: "127.0.0.1", port: 0, healthPort: 0 });
     const user = await startUser(port);
 
@@ -78,15 +97,18 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("beside a long transacti
       return Number(/^simurgh_rooms_dead_versions (\d+)/m.exec(metrics)?.[1]);
     };
     const warnings = () => node.logger.lines.filter(({ message }) => message.includes("long transaction"));
-    const writeUntil = (condition: () => unknown, what: string) =>
-      until(() => user.write("").then(condition), what, 40_000);
 
     const report = await openSession("begin isolation level repeatable read; select from orders");
     const { rows } = await report.query("select pg_backend_pid() as pid");
-    await writeUntil(() => warnings().length > 0, "the warning");
+    for (let passedMs = 0; passedMs < 40_000 && warnings().length === 0; passedMs += CHECK_MS) {
+      for (let count = 0; count < 150; count++) await user.write("");
+      clock.pass(CHECK_MS);
+    }
+    await until(() => warnings().length > 0, "the warning");
     expect(await deadVersions()).toBeGreaterThanOrEqual(500);
 
     await report.query("commit");
+    clock.pass(CHECK_MS);
     await until(async () => (await deadVersions()) === 0, "the metric is back at 0");
     expect(warnings()).toMatchObject([{ level: "warn", fields: { holder: `pid ${rows[0].pid}` } }]);
   });

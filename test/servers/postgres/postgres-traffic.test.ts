@@ -2,6 +2,7 @@ import { createEndpoint, socket } from "simurgh";
 import { installSql, postgres, postgresEngine, postgresStore } from "simurgh/postgres";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemoryLogger } from "../../support/channels/node.js";
+import { controlTime } from "../../support/fast-time.js";
 import { lasting } from "../../support/lasting.js";
 import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import { psql } from "../../support/postgres/postgres.js";
@@ -110,15 +111,19 @@ describe.skipIf(isMissing)("a quiet node and one of the last release, with the f
       return endpoint;
     }
 
+    const faster = controlTime();
     const old = await startNode(await loadRelease(lastRelease), "old", setUp.oldIdleMs, setUp.oldHasHistory);
     const young = await startNode(thisRelease, "new", setUp.newIdleMs, setUp.oldHasHistory);
     const lists = () => [old, young].map((node) => `${node.nodes()} in ${node.fleet().length}`).join("; ");
     await until(() => lists() === "new in 2; old in 2", "the nodes have met");
 
-    // A node forgets a status after 10 s.
-    for (let look = 0; look < 120; look++) {
-      await lasting(100);
-      expect(lists()).toBe("new in 2; old in 2");
-    }
+    // A node forgets a status after 10 s. Nodes that don't rest need answers of PostgreSQL in time, so their clock must not run fast.
+    const endMs = performance.now() + 12_000;
+    await faster(setUp.oldHasHistory ? 1 : 4, async () => {
+      do {
+        await lasting(25);
+        expect(lists()).toBe("new in 2; old in 2");
+      } while (performance.now() < endMs);
+    });
   });
 });

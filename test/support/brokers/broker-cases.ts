@@ -4,6 +4,7 @@ import type { PubSubAdapter } from "../../../src/cluster/pubsub-adapter.js";
 import { SimurghError } from "../../../src/shared/errors.js";
 import { type EngineNode, startEngineNode } from "../engines/engine-node.js";
 import { systemParts } from "../engines/pubsub-engines.js";
+import { controlTime } from "../fast-time.js";
 import { freePort } from "../http.js";
 import { until } from "../wait.js";
 import type { Broker } from "./brokers.js";
@@ -115,6 +116,7 @@ export function brokerCases(engine: BrokerEngineUnderTest): void {
 
   test("detects a frozen broker, limits the queue, and reconnects", async () => {
     const broker = await startBroker();
+    const faster = controlTime();
     const limits = { messageBytesMax: 65_536, queueBytesMax: 1_048_576 };
     const [a, b] = await startPair(broker, { limits });
     await b.adapter.subscribe("room:frozen");
@@ -124,10 +126,8 @@ export function brokerCases(engine: BrokerEngineUnderTest): void {
     expect(a.stat("queued_bytes")).toBeLessThanOrEqual(limits.queueBytesMax);
     expect(a.stat("dropped_messages")).toBeGreaterThan(480);
     expect(a.lines.filter(({ message }) => message.includes("queue full"))).toHaveLength(1);
-    await until(
-      () => a.happened.includes("engine_down") && b.happened.includes("engine_down"),
-      "both nodes have lost the broker",
-    );
+    const areBothDown = () => a.happened.includes("engine_down") && b.happened.includes("engine_down");
+    await faster(10, () => until(areBothDown, "both nodes have lost the broker"));
     expect([a.adapter.healthy, a.stat("links_lost")]).toEqual([false, 1]);
     broker.thaw();
     await until(() => a.adapter.healthy && b.adapter.healthy, "both nodes are connected again");
