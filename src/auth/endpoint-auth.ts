@@ -6,19 +6,28 @@ import type { EndpointAuthOptions } from "../options/option-groups.js";
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { Cancel, Clock } from "../shared/clock.js";
-import { readId } from "../shared/json.js";
+import type { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
+import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
 import { settlesWithin } from "../shared/settles-within.js";
 import type { AssignsHasher } from "./assigns-hash.js";
-import { cannotRevoke, type Revocation } from "./auth-options.js";
-import { decodeRevocations, REVOCATION_TOPIC, type RevocationMessage } from "./revocation-codec.js";
+import type { Revocation } from "./auth-options.js";
+import { type ReadRevocation, readRevocation } from "./read-revocation.js";
+import {
+  decodeMessage,
+  encodeRevocations,
+  REVOCATION_TOPIC,
+  type RevocationMessage,
+} from "./revocation-codec.js";
 import {
   bucketOf,
+  fingerprintKey,
+  type Revocable,
+  type RevocationEntry,
   type Revocations,
   RevocationTable,
-  revocationEntry,
-  revocationKinds,
+  type SocketNames,
   withoutFuture,
 } from "./revocation-table.js";
 import { SessionAuth } from "./session-auth.js";
@@ -32,24 +41,24 @@ export interface EndpointAuthContext {
   readonly work: WorkQueue;
   readonly connections: () => Iterable<AttachedSession>;
   readonly hashAssigns?: AssignsHasher | undefined;
+  readonly onRevoked?: (() => void) | undefined;
   /** Undefined: the node has no store that outlives it. */
   readonly createStorage?: ((auth: EndpointAuth) => RevocationStorage) | undefined;
 }
 
 /** Keeps the revocations of a node in its store, and adds those that it finds there. */
 export interface RevocationStorage {
-  /** False while the node must wait for the stored revocations. */
-  readonly admitsTokens: boolean;
+  /** Whether the node has read the store at some time. */
+  readonly hasLoaded: boolean;
+  /** Set while the store is reachable, but doesn't let the node read. */
+  readonly refusal: SimurghError | undefined;
   /** Resolves when the node has the stored revocations, or has waited long enough for them. Never rejects. */
   start(): Promise<void>;
-  /** Resolves when the store has the cutoff and this bucket as they are now. Rejects with `revocation_not_stored`. */
-  save(bucket: number): Promise<void>;
+  /** Resolves when the store has the cutoff and these buckets as they are now. Rejects with `revocation_not_stored`. */
+  save(buckets: readonly number[]): Promise<void>;
   /** Saves what is left, and releases the store. Never rejects. */
   stop(): Promise<void>;
 }
-
-/** Maximum length of a subject, socket id or token id that can be revoked. */
-const NAME_LENGTH_MAX = 512;
 
 const EXPIRY_CHECK_MS = 1_000;
 const DIGEST_PERIOD_MS = 5_000;
@@ -78,6 +87,8 @@ const ENTRIES_PER_MESSAGE = 200;
 export class EndpointAuth implements Subscriber {
   readonly revocations: RevocationTable;
   readonly lifetimeMaxS: number;
+  /** The time of the cluster. */
+  readonly clock: Clock;
   readonly hashAssigns: AssignsHasher | undefined;
   readonly #context: EndpointAuthContext;
   readonly #storage: RevocationStorage | undefined;
@@ -88,12 +99,14 @@ export class EndpointAuth implements Subscriber {
   #lastPullMs = Number.NEGATIVE_INFINITY;
   /** Set while a starting node reads its store. An exchange of digests would then send the whole table to every node. */
   #loading: Promise<unknown> | undefined = undefined;
+  /** Whether the table has equaled that of a node with the stored revocations. */
+  #hasCopy = false;
 
   constructor(options: EndpointAuthOptions, context: EndpointAuthContext) {
-    const { logger } = context;
-    const { lifetimeMaxS, revocationsMax } = readOptions(optionTables.auth, options, { logger });
+    const { lifetimeMaxS, revocationsMax } = readOptions(optionTables.auth, options);
     this.#context = context;
     this.lifetimeMaxS = lifetimeMaxS;
+    this.clock = context.clock;
     this.hashAssigns = context.hashAssigns;
     this.revocations = new RevocationTable({ lifetimeMaxS, entriesMax: revocationsMax });
     this.#storage = context.createStorage?.(this);
@@ -104,11 +117,20 @@ export class EndpointAuth implements Subscriber {
     return this.#storage !== undefined;
   }
 
-  /** False while the node must wait for the stored revocations. */
-  readonly admitsTokens = (): boolean => this.#storage?.admitsTokens ?? true;
+  /** False until the node has the stored revocations, from the store or from another node. */
+  readonly admitsTokens = (): boolean =>
+    this.#storage === undefined || this.#storage.hasLoaded || this.#hasCopy;
+
+  /** Starts a node that accepts tokens. Rejects with `store_unusable` if the store refuses it. */
+  async start(): Promise<void> {
+    await this.#join();
+
+    const refusal = this.#storage?.refusal;
+    if (refusal !== undefined && this.#storage?.hasLoaded === false) throw refusal;
+  }
 
   /** Resolves when this node receives the revocations of others, and has asked its store. A second call has no effect. */
-  async start(): Promise<void> {
+  async #join(): Promise<void> {
     if (this.#state !== "idle") return;
     this.#state = "started";
 
@@ -159,47 +181,69 @@ export class EndpointAuth implements Subscriber {
     }
   }
 
-  /** Revokes tokens on all nodes at once. Resolves when that is stored, and is never an unhandled rejection. Throws `revocation_invalid`. */
-  revoke({ user, socketId, tokenId, issuedBefore }: Revocation): Promise<void> {
-    const names = { user, socket: socketId, token: tokenId };
-    const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
-    if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
-    if (kind === undefined && issuedBefore === undefined) throw cannotRevoke("name what to revoke");
+  /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. */
+  revoke(revocation: Revocation): void {
+    void this.share(this.#read(revocation));
+  }
 
-    const timeS = this.#timeOf(issuedBefore);
-    const entries = kind === undefined ? [] : [revocationEntry(kind, checkName(names[kind]), timeS)];
-    const everyoneBeforeS = kind === undefined ? timeS : 0;
+  /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
+  revokeAndWait(revocation: Revocation): Promise<void> {
+    const { clock } = this.#context;
+    const read = this.#read(revocation);
 
-    this.add({ everyoneBeforeS, entries });
-    const broadcast = (): void => this.#publish("entries", { everyoneBeforeS, entries });
+    const done = this.share(read).then(async () => {
+      const leftMs = read.validFromMs - clock.now();
+      if (leftMs > 0) await pause(clock, leftMs);
+    });
+    // The log has the failure.
+    done.catch(() => {});
+    return done;
+  }
+
+  #read(revocation: Revocation): ReadRevocation {
+    const read = readRevocation(revocation, this.#context.clock.now());
+    this.#context.onRevoked?.();
+    return read;
+  }
+
+  /** Adds revocations to all nodes. Resolves when they are stored, and is never an unhandled rejection. */
+  share(revocations: Revocations): Promise<void> {
+    const { entries } = revocations;
+    this.add(revocations);
+
+    const broadcast = (): void => this.#sendEntries(entries);
     broadcast();
     // A node without `auth` in its sockets has not started. It must repeat the revocation, in case the message is lost.
-    void this.start();
+    void this.#join();
 
     if (this.#storage === undefined) return Promise.resolve();
 
     // Any bucket can hold the cutoff.
-    const stored = this.#storage.save(bucketOf(entries[0]?.key ?? ""));
+    const buckets = entries.length === 0 ? [0] : entries.map(({ key }) => bucketOf(key));
+    const stored = this.#storage.save([...new Set(buckets)]);
     // A starting node may have subscribed after the first broadcast, and read the store before the write. The log has a failure.
     stored.then(broadcast, () => {});
     return stored;
   }
 
-  /** In whole seconds, as in most tokens. Without `issuedBefore`, includes the current second. */
-  #timeOf(issuedBefore: Date | undefined): number {
-    const nowMs = this.#context.clock.now();
-    if (issuedBefore === undefined) return Math.floor(nowMs / 1_000) + 1;
+  /** Only a token's own socket knows its `names`. So if they revoke it, the token itself is revoked too, for the other entrances. */
+  readonly isRevoked = (token: Revocable, names?: SocketNames): boolean => {
+    const { revocations } = this;
+    if (revocations.revokes(token)) return true;
+    if (names === undefined || !revocations.revokesAt(names, token)) return false;
 
-    const timeMs = issuedBefore instanceof Date ? issuedBefore.getTime() : Number.NaN;
-    if (!(timeMs >= 0 && timeMs <= nowMs))
-      throw cannotRevoke("issuedBefore must be a date such as 2026-01-31T12:00:00Z, and not in the future");
-
-    return Math.ceil(timeMs / 1_000);
-  }
+    // A user can have any number of tokens.
+    if (revocations.hasSpace) {
+      const issuedMs = Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000);
+      const entry = { key: fingerprintKey(token), issuedBeforeS: (issuedMs + 1) / 1_000 };
+      void this.share({ everyoneBeforeS: 0, entries: [entry] });
+    }
+    return true;
+  };
 
   receive(broadcast: Broadcast): void {
     const { logger, pubsub } = this.#context;
-    const message = decodeRevocations(broadcast);
+    const message = decodeMessage(broadcast);
     if (message === undefined) {
       logger.warn("revocation message cannot be decoded", { event: broadcast.event });
       return;
@@ -213,13 +257,17 @@ export class EndpointAuth implements Subscriber {
     }
 
     if (message.kind === "pull") {
-      if (message.to === pubsub.nodeName) this.#sendEntries(message.parts);
+      if (message.to === pubsub.nodeName) this.#sendEntries(this.revocations.entriesOf(message.parts));
       return;
     }
 
     if (isSkewed) this.#addSkewed(message, aheadS);
     else this.add(message);
-    if (message.kind !== "digest") return;
+    if (message.kind !== "digest") {
+      // These may have been the entries that this node lacked.
+      if (!this.admitsTokens()) this.#scheduleDigest();
+      return;
+    }
 
     if (this.#loading === undefined) this.#compare(message, isSkewed);
     else void this.#loading.then(() => this.#compare(message, isSkewed));
@@ -281,7 +329,8 @@ export class EndpointAuth implements Subscriber {
   #tick(): void {
     this.revocations.prune(this.#nowS);
     // Without revocations, the digests of other nodes show the difference.
-    if (this.revocations.size > 0 || this.revocations.everyoneBeforeS > 0) this.#sendDigest();
+    const hasRevocations = this.revocations.size > 0 || this.revocations.everyoneBeforeS > 0;
+    if (hasRevocations || !this.admitsTokens()) this.#sendDigest();
   }
 
   #scheduleDigest(): void {
@@ -289,15 +338,20 @@ export class EndpointAuth implements Subscriber {
   }
 
   readonly #sendDigest = (): void => {
-    if (this.#loading === undefined) this.#publish("digest", this.revocations.digest);
+    const hasStored = this.#storage && this.admitsTokens();
+    if (this.#loading === undefined)
+      this.#publish("digest", { hashes: this.revocations.digest.hashes, hasStored });
   };
 
-  #compare({ hashes, everyoneBeforeS, from }: RevocationMessage, isSkewed: boolean): void {
+  #compare({ hashes, everyoneBeforeS, hasStored, from }: RevocationMessage, isSkewed: boolean): void {
     const buckets = this.revocations.differingBuckets(hashes);
 
     // The other node may also lack entries of this one. With different clocks the digests would answer each other without end.
     const differs = buckets.length > 0 || everyoneBeforeS !== this.revocations.everyoneBeforeS;
-    if (differs && !isSkewed) this.#scheduleDigest();
+    const waitsForCopy = hasStored === false && this.isDurable && this.admitsTokens();
+    if ((differs && !isSkewed) || waitsForCopy) this.#scheduleDigest();
+
+    if (hasStored === true && buckets.length === 0) this.#hasCopy = true;
 
     const nowMs = this.#context.clock.monotonic();
     const gapMs = isSkewed ? SKEWED_PULL_GAP_MS : PULL_GAP_MS;
@@ -307,19 +361,18 @@ export class EndpointAuth implements Subscriber {
     this.#publish("pull", { to: from, parts: buckets });
   }
 
-  /** Sent to all nodes, because others often lack the same entries. */
-  #sendEntries(buckets: readonly number[]): void {
-    const entries = this.revocations.entriesOf(buckets);
-    for (let sent = 0; sent < entries.length; sent += ENTRIES_PER_MESSAGE)
+  /** Sent to all nodes, because others often lack the same entries. Without entries, the message has only the cutoff. */
+  #sendEntries(entries: readonly RevocationEntry[]): void {
+    for (let sent = 0; sent === 0 || sent < entries.length; sent += ENTRIES_PER_MESSAGE)
       this.#publish("entries", { entries: entries.slice(sent, sent + ENTRIES_PER_MESSAGE) });
   }
 
-  #publish(kind: RevocationMessage["kind"], content: Partial<RevocationMessage>): void {
+  #publish(kind: RevocationMessage["kind"], { entries = [], ...content }: Partial<RevocationMessage>): void {
     if (this.#state === "stopped") return;
 
     const { pubsub, logger } = this.#context;
-    const { everyoneBeforeS } = this.revocations;
-    const message = { sentS: this.#nowS, from: pubsub.nodeName, everyoneBeforeS, ...content };
+    const revocations = encodeRevocations({ everyoneBeforeS: this.revocations.everyoneBeforeS, entries });
+    const message = { sentS: this.#nowS, from: pubsub.nodeName, ...revocations, ...content };
     try {
       pubsub.broadcast(REVOCATION_TOPIC, kind, message, this);
     } catch (cause) {
@@ -327,10 +380,4 @@ export class EndpointAuth implements Subscriber {
       logger.warn("revocations could not be sent", { error: String(cause) });
     }
   }
-}
-
-function checkName(given: unknown): string {
-  const name = readId(given) ?? "";
-  if (name !== "" && name.length <= NAME_LENGTH_MAX) return name;
-  throw cannotRevoke(`a name must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
 }

@@ -17,13 +17,12 @@ import {
   permissionFault,
   permissionListFault,
 } from "./permissions.js";
+import type { Revocable, SocketNames } from "./revocation-table.js";
 import type { TokenRefusal, Verification, VerifiedToken } from "./token.js";
+import { type LiveToken, liveToken } from "./token-life.js";
 
 /** The part of a token that a connection keeps. Without the claims, to save memory. */
-export interface Credential {
-  readonly subject: string | undefined;
-  readonly tokenId: string | undefined;
-  readonly issuedAtS: number | undefined;
+export interface Credential extends Revocable {
   /** Undefined for a client without a token. */
   readonly expiresAtS: number | undefined;
   /** Equal for tokens with the same subject and watched claims. Empty for a client without a token. */
@@ -44,9 +43,6 @@ export type TokenCheck =
   | { readonly ok: true; readonly token: VerifiedToken | undefined; readonly credential: Credential }
   | ({ readonly ok: false } & RefusedToken);
 
-/** Tolerated seconds between the issue time of a token and this node's clock. */
-const ISSUE_AHEAD_S = 10;
-
 interface AuthContext {
   readonly clock: Clock;
   readonly counters: Counters;
@@ -61,10 +57,10 @@ export type MountAuth = ReturnType<typeof mountAuth>;
 export function mountAuth(
   path: string,
   settings: SocketAuth,
-  { revocations, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
+  { isRevoked, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
   { clock, counters, logger, reportError }: AuthContext,
 ) {
-  const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings, { logger });
+  const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings);
   const { verifier, permissions } = settings;
   requireValidSettings(path, settings);
   const hashClaims = claimsHasher(settings);
@@ -101,23 +97,16 @@ export function mountAuth(
     return [];
   };
 
-  const revokes = (credential: Credential, socketId: string | undefined): boolean =>
+  const revokes = (credential: Credential, names: SocketNames | undefined): boolean =>
     // Without an expiry, the client has no token.
-    credential.expiresAtS !== undefined && revocations.revokes({ ...credential, socketId });
+    credential.expiresAtS !== undefined && isRevoked(credential, names);
 
-  /** Checks the age and the permissions of a verified token, or of a client without one. */
+  /** Checks the permissions and the revocation of a verified token, or of a client without one. */
   const check = async (
     token: VerifiedToken | undefined,
-    socketId: string | undefined,
+    life: LiveToken | typeof NO_TOKEN,
+    names: SocketNames | undefined,
   ): Promise<TokenCheck> => {
-    const life = token === undefined ? ENDLESS : lifeOf(token, clock.now() / 1_000, lifetimeMaxS);
-    const hasExpired = life.expiresAtS !== undefined && life.expiresAtS * 1_000 <= clock.now();
-    if (hasExpired) {
-      const isTooOld = life.expiresAtS !== token?.expiresAtS;
-      const fix = isTooOld ? "it was issued too long ago: increase auth.lifetimeMaxS" : undefined;
-      return { ok: false, reason: "expired", fix };
-    }
-
     const permitted = await permissionsOf(token);
     const hasPatterns = permissions !== undefined && typeof permitted !== "function";
     const fault = hasPatterns ? permissionFault(permitted, token?.subject) : undefined;
@@ -131,36 +120,32 @@ export function mountAuth(
     }
 
     const credential = {
-      subject: token?.subject,
-      tokenId: token?.tokenId,
       ...life,
       claimsHash: token === undefined ? "" : hashClaims(token),
       permissions: permitted,
     };
     // Last, because a revocation can arrive during the steps that wait.
-    if (revokes(credential, socketId)) return { ok: false, reason: "revoked" };
+    if (revokes(credential, names)) return { ok: false, reason: "revoked" };
 
     return { ok: true, token, credential };
   };
 
-  /** Verifies and checks a token, or a client without one. Never rejects. */
-  const verify = async (
-    text: string | undefined,
-    socketId: string | undefined,
-    knownUser?: string,
-  ): Promise<TokenCheck> => {
+  /** Verifies and checks a token, or a client without one. A connection that renews its token has `names`. Never rejects. */
+  const verify = async (text: string | undefined, names?: SocketNames): Promise<TokenCheck> => {
     if (text !== undefined && text.length > tokenBytesMax) return { ok: false, reason: "too_large" };
 
-    let user = knownUser;
+    let user = names?.userId;
     try {
-      if (text === undefined) return await check(undefined, socketId);
+      if (text === undefined) return await check(undefined, NO_TOKEN, names);
 
+      const sinceMs = clock.now();
       const verified = readVerification(await verifier.verify(text));
       if (!verified.ok) return verified;
 
-      // A verifier in plain JavaScript can leave out the token.
-      user = verified.token?.subject ?? user;
-      return await check(verified.token, socketId);
+      const { token } = verified;
+      user = token.subject ?? user;
+      const life = liveToken(token, { text, sinceMs, nowMs: clock.now() }, lifetimeMaxS);
+      return "reason" in life ? { ok: false, ...life } : await check(token, life, names);
     } catch (cause) {
       reportError(cause, { kind: "auth", user });
       return { ok: false, reason: "unavailable", cause };
@@ -199,8 +184,9 @@ function readVerification(result: unknown): Verification {
   const fields = Object(result);
   const { ok, token, reason, fix } = fields;
 
-  const isAccepted = "ok" in fields ? ok : isRecord(token) && !meansNo(result);
-  if (isAccepted) return { ok: true, token };
+  // Without `token`, the connection could neither expire nor be revoked.
+  const isAccepted = isRecord(token) && ("ok" in fields ? ok : !meansNo(result));
+  if (isAccepted) return { ok: true, token: fields.token };
   if (ok === false && typeof reason === "string") return fields;
 
   return {
@@ -222,19 +208,10 @@ function requireValidSettings(path: string, settings: SocketAuth): void {
   }
 }
 
-/** A client without a token. */
-const ENDLESS = { issuedAtS: undefined, expiresAtS: undefined };
-
-function lifeOf(
-  { issuedAtS, expiresAtS = Number.POSITIVE_INFINITY }: VerifiedToken,
-  nowS: number,
-  maxS: number,
-) {
-  // An issue time in the future means now, so that a revocation "until now" includes the token.
-  const isAhead = issuedAtS !== undefined && issuedAtS > Math.floor(nowS) + ISSUE_AHEAD_S;
-  return {
-    issuedAtS: isAhead ? Math.floor(nowS) : issuedAtS,
-    // Without an issue time, the maximum age begins now.
-    expiresAtS: Math.min(expiresAtS, (issuedAtS ?? nowS) + maxS),
-  };
-}
+const NO_TOKEN = {
+  subject: undefined,
+  tokenId: undefined,
+  issuedAtS: undefined,
+  expiresAtS: undefined,
+  fingerprint: "",
+};

@@ -2,25 +2,35 @@ import { textHash } from "../shared/text-hash.js";
 
 export const revocationKinds = ["user", "socket", "token"] as const;
 
-/** Revokes the tokens of `key` that were issued before that second. */
+/** Revokes the tokens of `key` that were issued before that time. */
 export interface RevocationEntry {
   readonly key: string;
   readonly issuedBeforeS: number;
 }
 
-/** A set of revocations. The store has one for each bucket. Times are seconds since 1970. */
+/** A set of revocations. The store has one for each bucket. Times are seconds since 1970, exact to the millisecond. */
 export interface Revocations {
   /** The cutoff: all tokens that were issued before it are revoked. 0: there is none. */
   readonly everyoneBeforeS: number;
   readonly entries: readonly RevocationEntry[];
 }
 
+export const NO_REVOCATIONS: Revocations = { everyoneBeforeS: 0, entries: [] };
+
+/** What every entrance knows about a token. */
 export interface Revocable {
   readonly subject: string | undefined;
   readonly tokenId: string | undefined;
   /** A token without it counts as older than every revocation. */
   readonly issuedAtS: number | undefined;
-  readonly socketId: string | undefined;
+  /** A hash of its text. */
+  readonly fingerprint: string;
+}
+
+/** What only a socket knows, after its `connect`. */
+export interface SocketNames {
+  readonly id: string | undefined;
+  readonly userId: string | undefined;
 }
 
 export interface RevocationLimits {
@@ -58,8 +68,13 @@ export function revocationEntry(
 ): RevocationEntry {
   return {
     key: `${kind}:${name}`,
-    issuedBeforeS: kind === "token" ? issuedBeforeS + TOKEN_MARGIN_S : issuedBeforeS,
+    issuedBeforeS: kind === "token" ? Math.ceil(issuedBeforeS) + TOKEN_MARGIN_S : issuedBeforeS,
   };
+}
+
+/** The key of one token without an id. No socket has such an id, and nodes on 0.7 pass the key on, but refuse one of a new kind. */
+export function fingerprintKey({ fingerprint }: Revocable): string {
+  return `socket:phx_token:${fingerprint}`;
 }
 
 export function isRevocationKey(key: unknown): key is string {
@@ -68,6 +83,8 @@ export function isRevocationKey(key: unknown): key is string {
 
 /** Nodes compare the hash of each bucket, and send only the entries of buckets that differ. The store has a record for each bucket. */
 export const bucketCount = 64;
+
+export const allBuckets = Array.from({ length: bucketCount }, (_, bucket) => bucket);
 
 export function bucketOf(key: string): number {
   return textHash(key) % bucketCount;
@@ -79,7 +96,7 @@ export function bucketOf(key: string): number {
  */
 export class RevocationTable {
   readonly #limits: RevocationLimits;
-  /** The latest revoked second of each key. */
+  /** The latest time of each key. */
   readonly #entries = new Map<string, number>();
   readonly #keysByBucket = Array.from({ length: bucketCount }, () => new Set<string>());
   #everyoneBeforeS = 0;
@@ -91,6 +108,11 @@ export class RevocationTable {
 
   get size(): number {
     return this.#entries.size;
+  }
+
+  /** Whether an entry that the application hasn't asked for leaves enough space for those that it will. */
+  get hasSpace(): boolean {
+    return this.size < this.#limits.entriesMax / 2;
   }
 
   get everyoneBeforeS(): number {
@@ -122,7 +144,7 @@ export class RevocationTable {
     return true;
   }
 
-  /** Revokes all tokens issued before that second. Returns false if it has no effect. */
+  /** Revokes all tokens issued before that time. Returns false if it has no effect. */
   addEveryone(issuedBeforeS: number): boolean {
     if (issuedBeforeS <= this.#everyoneBeforeS) return false;
     this.#everyoneBeforeS = issuedBeforeS;
@@ -148,17 +170,33 @@ export class RevocationTable {
     for (const [key, second] of this.#entries) if (second > latestEntryS(nowS)) this.#set(key, nowS);
   }
 
-  revokes({ subject, tokenId, issuedAtS, socketId }: Revocable): boolean {
-    const issuedS = issuedAtS !== undefined && issuedAtS > 0 ? issuedAtS : 0;
-    if (issuedS < this.#everyoneBeforeS) return true;
+  /** Whether a token is revoked at every entrance. */
+  revokes(token: Revocable): boolean {
+    if (issueTimeOf(token) < this.#everyoneBeforeS) return true;
     if (this.size === 0) return false;
+
+    const { subject, tokenId } = token;
     // Without a comparison of times: the issue time in the token may be wrong.
     if (tokenId !== undefined && this.#entries.has(`token:${tokenId}`)) return true;
-    const isRevoked = (key: string) => issuedS < (this.#entries.get(key) ?? 0);
+
     return (
-      (subject !== undefined && isRevoked(`user:${subject}`)) ||
-      (socketId !== undefined && isRevoked(`socket:${socketId}`))
+      (subject !== undefined && this.#covers(`user:${subject}`, token)) ||
+      this.#covers(fingerprintKey(token), token)
     );
+  }
+
+  /** Whether a token is revoked under one of the names that its socket has given it. */
+  revokesAt({ id, userId }: SocketNames, token: Revocable): boolean {
+    if (this.size === 0) return false;
+
+    return (
+      (userId !== undefined && this.#covers(`user:${userId}`, token)) ||
+      (id !== undefined && this.#covers(`socket:${id}`, token))
+    );
+  }
+
+  #covers(key: string, token: Revocable): boolean {
+    return issueTimeOf(token) < (this.#entries.get(key) ?? 0);
   }
 
   #dropUntil(second: number): void {
@@ -183,4 +221,24 @@ export class RevocationTable {
       this.#keysByBucket[bucket]?.add(key);
     }
   }
+}
+
+function issueTimeOf({ issuedAtS }: Revocable): number {
+  return issuedAtS !== undefined && issuedAtS > 0 ? issuedAtS : 0;
+}
+
+/** The latest time of each key, without what has expired or is covered by the cutoff. The entries of `first` keep their order. */
+export function merge(first: Revocations, second: Revocations, expiredS = 0): Revocations {
+  const cutoffS = Math.max(first.everyoneBeforeS, second.everyoneBeforeS);
+  const obsoleteS = Math.max(cutoffS, expiredS);
+
+  const times = new Map<string, number>();
+  for (const { key, issuedBeforeS } of [...first.entries, ...second.entries]) {
+    if (issuedBeforeS > (times.get(key) ?? obsoleteS)) times.set(key, issuedBeforeS);
+  }
+
+  return {
+    everyoneBeforeS: cutoffS > expiredS ? cutoffS : 0,
+    entries: [...times].map(([key, issuedBeforeS]) => ({ key, issuedBeforeS })),
+  };
 }

@@ -155,7 +155,7 @@ export class SessionAuth implements SessionAttachment {
   /** Checks the new tokens, one after the other. A token stays in the queue during its check, so that retries can share it. */
   async #checkRefreshes(): Promise<void> {
     for (let next = this.#refreshes[0]; next !== undefined; next = this.#refreshes[0]) {
-      const checking = this.#mount.verify(next.token, this.#session.id, this.#session.userId);
+      const checking = this.#mount.verify(next.token, this.#session);
       const isInTime = await settlesWithin(this.#mount.clock, CHECK_TIMEOUT_MS, checking);
       const result: TokenCheck = isInTime ? await checking : { ok: false, reason: "unavailable" };
       if (this.#session.ended) return;
@@ -223,7 +223,7 @@ export class SessionAuth implements SessionAttachment {
 
   /** Closes the connection if its token is revoked. MUST NOT throw. */
   checkRevoked(): void {
-    if (!this.#mount.revokes(this.#credential, this.#session.id)) return;
+    if (!this.#mount.revokes(this.#credential, this.#session)) return;
 
     // Also for a closed connection, whose messages may still wait.
     this.#isInvalid = true;

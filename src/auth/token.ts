@@ -1,3 +1,4 @@
+import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 
 /** The content of a verified token. Times are in seconds since 1970 and may have fractions, as in JWT. */
@@ -60,4 +61,9 @@ export interface TokenVerifier {
   /** Called with the log of the endpoint when that starts. The start fails if this rejects. */
   start?(logger?: Logger): Promise<void>;
   verify(token: string): Verification | Promise<Verification>;
+}
+
+/** The error for an option of a verifier or a signer. */
+export function invalidOption(message: string): SimurghError {
+  return new SimurghError("token_config_invalid", message);
 }

@@ -1,7 +1,7 @@
 import type { SocketLimits } from "../options/socket-limits.js";
 import { isReserved } from "./delivery/reserved-names.js";
 import type { Route, SessionHost } from "./host.js";
-import type { Message } from "./protocol/message.js";
+import { type Message, phx } from "./protocol/message.js";
 
 /** Maximum characters of a topic or event in a log line, because clients choose it. */
 export const LOGGED_LENGTH_MAX = 100;
@@ -20,7 +20,8 @@ export function joinableRoute(
   topic: string,
 ): Route | undefined {
   const route = typeof topic === "string" ? routes.match(topic) : undefined;
-  if (route !== undefined && isJoinable(topic, route.pattern)) return route;
+  // A channel in the connection's own topic would receive its heartbeats and tokens.
+  if (route !== undefined && topic !== phx.topic && isJoinable(topic, route.pattern)) return route;
 
   metrics.unmatchedJoins++;
   logger.warn("topic without channel", {
@@ -30,7 +31,7 @@ export function joinableRoute(
     fix:
       route === undefined
         ? "correct the topic in the client, or add a channel for it to the socket"
-        : "a topic must not start with phx_ or contain half of an emoji",
+        : "a topic must not be phoenix, start with phx_ or contain half of an emoji",
   });
   return undefined;
 }

@@ -5,11 +5,7 @@ import type { PubSubAdapter } from "./pubsub-adapter.js";
 export const engineSecrets = new WeakMap<PubSubAdapter, string | undefined>();
 
 /** A pasted line break is the usual cause. The secret isn't trimmed, because running nodes may use it as it is. */
-export function warnAboutPaddedSecret(
-  engine: string,
-  secrets: readonly string[],
-  logger: Pick<Logger, "warn">,
-): void {
+export function warnAboutPaddedSecret(engine: string, secrets: readonly string[], logger: Logger): void {
   if (secrets.every((secret) => secret === secret.trim())) return;
 
   const fix = "use exactly the same secret on all nodes";

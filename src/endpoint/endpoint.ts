@@ -122,6 +122,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly signerFor: LongPollParts["signerFor"] | undefined;
   /** Undefined: clients cannot compare the assigns of their connections. */
   readonly hashAssigns?: AssignsHasher | undefined;
+  /** Called after each `revoke` of this node. */
+  readonly onRevoked?: (() => void) | undefined;
   /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
   readonly usesMadeUpKey?: (() => boolean) | undefined;
   /** See `RoomContext`. */
@@ -193,7 +195,7 @@ export class EndpointCore {
     this.store = options.store;
     this.metrics = new NodeMetrics(clock);
     this.logger = logger;
-    this.#drainOptions = readOptions(optionTables.drain, drain, { logger });
+    this.#drainOptions = readOptions(optionTables.drain, drain);
     this.#readyNeedsEngine = options.readyNeedsEngine ?? true;
 
     this.pubsub = new PubSub(options.adapter, { nodeName: name, clock, random, logger: options.logger });
@@ -203,7 +205,7 @@ export class EndpointCore {
     const connections = () => this.#connections();
     const context = { pubsub, clock, random, logger, reportError, counters, connections };
 
-    const readLimits = readOptions(optionTables.history, options.history, { logger });
+    const readLimits = readOptions(optionTables.history, options.history);
     const historyLimits = fitToMemory(
       readLimits,
       options.history,
@@ -225,7 +227,7 @@ export class EndpointCore {
     const clusterClock = new ClusterClock(clock);
 
     const pacer = new Pacer(clock);
-    const roomLimits = readOptions(optionTables.rooms, options.rooms, { logger });
+    const roomLimits = readOptions(optionTables.rooms, options.rooms);
     const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
     const roomContext = {
       clusterClock,
@@ -266,6 +268,7 @@ export class EndpointCore {
     this.auth = new EndpointAuth(options.auth ?? {}, {
       ...authContext,
       hashAssigns: options.hashAssigns,
+      onRevoked: options.onRevoked,
       createStorage: storageContext ? (auth) => new StoredRevocations(auth, storageContext) : undefined,
     });
 
@@ -406,7 +409,7 @@ export class EndpointCore {
   }
 
   get #acceptsTokens(): boolean {
-    return this.publicApi !== undefined || this.mounts.some(({ auth }) => auth !== undefined);
+    return this.publicApi?.acceptsTokens === true || this.mounts.some(({ auth }) => auth !== undefined);
   }
 
   /**
@@ -609,12 +612,13 @@ export class EndpointCore {
 
   /** Returns nothing, because an async function that returns this call must not wait through an outage of the store. */
   revoke(revocation: Revocation): void {
-    void this.revokeAndWait(revocation);
+    if (!this.serving) throw this.#wrongState("revoke");
+    this.auth.revoke(revocation);
   }
 
   revokeAndWait(revocation: Revocation): Promise<void> {
-    if (this.#state !== "ready" && this.#state !== "draining") throw this.#wrongState("revoke");
-    return this.auth.revoke(revocation);
+    if (!this.serving) throw this.#wrongState("revoke");
+    return this.auth.revokeAndWait(revocation);
   }
 
   subscribe(topic: string, listener: (event: BroadcastEvent) => void): () => void {
@@ -637,7 +641,6 @@ function presencesOf(
     if ([...running.keys()].some((other) => other.name === name)) {
       throw invalid(`two presences are named ${name}: give each its own name`);
     }
-    settings.warnings.logTo(context.logger);
     running.set(definition, new NodePresence(settings, context, guards.presences));
   }
   return running;

@@ -1,21 +1,24 @@
 import type { EndpointAuth } from "../auth/endpoint-auth.js";
-import { isRevocations } from "../auth/revocation-codec.js";
-import { bucketCount, latestEntryS, type Revocations, withoutFuture } from "../auth/revocation-table.js";
+import {
+  allBuckets,
+  latestEntryS,
+  merge,
+  NO_REVOCATIONS,
+  type Revocations,
+  withoutFuture,
+} from "../auth/revocation-table.js";
 import { Ids } from "../rooms/room-context.js";
+import {
+  parseRevocationRecord,
+  type RevocationRecord,
+  writeRevocationRecord,
+} from "../rooms/storage/revocation-record.js";
 import { revocationsKey } from "../rooms/storage/system-keys.js";
-import { type SystemRecord, writeSystemRecord } from "../rooms/storage/system-records.js";
 import type { RoomStore } from "../rooms/store.js";
 import type { Clock } from "../shared/clock.js";
-import { readRecord } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
 import { textHash } from "../shared/text-hash.js";
-
-type RevocationRecord = SystemRecord<Revocations>;
-
-const NONE: Revocations = { everyoneBeforeS: 0, entries: [] };
-
-const ALL_BUCKETS = Array.from({ length: bucketCount }, (_, bucket) => bucket);
 
 /** Writes in a row that may lose to those of other nodes. */
 const CONFLICTS_MAX = 20;
@@ -65,15 +68,15 @@ export class RevocationRecords {
 
   /** The buckets whose records have changed since they were loaded. */
   async changedBuckets(store: RoomStore): Promise<number[]> {
-    const tags = await store.tags(ALL_BUCKETS.map(revocationsKey));
-    return ALL_BUCKETS.filter((bucket) => tags[bucket] !== this.#loaded[bucket]?.tag);
+    const tags = await store.tags(allBuckets.map(revocationsKey));
+    return allBuckets.filter((bucket) => tags[bucket] !== this.#loaded[bucket]?.tag);
   }
 
   /** Adds the record of a bucket to the table. If the record lacks something, or has expired entries, the bucket becomes unsaved. */
   async load(store: RoomStore, bucket: number): Promise<Comparison> {
     const record =
       (await this.#recognize(store, bucket)) ?? (await this.#read(store, revocationsKey(bucket)));
-    const stored = record?.value ?? NONE;
+    const stored = record?.value ?? NO_REVOCATIONS;
     const now = await this.#now(store, stored);
 
     const table = this.#auth.revocations;
@@ -104,7 +107,7 @@ export class RevocationRecords {
       if (isComplete) return;
 
       const tag = `${this.#ids.next()}-${checksumOf(record, merged)}`;
-      const written = await writeSystemRecord(store, key, record, { value: merged }, { next: () => tag });
+      const written = await writeRevocationRecord(store, key, record, merged, tag);
       if (written === undefined) continue;
 
       this.#loaded[bucket] = written;
@@ -142,23 +145,23 @@ export class RevocationRecords {
       : undefined;
   }
 
-  /** Removes a damaged record, which would keep every new node from admitting tokens. Running nodes then store their entries again. */
+  /** A damaged record would keep every new node from admitting tokens. It may have revoked any of them, so a cutoff replaces it. */
   async #read(store: RoomStore, key: string): Promise<RevocationRecord | undefined> {
     const { record } = await store.read(key);
     if (record === undefined) return undefined;
 
-    const { value, tag, version } = readRecord(record);
-    if (isRevocations(value) && typeof tag === "string" && typeof version === "number")
-      return { value, tag, version };
+    const parsed = parseRevocationRecord(record);
+    if (parsed !== undefined) return parsed;
 
     const [damagedTag] = await store.tags([key]);
     const isUnchanged = (await store.read(key)).record === record;
     if (!isUnchanged || damagedTag === undefined) throw new Error(`the record ${key} was damaged`);
 
     await store.remove(key, damagedTag);
-    this.#context.logger.error("damaged record of revocations removed", {
+    void this.#auth.share({ everyoneBeforeS: Math.floor(this.#context.clock.now()) / 1_000, entries: [] });
+    this.#context.logger.error("damaged record of revocations removed, so all earlier tokens are revoked", {
       key,
-      fix: "if no other node is running, revoke all tokens with { issuedBefore: new Date() }",
+      fix: "check what else writes to the store; clients need new tokens",
     });
     return undefined;
   }
@@ -182,20 +185,4 @@ function checksumOf(base: RevocationRecord | undefined, value: Revocations): str
   const text = JSON.stringify([base?.tag, value]);
   const first = textHash(text).toString(36);
   return `${first}-${textHash(first + text).toString(36)}`;
-}
-
-/** The latest time of each key, without what has expired or is covered by the cutoff. The stored entries keep their order. */
-function merge(stored: Revocations, known: Revocations, expiredS: number): Revocations {
-  const cutoffS = Math.max(stored.everyoneBeforeS, known.everyoneBeforeS);
-  const obsoleteS = Math.max(cutoffS, expiredS);
-
-  const times = new Map<string, number>();
-  for (const { key, issuedBeforeS } of [...stored.entries, ...known.entries]) {
-    if (issuedBeforeS > (times.get(key) ?? obsoleteS)) times.set(key, issuedBeforeS);
-  }
-
-  return {
-    everyoneBeforeS: cutoffS > expiredS ? cutoffS : 0,
-    entries: [...times].map(([key, issuedBeforeS]) => ({ key, issuedBeforeS })),
-  };
 }

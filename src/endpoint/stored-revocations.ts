@@ -1,12 +1,14 @@
 import type { EndpointAuth, RevocationStorage } from "../auth/endpoint-auth.js";
-import type { PubSub } from "../channels/delivery/pubsub.js";
-import type { NodeHistory } from "../history/node-history.js";
+import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
+import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
+import { commitsTopic } from "../rooms/cluster/wire.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import { LOG_MS } from "../rooms/record.js";
 import { withTimeouts } from "../rooms/storage/open-store.js";
+import { REVOCATIONS } from "../rooms/storage/system-keys.js";
 import type { RoomStore, Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
-import { isStoreUnreachable, plainMessageOf, SimurghError } from "../shared/errors.js";
+import { isStoreRefusal, isStoreUnreachable, plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import type { Random } from "../shared/random.js";
 import { settlesWithin } from "../shared/settles-within.js";
@@ -15,9 +17,13 @@ import { RevocationRecords } from "./revocation-records.js";
 
 /** How often a node looks for revocations that it has not saved. The store is asked only if there are some. */
 const TICK_MS = 1_000;
-/** A store that refuses to open so many times in a row counts as unusable. It is then tried once a minute, and for each caller. */
-const REFUSALS_MAX = 3;
-const UNUSABLE_PAUSE_MS = 60_000;
+/** How often a connected node reads the store while other nodes may be running out of its reach. */
+const APART_READ_MS = 5_000;
+/** A node that was lost counts as dead after this time. */
+const LOST_MS_MAX = 86_400_000;
+
+/** How long a node leaves a store alone that has refused it, unless a caller waits. */
+const REFUSED_PAUSE_MS = 10_000;
 
 /** The longest waits: for the store to open, for one request, for a caller of `revoke`, in a start, and in a stop. */
 const OPEN_MS = 15_000;
@@ -30,7 +36,7 @@ interface StorageContext {
   readonly store: Store;
   /** Undefined: no channel has state. */
   readonly rooms: NodeRooms | undefined;
-  readonly pubsub: PubSub<NodeHistory>;
+  readonly pubsub: PubSub;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -38,16 +44,20 @@ interface StorageContext {
 
 /** A call of `revoke` that waits for the store. */
 interface Caller {
-  readonly bucket: number;
+  /** Those that are not saved yet. */
+  readonly buckets: Set<number>;
   /** Without an error, the revocation is stored. */
   settle(error?: Error): void;
 }
 
 /**
  * Decides when a node syncs its revocations with the store. Every node saves all that it knows, whichever node has revoked it: that node
- * may have died first. The store is read at the start, and whenever a broadcast may have been lost.
+ * may have died first. The store is read at the start, and whenever a broadcast may have been lost, or cannot arrive.
  */
-export class StoredRevocations implements RevocationStorage {
+export class StoredRevocations implements RevocationStorage, Subscriber {
+  hasLoaded = false;
+  refusal: SimurghError | undefined = undefined;
+  readonly #auth: EndpointAuth;
   readonly #context: StorageContext;
   readonly #records: RevocationRecords;
   readonly #callers = new Set<Caller>();
@@ -57,27 +67,19 @@ export class StoredRevocations implements RevocationStorage {
   #ownStore: RoomStore | undefined = undefined;
   /** Whether the store may have records that this node has not read. */
   #mustLoad = true;
-  #hasLoaded = false;
-  /** How often in a row the store has refused to open, and when it last did. Monotonic. */
-  #refusals = { count: 0, atMs: 0 };
+  /** Monotonic. */
+  #loadedAtMs = 0;
+  #refusedAtMs = Number.NEGATIVE_INFINITY;
+  /** The nodes that have gone without a word, and when. Monotonic. */
+  readonly #lostNodes = new Map<string, number>();
   /** Why the latest round has failed. */
-  #failure: { readonly reason: string; readonly admitsTokens: boolean } | undefined = undefined;
+  #failure: string | undefined = undefined;
   #state: "running" | "stopping" | "stopped" = "running";
 
   constructor(auth: EndpointAuth, context: StorageContext) {
+    this.#auth = auth;
     this.#context = context;
     this.#records = new RevocationRecords(auth, context);
-  }
-
-  /** A node that needs its store for nothing else must not depend on it. The same holds for a store that can keep only history. */
-  get admitsTokens(): boolean {
-    const { rooms, pubsub } = this.#context;
-    const needsStore = rooms !== undefined || pubsub.history?.isInStore === true;
-    return this.#hasLoaded || !needsStore || this.#isUnusable;
-  }
-
-  get #isUnusable(): boolean {
-    return this.#refusals.count >= REFUSALS_MAX;
   }
 
   async start(): Promise<void> {
@@ -85,20 +87,48 @@ export class StoredRevocations implements RevocationStorage {
     const { clock, pubsub } = this.#context;
 
     this.#cancels.push(
-      clock.every(TICK_MS, () => void this.#sync()),
-      pubsub.watch(({ type }) => {
-        if (type === "node_down" || type === "engine_up") this.#mustLoad = true;
-      }),
+      clock.every(TICK_MS, () => this.#tick()),
+      pubsub.watch((event) => this.#follow(event)),
+      () => pubsub.unsubscribe(commitsTopic(REVOCATIONS), this),
     );
+    void pubsub.subscribe(commitsTopic(REVOCATIONS), this);
 
     const isInTime = await settlesWithin(clock, START_MS, this.#sync());
     if (!isInTime) this.#failed(`no answer within ${START_MS} ms`);
   }
 
-  save(bucket: number): Promise<void> {
+  /** A command has added revocations to the store. */
+  receive(): void {
+    this.#mustLoad = true;
+    void this.#sync();
+  }
+
+  #follow(event: PubSubEvent): void {
+    if (event.type === "node_down" || event.type === "engine_up") this.#mustLoad = true;
+
+    if (event.type === "node_up") this.#lostNodes.delete(event.node);
+    if (event.type === "node_down" && event.reason !== "left")
+      this.#lostNodes.set(event.node, this.#context.clock.monotonic());
+  }
+
+  #tick(): void {
+    const { clock, pubsub } = this.#context;
+    const nowMs = clock.monotonic();
+    for (const [node, sinceMs] of this.#lostNodes)
+      if (nowMs > sinceMs + LOST_MS_MAX) this.#lostNodes.delete(node);
+
+    // A lost node may be cut off, and still revoke tokens. A node of the mesh that is alone may have started behind a partition.
+    const mayBeApart = this.#lostNodes.size > 0 || (pubsub.engine === "mesh" && pubsub.nodes().length === 0);
+    const isDue = nowMs >= this.#loadedAtMs + Math.max(APART_READ_MS, pubsub.idlePeriodMs);
+    if (!pubsub.healthy || (mayBeApart && isDue)) this.#mustLoad = true;
+
+    if (this.#callers.size > 0 || nowMs >= this.#refusedAtMs + REFUSED_PAUSE_MS) void this.#sync();
+  }
+
+  save(buckets: readonly number[]): Promise<void> {
     const saved = new Promise<void>((resolve, reject) => {
       const caller = {
-        bucket,
+        buckets: new Set(buckets),
         settle: (error?: Error): void => {
           this.#callers.delete(caller);
           cancel();
@@ -127,7 +157,7 @@ export class StoredRevocations implements RevocationStorage {
       );
     if (this.#hasUnsaved)
       logger.warn("stopped with revocations that are not stored", {
-        reason: this.#failure?.reason,
+        reason: this.#failure,
         fix: "if no other node is running, repeat your recent revocations once the store is back",
       });
 
@@ -142,7 +172,7 @@ export class StoredRevocations implements RevocationStorage {
 
   /** Never rejects. */
   async #sync(): Promise<void> {
-    if (!this.#hasWork) return;
+    if (!this.#mustLoad && !this.#hasUnsaved) return;
 
     try {
       // A caller that arrives during a round needs the next one.
@@ -154,13 +184,6 @@ export class StoredRevocations implements RevocationStorage {
     }
   }
 
-  get #hasWork(): boolean {
-    const isUrgent = this.#callers.size > 0 || this.#state === "stopping";
-    const isPaused =
-      this.#isUnusable && this.#context.clock.monotonic() < this.#refusals.atMs + UNUSABLE_PAUSE_MS;
-    return (isUrgent || !isPaused) && (this.#mustLoad || this.#hasUnsaved);
-  }
-
   async #syncOnce(): Promise<void> {
     if (this.#state === "stopped") return;
 
@@ -168,25 +191,31 @@ export class StoredRevocations implements RevocationStorage {
     if (this.#mustLoad) await this.#load(store);
 
     const callers = [...this.#callers];
-    const buckets = new Set([...this.#records.unsavedBuckets(), ...callers.map(({ bucket }) => bucket)]);
+    const buckets = new Set([
+      ...this.#records.unsavedBuckets(),
+      ...callers.flatMap((caller) => [...caller.buckets]),
+    ]);
     await allSettled(buckets, async (bucket) => {
       await this.#records.save(store, bucket);
-      for (const caller of callers) if (caller.bucket === bucket) caller.settle();
+      for (const caller of callers)
+        if (caller.buckets.delete(bucket) && caller.buckets.size === 0) caller.settle();
     });
   }
 
   /** It writes nothing, so that a store that is full or read-only doesn't keep the node from admitting tokens. */
   async #load(store: RoomStore): Promise<void> {
     this.#mustLoad = false;
+    this.#loadedAtMs = this.#context.clock.monotonic();
     try {
       await allSettled(await this.#records.changedBuckets(store), (bucket) =>
         this.#records.load(store, bucket),
       );
     } catch (cause) {
       this.#mustLoad = true;
-      throw cause;
+      throw isStoreRefusal(cause) ? this.#refused(cause) : cause;
     }
-    this.#hasLoaded = true;
+    this.hasLoaded = true;
+    this.refusal = undefined;
   }
 
   async #openOwnStore(): Promise<RoomStore> {
@@ -211,14 +240,18 @@ export class StoredRevocations implements RevocationStorage {
     const { store, clock, logger } = this.#context;
 
     try {
-      const opened = await store.rooms({ clock, logger, logMs: LOG_MS });
-      this.#refusals.count = 0;
-      return opened;
+      return await store.rooms({ clock, logger, logMs: LOG_MS });
     } catch (cause) {
-      if (!isStoreUnreachable(cause))
-        this.#refusals = { count: this.#refusals.count + 1, atMs: clock.monotonic() };
-      throw cause;
+      throw isStoreUnreachable(cause) ? cause : this.#refused(cause);
     }
+  }
+
+  /** Returns the cause. */
+  #refused(cause: unknown): unknown {
+    const message = `a node that accepts tokens keeps its revocations in the store: ${plainMessageOf(cause)}`;
+    this.refusal = new SimurghError("store_unusable", message, { cause });
+    this.#refusedAtMs = this.#context.clock.monotonic();
+    return cause;
   }
 
   async #close(store: RoomStore | undefined): Promise<void> {
@@ -233,33 +266,20 @@ export class StoredRevocations implements RevocationStorage {
     this.#failure = undefined;
   }
 
-  /** Logs a failure once, until its reason or its effect changes. */
+  /** Logs a failure once, until its reason changes. */
   #failed(reason: string): void {
-    const { admitsTokens } = this;
-    const isKnown = reason === this.#failure?.reason && admitsTokens === this.#failure.admitsTokens;
-    if (this.#state === "stopped" || isKnown) return;
-    this.#failure = { reason, admitsTokens };
+    if (this.#state === "stopped" || reason === this.#failure) return;
+    this.#failure = reason;
 
     const { store, logger } = this.#context;
-    if (this.#hasLoaded) {
-      logger.warn("revocations are not in sync with the store", {
-        store: store.name,
-        reason,
-        fix: "check the store; the node keeps trying",
-      });
-      return;
-    }
-
-    const effect = admitsTokens ? "tokens that were revoked earlier may be admitted" : "tokens get 503";
-    logger.warn("stored revocations cannot be read", {
-      store: store.name,
-      reason: `${reason}; ${effect}`,
-      fix: "check the store; the node keeps trying",
-    });
+    const message = this.#auth.admitsTokens()
+      ? "revocations are not in sync with the store"
+      : "stored revocations cannot be read, so tokens get 503";
+    logger.warn(message, { store: store.name, reason, fix: "check the store; the node keeps trying" });
   }
 
   #notStored(): SimurghError {
-    const reason = this.#failure?.reason ?? "the store has not answered";
+    const reason = this.#failure ?? "the store has not answered";
     const message = `the revocation is in effect, but until a node has stored it, a restart of all nodes undoes it: ${reason}`;
     return new SimurghError("revocation_not_stored", message);
   }

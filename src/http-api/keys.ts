@@ -1,6 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { matches, patternFault } from "../channels/routes.js";
 import { invalid, requireList } from "../options/option-checks.js";
+import { checkOptionsOf } from "../options/read-options.js";
 import { type ApiAction, actions, requireActions, type ServerCaller } from "./caller.js";
 
 /** A key of the HTTP API. */
@@ -44,6 +45,7 @@ function readKey(name: string, given: string | ApiKey): ServerCaller {
       `${name} must have at least ${KEY_BYTES_MIN} visible ASCII characters, with no spaces or line breaks`,
     );
   }
+  checkOptionsOf(name, options, { key: true, actions: true, topics: true, events: true });
 
   return {
     kind: "server",

@@ -33,7 +33,7 @@ const preflightS = "7200";
 
 /** Creates the API. Throws `endpoint_config_invalid` for invalid options. */
 export function publicApi(core: EndpointCore, options: PublicApiOptions): PublicApi {
-  const { path } = readOptions(optionTables.api, options, { logger: core.logger });
+  const { path } = readOptions(optionTables.api, options);
   const base = pathOf(path);
   if (!/^\/[^/]/.test(base)) {
     throw invalid(`api.path must be a path such as /api, not ${JSON.stringify(path)}`);
@@ -50,7 +50,7 @@ export function publicApi(core: EndpointCore, options: PublicApiOptions): Public
     unknownPathHint: fix,
   });
 
-  return (request) => {
+  const answer: PublicApi["answer"] = (request) => {
     const { path, method, target, headers } = request;
     if (path !== base && !path.startsWith(`${base}/`)) return undefined;
 
@@ -58,9 +58,10 @@ export function publicApi(core: EndpointCore, options: PublicApiOptions): Public
     if (!hasRoute(path.slice(base.length))) core.logger.warn("http api got an unknown path", { fix });
     if (method === "OPTIONS") return preflight(request);
 
-    const answer = api({ method, target, headers, body: request.body() });
-    return answer.then((response) => ({ ...response, headers: { ...response.headers, ...cors } }));
+    const answered = api({ method, target, headers, body: request.body() });
+    return answered.then((response) => ({ ...response, headers: { ...response.headers, ...cors } }));
   };
+  return { answer, acceptsTokens: findUser !== undefined };
 }
 
 function preflight(handshake: Handshake): HttpAnswer {

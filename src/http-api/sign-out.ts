@@ -17,16 +17,19 @@ export function disconnect(call: Call): HttpAnswer {
   return ACCEPTED;
 }
 
-/** `POST /revoke`. With `?wait=true`, it answers when the revocation is stored. */
+/** `POST /revoke`. With `?wait=true`, it answers when the revocation is stored, and a new token is valid. */
 export async function revoke(call: Call): Promise<HttpAnswer> {
   const { issuedBefore, ...names } = objectBody(call);
   const time = issuedBefore === undefined ? {} : { issuedBefore: new Date(String(issuedBefore)) };
 
   // The endpoint checks each field.
-  const stored = call.core.revokeAndWait({ ...names, ...time } as Revocation);
-  if (call.query.get("wait") !== "true") return ACCEPTED;
+  const revocation = { ...names, ...time } as Revocation;
+  if (call.query.get("wait") !== "true") {
+    call.core.revoke(revocation);
+    return ACCEPTED;
+  }
 
-  await stored.catch((cause: unknown) => {
+  await call.core.revokeAndWait(revocation).catch((cause: unknown) => {
     throw new ApiFailure(503, "revocation_not_stored", plainMessageOf(cause));
   });
   return json(200, { stored: call.core.auth.isDurable });

@@ -40,7 +40,7 @@ export class UserLimiters {
   /** Throws `endpoint_config_invalid` for invalid limits. */
   constructor(core: EndpointCore, given: Partial<ApiLimits> | undefined) {
     const table = { ...optionTables.apiLimits, defaults: limitsOfSockets(core) };
-    this.#limits = readOptions(table, given, { logger: core.logger });
+    this.#limits = readOptions(table, given);
     this.#reports = core.guards.reports;
   }
 

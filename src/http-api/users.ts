@@ -1,10 +1,12 @@
 import type { VerifiedToken } from "../auth/token.js";
+import { liveToken } from "../auth/token-life.js";
 import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { requireList } from "../options/option-checks.js";
+import { checkOptionsOf } from "../options/read-options.js";
 import { callAndReport } from "../shared/error-hook.js";
-import { isTrue, type MaybePromise } from "../shared/result.js";
+import { isTrue, type MaybePromise, meansNo } from "../shared/result.js";
 import { type ApiAction, requireActions, type UserCaller } from "./caller.js";
 import { notReady } from "./failure.js";
 import { guessToken } from "./guess-token.js";
@@ -14,9 +16,11 @@ import type { UserLimiters } from "./user-limits.js";
 export interface ApiRights {
   /**
    * The result of the verifier. With it, revoked and expired tokens are refused, and all tokens of a subject share their limits and
-   * idempotency keys. Default: the claims of a JSON Web Token; any other token counts as a user of its own.
+   * idempotency keys. Default: the claims of a JSON Web Token. Any other token is refused, unless the rights are `anonymous`.
    */
   readonly token?: VerifiedToken;
+  /** Set it if the token belongs to no user, as a public key does. Without `token`, it then neither expires nor can be revoked. */
+  readonly anonymous?: boolean;
   /** Requests of users for `call` and `state` are refused in any case. */
   readonly actions: readonly ApiAction[];
   /** Patterns such as `chat:*`, or a function that decides for each topic. Use a function if topics contain text of users. */
@@ -36,22 +40,35 @@ export type Authorize = (token: string) => MaybePromise<ApiRights | undefined>;
 /** Finds the user with a token. Rejects if `authorize` fails or returns invalid rights, or the node may lack revocations. */
 export type UserFinder = (secret: string) => Promise<UserCaller | undefined>;
 
+const RIGHTS = {
+  token: true,
+  anonymous: true,
+  actions: true,
+  topics: true,
+  events: true,
+  limitHistory: true,
+} as const;
+
+const NAME_THE_USER =
+  "add token: { subject, issuedAtS, claims } to the rights, so that revocations apply, or anonymous: true if there is no user";
+
 export function userFinder(core: EndpointCore, authorize: Authorize, limiters: UserLimiters): UserFinder {
   const isUserEvent = (event: string, topic: string) => !isServerEvent(core.pubsub, topic, event);
 
   return async (secret) => {
+    const sinceMs = core.auth.clock.now();
     const rights = await callAndReport(core.reportError, { kind: "api" }, () => authorize(secret));
-    if (!rights) return undefined;
-    if (rights.token !== undefined && hasExpired(rights.token)) return undefined;
+    if (!rights || meansNo(rights)) return undefined;
 
     if (!core.serving || !core.auth.admitsTokens()) throw notReady();
 
-    const token = rights.token ?? guessToken(secret);
-    if (token !== undefined && isRevoked(core, token)) return undefined;
-    if (token === undefined) {
-      const fix = "add token to the rights: without it, revocations do not apply and limits apply per token";
-      core.logger.warn("authorize names no user", { fix });
+    const isAnonymous = rights.anonymous === true;
+    const token = givenToken(rights) ?? (isAnonymous ? undefined : guessToken(secret));
+    if (!isAnonymous && !isRevocable(core, token)) {
+      core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
+      return undefined;
     }
+    if (token !== undefined && !isValid(core, token, secret, sinceMs)) return undefined;
 
     const user = token?.subject || secret;
 
@@ -59,6 +76,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     const ask = <Answer>(question: () => Answer, topic?: string, event?: string): Answer =>
       callAndReport(core.reportError, { kind: "api", topic, event, user: token?.subject }, question);
 
+    ask(() => checkOptionsOf("authorize", rights, RIGHTS));
     const limiter = limiters.of(user);
     const actions = ask(() => requireActions("authorize.actions", rights.actions));
     const allowsTopic = ask(() => compileRule("authorize.topics", rights.topics, user));
@@ -77,13 +95,29 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
   };
 }
 
-function hasExpired({ expiresAtS }: VerifiedToken): boolean {
-  return expiresAtS !== undefined && expiresAtS * 1_000 <= Date.now();
+type TokenFacts = Omit<VerifiedToken, "claims">;
+
+/** Plain JavaScript can pass something else as `token`, such as the bearer or its claims. */
+function givenToken({ token }: ApiRights): TokenFacts | undefined {
+  const { subject, tokenId, issuedAtS, expiresAtS } = Object(token);
+  return (subject ?? tokenId ?? issuedAtS ?? expiresAtS ?? undefined) === undefined ? undefined : token;
 }
 
-function isRevoked(core: EndpointCore, token: Omit<VerifiedToken, "claims">): boolean {
-  const { subject, tokenId, issuedAtS } = token;
-  return core.auth.revocations.revokes({ subject, tokenId, issuedAtS, socketId: undefined });
+/** Whether the revocation of its user would reach a token. If it has no subject, only the `user` of a socket knows whose it is. */
+function isRevocable({ mounts }: EndpointCore, token: TokenFacts | undefined): boolean {
+  if (token === undefined) return false;
+  return (
+    Boolean(token.subject) ||
+    mounts.every(({ auth, socket }) => auth === undefined || socket.user === undefined)
+  );
+}
+
+function isValid({ auth, logger }: EndpointCore, token: TokenFacts, text: string, sinceMs: number): boolean {
+  const life = liveToken(token, { text, sinceMs, nowMs: auth.clock.now() }, auth.lifetimeMaxS);
+  if (!("reason" in life)) return !auth.isRevoked(life);
+
+  if (life.fix !== undefined) logger.warn("http api refused a token", life);
+  return false;
 }
 
 function compileRule<Args extends readonly [name: string, ...more: string[]]>(

@@ -1,31 +1,17 @@
-import type { LogFields, Logger } from "../shared/logger.js";
+import { isRecord } from "../shared/json.js";
+import { isPromise } from "../shared/result.js";
 import { invalid, rangeFault } from "./option-checks.js";
-import { type OptionTable, optionTables } from "./option-tables.js";
+import { type OptionTable, optionTables, tokenTables } from "./option-tables.js";
 
 type Given<Options> = { readonly [Name in keyof Options]?: unknown } | undefined;
 
 interface Reading {
-  /** Logs unknown names, which are ignored. Default: they are refused. */
-  readonly logger?: Pick<Logger, "warn">;
   readonly path?: string;
   /** Default: `endpoint_config_invalid`. */
   readonly error?: (message: string) => Error;
 }
 
-/** Keeps the warnings of a definition, which has no logger, for the endpoints that use it. */
-export class LateWarnings {
-  readonly #all: (readonly [message: string, fields: LogFields | undefined])[] = [];
-
-  warn(message: string, fields?: LogFields): void {
-    this.#all.push([message, fields]);
-  }
-
-  logTo(logger: Logger): void {
-    for (const [message, fields] of this.#all) logger.warn(message, fields);
-  }
-}
-
-/** Returns the options of a group with defaults. Throws for numbers out of range. */
+/** Returns the options of a group with defaults. Throws for unknown names, and for numbers out of range. */
 export function readOptions<Options extends object>(
   table: OptionTable<Options>,
   given: Given<Options>,
@@ -48,48 +34,82 @@ export function readOptions<Options extends object>(
   return options;
 }
 
-/**
- * Reports names that are not in the table. An object with a class may have more fields: the callbacks among the options are called
- * on it.
- */
-export function checkNames<Options extends object>(
-  table: OptionTable<Options>,
-  given: Given<Options>,
-  { logger, path, error = invalid }: Reading,
-): void {
-  const isPlainObject = (given?.constructor ?? Object) === Object;
-  if (!isPlainObject) return;
+/** Throws for names that are not in the table: an ignored option may be the one that was meant to keep strangers out. */
+export function checkNames(table: OptionTable<object>, given: unknown, reading: Reading = {}): void {
+  const { path, error = invalid } = reading;
+  if (!given) return;
 
-  for (const [name, value] of Object.entries(given ?? {})) {
+  if (!isRecord(given) || isPromise(given)) {
+    const names = Object.keys(table.defaults).join(", ");
+    throw error(`${groupOf(table, path)} takes an object of options, not ${kindOf(given)}: ${names}`);
+  }
+  if (table.bindsCallbacks && (given.constructor ?? Object) !== Object) return;
+
+  for (const [name, value] of Object.entries(given)) {
     if (value === undefined || Object.hasOwn(table.defaults, name)) continue;
-
-    const message = `${placeOf(table, name, path)} is not an option`;
-    const fix = `use ${suggestionFor(table, name, path)}`;
-    if (logger === undefined) throw error(`${message}: ${fix}`);
-    logger.warn(message, { fix });
+    throw error(`${placeOf(table, name, path)} is not an option: use ${suggestionFor(table, name, path)}`);
   }
 }
 
-function placeOf({ group }: OptionTable<object>, name: string, path: string | undefined): string {
-  const place = path === undefined ? group : group.replace("[path]", () => `[${JSON.stringify(path)}]`);
-  return place === "" ? name : `${place}.${name}`;
+/** Like `checkNames`, for a function whose options have no table. The compiler checks that `names` is complete. */
+export function checkOptionsOf<Options extends object>(
+  group: string,
+  given: Options | undefined,
+  names: Record<keyof NoInfer<Options>, true>,
+  error = invalid,
+): void {
+  checkNames({ group, defaults: names }, given, { error });
 }
 
-/** The same name in another group, a similar name, or all names of the group. */
-function suggestionFor(table: OptionTable<object>, name: string, path: string | undefined): string {
-  const tables: readonly OptionTable<object>[] = Object.values(optionTables);
-  const others = tables.includes(table) ? tables.filter(({ defaults }) => Object.hasOwn(defaults, name)) : [];
-  const places = others.map((other) =>
-    other.group === "" ? `${name} of createEndpoint` : placeOf(other, name, path),
-  );
-  if (places.length > 0) return places.join(" or ");
+function kindOf(value: unknown): string {
+  if (isPromise(value)) return "a promise";
+  return Array.isArray(value) ? "a list" : `a ${typeof value}`;
+}
 
+function groupOf({ group }: OptionTable<object>, path: string | undefined): string {
+  return path === undefined ? group : group.replace("[path]", () => `[${JSON.stringify(path)}]`);
+}
+
+function placeOf(table: OptionTable<object>, name: string, path: string | undefined): string {
+  return table.group === "" ? name : `${groupOf(table, path)}.${name}`;
+}
+
+/** An option of one of these groups is easily written into another. */
+const relatedTables: readonly OptionTable<object>[] = Object.values({ ...optionTables, ...tokenTables });
+
+/** The same name in another group, a similar name in this group or in another, or all names of the group. */
+function suggestionFor(table: OptionTable<object>, name: string, path: string | undefined): string {
+  const others = relatedTables.includes(table) ? relatedTables : [];
   const names = Object.keys(table.defaults);
+
+  const placesOf = (known: string): string => {
+    const homes = others.filter(({ defaults }) => Object.hasOwn(defaults, known));
+    // What is written beside a socket is meant for that socket, and not for the endpoint.
+    const ofSocket = isOfSocket(table) ? homes.filter(isOfSocket) : [];
+
+    return (ofSocket.length > 0 ? ofSocket : homes)
+      .map((home) => (home.group === "" ? `${known} of createEndpoint` : placeOf(home, known, path)))
+      .join(" or ");
+  };
+  const otherNames = others.flatMap(({ defaults }) => Object.keys(defaults));
+
+  return (
+    placesOf(name) ||
+    nearestTo(name, names, 0.5) ||
+    placesOf(nearestTo(name, otherNames, 0.8)) ||
+    `one of ${names.join(", ")}`
+  );
+}
+
+const isOfSocket = ({ group }: OptionTable<object>): boolean => group.startsWith("socket");
+
+/** Empty if no name is more alike than `likenessMin`. */
+function nearestTo(name: string, names: readonly string[], likenessMin: number): string {
   const [nearest] = names
     .map((known) => ({ known, likeness: likeness(known, name) }))
-    .filter((one) => one.likeness > 0.5)
+    .filter((one) => one.likeness > likenessMin)
     .sort((a, b) => b.likeness - a.likeness);
-  return nearest?.known ?? `one of ${names.join(", ")}`;
+  return nearest?.known ?? "";
 }
 
 /** The share of letters and pairs of letters that two names have in common, from 0 to 1. */

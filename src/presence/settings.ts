@@ -1,7 +1,7 @@
 import { compileRoutes, patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
 import type { OptionTable } from "../options/option-tables.js";
-import { LateWarnings, readOptions } from "../options/read-options.js";
+import { readOptions } from "../options/read-options.js";
 import { defaultPolicy, type TopicPolicy } from "./delivery.js";
 import type { PresenceNode, PresenceSetup, PresenceTopicOptions } from "./presence-types.js";
 import { asText } from "./state/text-entry.js";
@@ -33,15 +33,14 @@ const presenceTable: OptionTable<Options> = {
     handleMetas: undefined,
   },
   ranges: { downPeriodMs: [2 * trackerDefaults.tickMs], leaveDelayMs: [0, 300_000] },
+  bindsCallbacks: true,
 };
 
 /** The options of a presence after validation, with defaults. */
 export type PresenceSettings = Readonly<ReturnType<typeof resolveSettings>>;
 
 export function resolveSettings(options: ErasedOptions) {
-  // There is no logger before the presence is given to an endpoint.
-  const warnings = new LateWarnings();
-  const read = readOptions(presenceTable, options, { logger: warnings });
+  const read = readOptions(presenceTable, options);
   const { name, topics, downPeriodMs, leaveDelayMs, metaBytesMax, presencesPerChannelMax } = read;
 
   // The name is part of a PubSub topic.
@@ -52,14 +51,13 @@ export function resolveSettings(options: ErasedOptions) {
   }
 
   const routes = compileRoutes(
-    Object.entries(topics).map(([pattern, given]) => [pattern, policyOf(pattern, given, warnings)]),
+    Object.entries(topics).map(([pattern, given]) => [pattern, policyOf(pattern, given)]),
   );
   // A message must hold at least one presence.
   const messageBytesMax = Math.max(trackerDefaults.messageBytesMax, 2 * metaBytesMax);
 
   return {
     name,
-    warnings,
     /** Whether clients set the metas. They then get the changes from `ListFeeds`, and a refusal is no mistake of the application. */
     isSetByClients: false,
     tracker: { ...trackerDefaults, downPeriodMs, leaveDelayMs, messageBytesMax },
@@ -82,7 +80,7 @@ export function clientSettings(options: ErasedOptions): PresenceSettings {
   };
 }
 
-function policyOf(pattern: string, given: PresenceTopicOptions, logger: LateWarnings): TopicPolicy {
+function policyOf(pattern: string, given: PresenceTopicOptions): TopicPolicy {
   const group = `presence().topics[${JSON.stringify(pattern)}]`;
   const fault = patternFault(pattern);
   if (fault !== undefined) throw invalid(`${group}: ${fault}`);
@@ -92,5 +90,5 @@ function policyOf(pattern: string, given: PresenceTopicOptions, logger: LateWarn
     defaults: defaultPolicy,
     ranges: { keysMax: [0, Number.POSITIVE_INFINITY] },
   } as const;
-  return readOptions(table, given, { logger });
+  return readOptions(table, given);
 }

@@ -142,18 +142,19 @@ function accept(
     return refuseAndLog(mount, "id must not start with phx_: give it a prefix, such as user:");
   }
 
-  // Tokens can be revoked by the id of the socket, which was not known when the token was checked.
-  if (credential !== undefined && auth?.revokes(credential, id) === true) {
+  const user = socket.user === undefined ? id : (requireSync("user", socket.user({ assigns })) ?? undefined);
+  const userId = credential?.subject || user || undefined;
+
+  // Tokens can be revoked by these names, which were not known when the token was checked.
+  if (credential !== undefined && auth?.revokes(credential, { id, userId }) === true) {
     return refuseToken(mount, handshake, { reason: "revoked" });
   }
 
-  const user = socket.user === undefined ? id : (requireSync("user", socket.user({ assigns })) ?? undefined);
   const crowded = guards.connections.refuseUser(user);
   if (crowded !== undefined) return { kind: "refused", answer: crowded };
 
   const address = guards.connections.addressOf(handshake);
   const { transport } = handshake;
-  const userId = credential?.subject || user || undefined;
   return { kind: "accepted", transport, vsn, assigns, id, user, userId, address, subprotocol, credential };
 }
 

@@ -88,5 +88,10 @@ export interface PublicRequest extends Handshake {
   body(): AsyncIterable<Uint8Array>;
 }
 
-/** The HTTP API at the port of the clients. Returns undefined for other requests. MUST NOT reject. */
-export type PublicApi = (request: PublicRequest) => MaybePromise<HttpAnswer> | undefined;
+/** The HTTP API at the port of the clients. */
+export interface PublicApi {
+  /** Returns undefined for other requests. MUST NOT reject. */
+  answer(request: PublicRequest): MaybePromise<HttpAnswer> | undefined;
+  /** False: only keys. */
+  readonly acceptsTokens: boolean;
+}

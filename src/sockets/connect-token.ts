@@ -96,11 +96,11 @@ export async function verifyHandshake(
   const found = findToken(settings, handshake, offered, policy);
   if ("reason" in found && found.reason !== "missing") return { ok: false, ...found };
   if ("value" in found && found.value !== undefined)
-    return admitsTokens() ? verify(found.value, undefined) : REVOCATIONS_UNKNOWN;
+    return admitsTokens() ? verify(found.value) : REVOCATIONS_UNKNOWN;
 
   const bearer = bearerToken(handshake);
   if (bearer !== undefined) return admitsTokens() ? verifyBearer(auth, bearer) : REVOCATIONS_UNKNOWN;
-  if (settings.required === false) return verify(undefined, undefined);
+  if (settings.required === false) return verify(undefined);
 
   // Most clients of Phoenix applications send it like this: `params: { token }`.
   const isInUrl =
@@ -110,8 +110,8 @@ export async function verifyHandshake(
 
 /** A gateway may have added a header of its own, which must not shut out anonymous clients. */
 async function verifyBearer({ settings, verify }: MountAuth, token: string): Promise<TokenCheck> {
-  const checked = await verify(token, undefined);
-  return checked.ok || settings.required !== false ? checked : verify(undefined, undefined);
+  const checked = await verify(token);
+  return checked.ok || settings.required !== false ? checked : verify(undefined);
 }
 
 /** The values of a cookie. Auth.js splits a cookie that is too large for browsers into `name.0`, `name.1` and so on. */

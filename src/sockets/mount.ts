@@ -66,14 +66,14 @@ export function mountSocket(
   // Checks the path alone, so that the error shows it as it was given.
   compilePath(path);
   const { socket, session } = options;
-  const reading = { logger: node.logger, path };
+  const reading = { path };
   checkNames(optionTables.socket, socket.options, reading);
   const { checkOrigin, websocket, longpoll, limits, connectTimeoutMs, joinTimeoutMs } =
     readOptions<MountSettings>(optionTables.mount, options, reading);
   if (websocket === false && longpoll === false) {
     throw invalid(`${path}: websocket and longpoll are both off: turn one of them on`);
   }
-  const webSocketSettings = websocket && readOptions(optionTables.websocket, websocket, reading);
+  const webSocketSettings = websocket && readOptions(optionTables.websocket, Object(websocket), reading);
   const longPollSettings = longpoll && readOptions(optionTables.longpoll, Object(longpoll), reading);
   const subprotocols = websocket ? websocket.subprotocols : undefined;
 

@@ -1,6 +1,7 @@
 import type { SocketAuth } from "../auth/auth-options.js";
 import type { VerifiedToken } from "../auth/token.js";
 import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js";
+import { phx } from "../channels/protocol/message.js";
 import { patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
@@ -59,7 +60,7 @@ export interface AuthenticatedSocketOptions<Assigns extends object, Required ext
 
 /** The callbacks and routes of a socket as the node uses them. */
 export interface AnySocket {
-  /** As the application gave them. Endpoints log unknown ones. */
+  /** As the application gave them. Endpoints refuse unknown ones. */
   readonly options?: object;
   readonly auth: SocketAuth | undefined;
   /** `token` is set when `auth` is. */
@@ -155,6 +156,8 @@ function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"
   const name = JSON.stringify(pattern);
   const fault = patternFault(pattern);
   if (fault !== undefined) throw invalid(`topic ${name}: ${fault}`);
+  if (pattern === phx.topic)
+    throw invalid(`topic ${name} carries heartbeats and tokens: choose another name`);
   // Callers without types can pass anything.
   const { callbacks } = Object(channel) as Partial<AnyChannel>;
   if (callbacks === undefined) throw invalid(`topic ${name} has no channel: pass one made with channel()`);

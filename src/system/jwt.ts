@@ -1,6 +1,7 @@
-import type { JwtOptions, JwtSurroundings } from "../auth/jwt/options.js";
 import { readRules } from "../auth/jwt/rules.js";
+import type { JwtSurroundings } from "../auth/jwt/surroundings.js";
 import type { TokenVerifier } from "../auth/token.js";
+import type { JwtOptions } from "../options/jwt-options.js";
 import { loadPackage } from "../shared/load-package.js";
 import { systemClock } from "./clock.js";
 import { guardLogger, lineLogger } from "./logger.js";
@@ -41,10 +42,7 @@ export function jwt(options: SystemJwtOptions): TokenVerifier {
   };
 
   return {
-    start: async (logger) => {
-      if (logger !== undefined) rules.warnings.logTo(logger);
-      await load(logger);
-    },
+    start: async (logger) => void (await load(logger)),
     verify: async (token) => (await load()).verify(token),
   };
 }

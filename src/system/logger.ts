@@ -1,3 +1,4 @@
+import { checkOptionsOf } from "../options/read-options.js";
 import { stackOf } from "../shared/errors.js";
 import type { LogFields, Logger } from "../shared/logger.js";
 import { onRejection } from "../shared/result.js";
@@ -62,6 +63,8 @@ function formatJson(timeMs: number, level: string, message: string, fields?: Log
  * ```
  */
 export function lineLogger(options: LineLoggerOptions = {}): Logger {
+  checkOptionsOf("lineLogger()", options, { level: true, format: true, fields: true, write: true });
+
   const format = options.format === "json" ? formatJson : formatLine;
   const threshold = severity[options.level ?? "info"];
   const write = options.write ?? ((line: string) => lineWriter(process.stderr)(line.trimEnd()));

@@ -10,6 +10,13 @@ import { noteTokenSecrets } from "./made-up-key.js";
 export type SystemPhoenixTokenOptions = Omit<PhoenixTokenOptions, "clock"> &
   Partial<Pick<PhoenixTokenOptions, "clock">>;
 
+/** When an endpoint of this process last revoked tokens. */
+let revokedAtMs = 0;
+
+export function noteRevocation(): void {
+  revokedAtMs = systemClock.now();
+}
+
 /**
  * Signs and verifies the tokens of `Phoenix.Token`. Create one instance per salt and reuse it.
  *
@@ -20,5 +27,14 @@ export type SystemPhoenixTokenOptions = Omit<PhoenixTokenOptions, "clock"> &
  */
 export function phoenixToken(options: SystemPhoenixTokenOptions): PhoenixToken {
   noteTokenSecrets(options.secret);
-  return createPhoenixToken({ clock: systemClock, ...options });
+  const tokens = createPhoenixToken({ clock: systemClock, ...options });
+
+  return {
+    verify: tokens.verify,
+    sign(data, signOptions) {
+      // A revocation includes the tokens of its own millisecond, so a token that follows it needs the next one.
+      if (systemClock.now() === revokedAtMs) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+      return tokens.sign(data, signOptions);
+    },
+  };
 }

@@ -125,7 +125,7 @@ export class HttpRoutes {
 
     const page = this.#core.pagesByPath.get(path);
     if (page !== undefined) return page;
-    const api = this.#core.publicApi?.(call);
+    const api = this.#core.publicApi?.answer(call);
     if (api !== undefined) return api;
 
     for (const longPoll of this.#core.longPolls) {

@@ -69,7 +69,6 @@ export class BrokerEngine implements PubSubAdapter {
   async start(host: PubSubHost): Promise<void> {
     assert(this.#run === undefined, "the engine is already started");
     await this.#stopped;
-    this.#settings.reportUnknown(this.engine, host.logger);
     warnAboutPaddedSecret(this.engine, [this.#settings.secret ?? ""], host.logger);
 
     const run = this.#createRun({ ...host, logger: new ThrottledLogger(host.logger, host.clock) });

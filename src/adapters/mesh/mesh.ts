@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Discovery } from "../../cluster/discovery/discovery.js";
-import { engineSecrets } from "../../cluster/engine-secrets.js";
+import { engineSecrets, warnAboutPaddedSecret } from "../../cluster/engine-secrets.js";
 import type { Address, Listener, Network } from "../../cluster/network.js";
 import { formatHostPort } from "../../cluster/node-address.js";
 import type { PubSubAdapter, PubSubHost } from "../../cluster/pubsub-adapter.js";
@@ -96,7 +96,7 @@ class Mesh implements MeshAdapter {
   async start(host: PubSubHost): Promise<void> {
     assert(this.#run === undefined, "the mesh is already started");
     await this.#stopped;
-    this.#settings.warnings.logTo(host.logger);
+    warnAboutPaddedSecret(this.engine, this.#settings.secrets, host.logger);
 
     const context = createContext(this.#settings, host, this.#counters, this.#topics);
     const manager = new LinkManager(context, this.#network, () => this.#discovery.hasOnlyFailed);

@@ -1,8 +1,7 @@
 import type { DiscoveryStrategy } from "../../cluster/discovery/strategy.js";
-import { warnAboutPaddedSecret } from "../../cluster/engine-secrets.js";
 import type { Address, Network } from "../../cluster/network.js";
 import { formatHostPort, parseNodeAddress } from "../../cluster/node-address.js";
-import { checkNames, LateWarnings, readOptions } from "../../options/read-options.js";
+import { checkNames, checkOptionsOf, readOptions } from "../../options/read-options.js";
 import { SimurghError } from "../../shared/errors.js";
 import { fitQueueToMemory } from "../../system/queue-limit.js";
 import { Certificates, type MeshTls } from "./certificates.js";
@@ -144,8 +143,12 @@ function checkedSecrets(secret: unknown): readonly string[] {
 
 function readCertificates(given: MeshTls | (() => MeshTls)): Certificates {
   try {
-    return new Certificates(given);
+    const certificates = new Certificates(given);
+    const names = { cert: true, key: true, ca: true, mutual: true, serverName: true } as const;
+    checkOptionsOf("tls", certificates.current, names, invalid);
+    return certificates;
   } catch (cause) {
+    if (cause instanceof SimurghError) throw cause;
     throw new SimurghError("mesh_config_invalid", `tls: ${String(cause)}`, { cause });
   }
 }
@@ -178,10 +181,8 @@ export function resolveOptions(options: MeshOptions) {
 
   const known = { secret, listen, peers, discover, tls, limits, timing, network, defer };
   const defaults: Record<keyof MeshOptions, unknown> = known;
-  const warnings = new LateWarnings();
-  checkNames({ group: "mesh", defaults }, options, { logger: warnings });
-  checkNames({ group: "mesh.listen", defaults: listen }, options.listen, { logger: warnings });
-  warnAboutPaddedSecret("mesh", secrets, warnings);
+  checkNames({ group: "mesh", defaults }, options, reading);
+  checkNames({ group: "mesh.listen", defaults: listen }, options.listen, reading);
 
   return {
     secrets,
@@ -192,7 +193,6 @@ export function resolveOptions(options: MeshOptions) {
     timing,
     network,
     defer,
-    warnings,
   };
 }
 

@@ -17,5 +17,5 @@ import { type NatsOptions, natsDriver } from "./connection/nats-driver.js";
  */
 export function nats(options: NatsOptions = {}): PubSubAdapter {
   const { servers, client } = options;
-  return new BrokerEngine(natsDriver(options), resolveBrokerOptions(options, { servers, client }));
+  return new BrokerEngine(natsDriver(options), resolveBrokerOptions(options, "nats()", { servers, client }));
 }

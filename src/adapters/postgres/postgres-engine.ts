@@ -30,6 +30,6 @@ export function postgresEngine(options: PostgresEngineOptions = {}): PubSubAdapt
   const database = { url, client, schema: requireSchema(schema), createTables };
 
   const timing = { connectTimeoutMs: CONNECT_TIMEOUT_MS, ...options.timing };
-  const settings = resolveBrokerOptions({ ...options, timing }, database);
+  const settings = resolveBrokerOptions({ ...options, timing }, "postgresEngine()", database);
   return new BrokerEngine(new PostgresDriver(database, settings), settings);
 }

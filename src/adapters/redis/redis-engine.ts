@@ -17,5 +17,8 @@ import { parseServers, type RedisOptions, redisDriver } from "./connection/redis
  */
 export function redis(options: RedisOptions = {}): PubSubAdapter {
   const { url, client } = options;
-  return new BrokerEngine(redisDriver(parseServers(options)), resolveBrokerOptions(options, { url, client }));
+  return new BrokerEngine(
+    redisDriver(parseServers(options)),
+    resolveBrokerOptions(options, "redis()", { url, client }),
+  );
 }

@@ -1,6 +1,5 @@
 import { checkNames, readOptions } from "../../options/read-options.js";
 import { SimurghError } from "../../shared/errors.js";
-import type { Logger } from "../../shared/logger.js";
 import { fitQueueToMemory } from "../../system/queue-limit.js";
 
 export const brokerLimits = {
@@ -97,10 +96,10 @@ export function isBrokerPrefix(text: string): boolean {
 const secretBytesMin = 16;
 
 /**
- * Validates the options and applies the defaults. `own` has the names of further options of the engine. Throws
+ * Validates the options and applies the defaults. `group` names the engine in errors, and `own` has its other options. Throws
  * `engine_config_invalid`.
  */
-export function resolveBrokerOptions(options: BrokerOptions, own: object = {}) {
+export function resolveBrokerOptions(options: BrokerOptions, group = "", own: object = {}) {
   const { prefix = brokerPrefix, secret } = options;
   if (!isBrokerPrefix(prefix)) {
     throw invalidOption(
@@ -120,9 +119,8 @@ export function resolveBrokerOptions(options: BrokerOptions, own: object = {}) {
 
   const fitted = fitQueueToMemory(limits, options.limits, limits.messageBytesMax);
   const known = { prefix, secret, limits: fitted, timing };
-  const reportUnknown = (group: string, logger: Logger) =>
-    checkNames({ group, defaults: { ...known, ...own } }, options, { logger });
-  return { ...known, reportUnknown };
+  checkNames({ group, defaults: { ...known, ...own } }, options, reading);
+  return known;
 }
 
 export type BrokerSettings = ReturnType<typeof resolveBrokerOptions>;

@@ -1,6 +1,7 @@
 import { createPublicKey, createSecretKey, type KeyObject, X509Certificate } from "node:crypto";
+import type { JwtOptions, PublicKey } from "../../options/jwt-options.js";
+import { invalidOption } from "../token.js";
 import { fitsAlgorithm, isSecretAlgorithm, type JwtAlgorithm, rsaBitsMin } from "./algorithms.js";
-import { invalidOption, type JwtOptions, type PublicKey } from "./options.js";
 
 /** Checks secrets. Throws `token_config_invalid` for a secret that is too short for an allowed algorithm. */
 export function secretKeys(

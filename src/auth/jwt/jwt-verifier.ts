@@ -3,9 +3,9 @@ import { decodeProtectedHeader, errors, UnsecuredJWT } from "jose";
 import { readId } from "../../shared/json.js";
 import type { TokenRefusal, TokenVerifier, Verification } from "../token.js";
 import { isJwtAlgorithm, isSecretAlgorithm, isSignedBy } from "./algorithms.js";
-import type { JwtSurroundings } from "./options.js";
 import { publishedKeys } from "./published-keys.js";
 import type { JwtRules } from "./rules.js";
+import type { JwtSurroundings } from "./surroundings.js";
 
 /** Verifies JSON Web Tokens with `jose`. Throws `token_config_invalid` for invalid `jwks`. */
 export function createJwtVerifier(rules: JwtRules, around: JwtSurroundings): TokenVerifier {

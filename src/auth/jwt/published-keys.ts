@@ -7,8 +7,9 @@ import {
   type FetchImplementation,
   type RemoteJWKSetOptions,
 } from "jose";
+import { invalidOption } from "../token.js";
 import type { FindKeys, KeyHint } from "./given-keys.js";
-import { invalidOption, type JwtSurroundings } from "./options.js";
+import type { JwtSurroundings } from "./surroundings.js";
 
 /** Keys that are tried for a token whose header has no `kid`. */
 const keysTriedMax = 8;

@@ -1,17 +1,16 @@
-import { LateWarnings, readOptions } from "../../options/read-options.js";
+import type { JwtOptions } from "../../options/jwt-options.js";
+import { tokenTables } from "../../options/option-tables.js";
+import { readOptions } from "../../options/read-options.js";
+import { invalidOption } from "../token.js";
 import { isJwtAlgorithm, isSecretAlgorithm, type JwtAlgorithm, jwtAlgorithms } from "./algorithms.js";
 import { publicKeys, secretKeys } from "./given-keys.js";
-import { invalidOption, type JwtOptions, jwtDefaults } from "./options.js";
 
 /** What a verifier needs to know. `checks` are those that jose makes with every token. */
 export type JwtRules = ReturnType<typeof readRules>;
 
 /** Checks the options, before `jose` is loaded. Throws `token_config_invalid` for invalid or unsafe ones. */
 export function readRules(options: JwtOptions) {
-  /** About unknown options, for the endpoints that use the verifier. */
-  const warnings = new LateWarnings();
-  const table = { group: "jwt()", defaults: jwtDefaults };
-  const known = readOptions(table, options, { logger: warnings });
+  const known = readOptions(tokenTables.jwt, options, { error: invalidOption });
   const { secret, publicKeys: given, jwksUrl, issuer, audience, type, clockToleranceS = 5 } = known;
 
   const hasPublic = given !== undefined || jwksUrl !== undefined;
@@ -26,7 +25,6 @@ export function readRules(options: JwtOptions) {
 
   const algorithms = chooseAlgorithms(known.algorithms, Boolean(secret), hasPublic);
   return {
-    warnings,
     algorithms,
     secrets: secretKeys(secret, algorithms),
     findPublic: given === undefined ? undefined : publicKeys(given),

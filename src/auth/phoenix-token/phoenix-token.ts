@@ -1,7 +1,10 @@
 import { createHmac, pbkdf2Sync, timingSafeEqual } from "node:crypto";
+import { tokenTables } from "../../options/option-tables.js";
+import { checkNames } from "../../options/read-options.js";
 import type { Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
+import { invalidOption } from "../token.js";
 import { decodeTerm, encodeTuple } from "./term.js";
 
 /** Options of a signer of Phoenix tokens. */
@@ -75,22 +78,30 @@ const clockToleranceMs = 5_000;
 /** The first part of each token: "HS256" in base64url. */
 const head = "SFMyNTY";
 
+const reading = { error: invalidOption };
+
 /** Derives the keys, which is slow on purpose. Create one object for each salt, not for each token. */
 export function createPhoenixToken(options: PhoenixTokenOptions): PhoenixToken {
+  checkNames(tokenTables.phoenixToken, options, reading);
   const { clock } = options;
   const keys = deriveKeys(options);
 
   return {
-    sign(data, { signedAtSeconds, maxAgeSeconds = defaultMaxAgeSeconds } = {}) {
+    sign(data, given = {}) {
+      checkNames(tokenTables.sign, given, reading);
+
+      const { signedAtSeconds, maxAgeSeconds = defaultMaxAgeSeconds } = given;
       const signedAtMs = signedAtSeconds === undefined ? clock.now() : Math.trunc(signedAtSeconds * 1000);
       const signed = `${head}.${pack(data, signedAtMs, maxAgeSeconds).toString("base64url")}`;
       const token = `${signed}.${signatureOf(signed, keys[0])}`;
       if (token.length <= tokenBytesMax) return token;
       throw new SimurghError("token_data_invalid", `the token would exceed ${tokenBytesMax} bytes`);
     },
-    verify(token, { maxAgeSeconds } = {}) {
-      if (Number.isNaN(maxAgeSeconds))
-        throw new SimurghError("token_config_invalid", "maxAgeSeconds is not a number");
+    verify(token, given = {}) {
+      checkNames(tokenTables.verify, given, reading);
+
+      const { maxAgeSeconds } = given;
+      if (Number.isNaN(maxAgeSeconds)) throw invalidOption("maxAgeSeconds is not a number");
       if (token === undefined || token === null) return refused("missing");
       if (typeof token !== "string" || token.length > tokenBytesMax) return refused("invalid");
 
@@ -152,11 +163,11 @@ function deriveKeys({ secret, salt }: PhoenixTokenOptions): readonly [Uint8Array
   // Callers without types can leave them out.
   const [first, ...others] = [secret ?? []].flat();
   if (first === undefined || salt === undefined)
-    throw new SimurghError("token_config_invalid", `there is no ${first === undefined ? "secret" : "salt"}`);
+    throw invalidOption(`there is no ${first === undefined ? "secret" : "salt"}`);
 
   const derive = (one: string): Uint8Array => {
     if (Buffer.byteLength(one) >= secretBytesMin) return pbkdf2Sync(one, salt, 1_000, 32, "sha256");
-    throw new SimurghError("token_config_invalid", `a secret has fewer than ${secretBytesMin} bytes`);
+    throw invalidOption(`a secret has fewer than ${secretBytesMin} bytes`);
   };
   return [derive(first), ...others.map(derive)];
 }

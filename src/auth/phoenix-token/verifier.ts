@@ -1,7 +1,7 @@
+import { tokenTables } from "../../options/option-tables.js";
 import { checkNames } from "../../options/read-options.js";
-import { SimurghError } from "../../shared/errors.js";
 import { isRecord, type Json, readId } from "../../shared/json.js";
-import type { TokenVerifier, Verification, VerifiedToken } from "../token.js";
+import { invalidOption, type TokenVerifier, type Verification, type VerifiedToken } from "../token.js";
 import type { PhoenixToken, PhoenixTokenResult, VerifyOptions } from "./phoenix-token.js";
 
 /** Options of {@link phoenixTokenVerifier}. */
@@ -23,18 +23,13 @@ export interface PhoenixTokenVerifierOptions extends VerifyOptions {
  * ```
  */
 export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions): TokenVerifier {
+  checkNames(tokenTables.phoenixTokenVerifier, options, { error: invalidOption });
+
   const { tokens, claims = defaultClaims, maxAgeSeconds } = options;
-  const table = { group: "phoenixTokenVerifier()", defaults: { tokens, claims, maxAgeSeconds } };
   if (typeof tokens?.verify !== "function")
-    throw new SimurghError(
-      "token_config_invalid",
-      "tokens must be the result of phoenixToken({ secret, salt })",
-    );
+    throw invalidOption("tokens must be the result of phoenixToken({ secret, salt })");
 
   return {
-    async start(logger) {
-      if (logger !== undefined) checkNames(table, options, { logger });
-    },
     verify(text) {
       const checked = tokens.verify(text, maxAgeSeconds === undefined ? {} : { maxAgeSeconds });
       if (checked.ok) return toVerification(checked, claims);

@@ -3,6 +3,7 @@
 import { open } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { requireExactJson } from "../../rooms/admin/exact-json.js";
+import { isLineOfRoom } from "../../rooms/admin/export-format.js";
 import { invalidInput } from "../../rooms/admin/input-checks.js";
 import { linesOf, textOf } from "../../rooms/admin/saved-text.js";
 import type {
@@ -25,7 +26,7 @@ export async function exportToOutput(rooms: StoredRooms, pattern: string): Promi
   async function* lines(): AsyncIterable<string> {
     for await (const line of rooms.export(pattern)) {
       yield asJsonOutput(line);
-      showProgress(`exported: ${++exported}`);
+      if (isLineOfRoom(line)) showProgress(`exported: ${++exported}`);
     }
   }
 

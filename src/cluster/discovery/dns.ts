@@ -1,7 +1,7 @@
 import { Resolver } from "node:dns/promises";
 import { isIP, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { readOptions } from "../../options/read-options.js";
+import { checkOptionsOf, readOptions } from "../../options/read-options.js";
 import type { Logger } from "../../shared/logger.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import { invalidDiscovery, portNumber } from "./check.js";
@@ -127,7 +127,10 @@ function checkServers(servers: readonly string[] | undefined): void {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function dns({ name, port, ...options }: DnsOptions): DiscoveryStrategy {
+export function dns(options: DnsOptions): DiscoveryStrategy {
+  checkOptionsOf("dns()", options, { name: true, port: true, servers: true, timing: true }, invalidDiscovery);
+
+  const { name, port } = options;
   const target = { name: checkedName(name), ...(port !== undefined && { port: portNumber("port", port) }) };
   return dnsStrategy("dns", () => target, options);
 }

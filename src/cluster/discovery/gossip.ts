@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv4 } from "node:net";
-import { readOptions } from "../../options/read-options.js";
+import { checkOptionsOf, readOptions } from "../../options/read-options.js";
 import type { Cancel } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import { randomText } from "../../shared/random.js";
@@ -123,7 +123,10 @@ function join(socket: Socket, networkInterface: string | undefined): void {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function gossip({ port = 45_893, timing: given }: GossipOptions = {}): DiscoveryStrategy {
+export function gossip(options: GossipOptions = {}): DiscoveryStrategy {
+  checkOptionsOf("gossip()", options, { port: true, timing: true }, invalidDiscovery);
+
+  const { port = 45_893, timing: given } = options;
   portNumber("port", port);
   const table = { group: "timing", defaults: defaultTiming };
   const timing = readOptions(table, given, { error: invalidDiscovery });

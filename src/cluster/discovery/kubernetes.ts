@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { checkOptionsOf } from "../../options/read-options.js";
 import { SimurghError } from "../../shared/errors.js";
 import { invalidDiscovery, portNumber } from "./check.js";
 import { dnsStrategy } from "./dns.js";
@@ -36,7 +37,10 @@ function checkedLabel(option: string, value: string): string {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function kubernetes({ service, port, namespace }: KubernetesOptions): DiscoveryStrategy {
+export function kubernetes(options: KubernetesOptions): DiscoveryStrategy {
+  checkOptionsOf("kubernetes()", options, { service: true, port: true, namespace: true }, invalidDiscovery);
+
+  const { service, port, namespace } = options;
   checkedLabel("service", service);
   if (namespace !== undefined) checkedLabel("namespace", namespace);
 

@@ -1,3 +1,4 @@
+import type { EndpointAuth } from "../../auth/endpoint-auth.js";
 import type { Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { RoomContext } from "../room-context.js";
@@ -10,15 +11,19 @@ export interface Nodes {
   eraseHistory(topic: string): Promise<void>;
 }
 
+export type NodeAuth = Pick<EndpointAuth, "revocations" | "share">;
+
 /** What runs an operator's command: a node, or the command line without a node. */
 export interface AdminHost extends Pick<RoomContext, "ids" | "pacer"> {
   readonly store: RoomStore;
   readonly clock: Clock;
   readonly nodes: Nodes;
+  /** The revocations of the node. Undefined on the command line. */
+  readonly auth?: NodeAuth | undefined;
 }
 
 /** The time by the store's clock, if it has one. The machine of an operator may have a wrong clock. */
-export async function nowMsOf({ store, clock }: AdminHost): Promise<number> {
+export async function nowMsOf({ store, clock }: Pick<AdminHost, "store" | "clock">): Promise<number> {
   return Math.floor((await store.now?.()) ?? clock.now());
 }
 

@@ -1,19 +1,41 @@
-import { SimurghError } from "../../shared/errors.js";
+import { isStoreRefusal, plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { lineOf } from "./export-format.js";
+import { lineOf, lineOfRevocations } from "./export-format.js";
+import { readRevocations } from "./revocations.js";
 import { readPage } from "./room-pages.js";
 import type { RoomPage } from "./stored-rooms-types.js";
 
 /** Maximum unreadable rooms that an error names. */
 const NAMED_MAX = 20;
 
+interface ExportPage extends RoomPage<{ readonly name: string; readonly line: string }> {
+  /** The lines that follow the rooms. */
+  readonly revocations: readonly string[];
+}
+
+/** The last page of all rooms has the revocations. They name users, so an export of some rooms, as for one customer, has none. */
 export async function exportPage(
   host: AdminHost,
   pattern: string,
   cursor: string | undefined,
-): Promise<RoomPage<{ readonly name: string; readonly line: string }>> {
+): Promise<ExportPage> {
   const nowMs = await nowMsOf(host);
-  return readPage(host, pattern, { cursor }, (found) => ({ name: found.name, line: lineOf(found, nowMs) }));
+  const page = await readPage(host, pattern, { cursor }, (found) => ({
+    name: found.name,
+    line: lineOf(found, nowMs),
+  }));
+  if (pattern !== "*" || page.cursor !== null) return { ...page, revocations: [] };
+
+  try {
+    return { ...page, revocations: (await readRevocations(host)).map(lineOfRevocations) };
+  } catch (cause) {
+    if (!isStoreRefusal(cause)) throw cause;
+    return {
+      ...page,
+      revocations: [],
+      unreadable: [...page.unreadable, `revocations: ${plainMessageOf(cause)}`],
+    };
+  }
 }
 
 export async function* exportRooms(host: AdminHost, pattern: string): AsyncIterable<string> {
@@ -28,6 +50,7 @@ export async function* exportRooms(host: AdminHost, pattern: string): AsyncItera
       if (!exported.has(name)) yield line;
       exported.add(name);
     }
+    yield* page.revocations;
 
     unreadable.push(...page.unreadable);
     cursor = page.cursor ?? undefined;

@@ -1,3 +1,4 @@
+import type { Revocations } from "../../auth/revocation-table.js";
 import { matches } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { isLastRecord } from "../instances.js";
@@ -10,6 +11,7 @@ import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
 import { requirePattern } from "./input-checks.js";
 import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
+import { storeRevocations } from "./revocations.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
 import { linesOf, textOf } from "./saved-text.js";
 import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-types.js";
@@ -46,6 +48,10 @@ export class Import {
     for await (const bytes of linesOf(input)) {
       line++;
       const room = await pacer.run(() => this.#parse(line, bytes, nowMs()));
+      if (room !== undefined && "entries" in room) {
+        await this.#revoke(room);
+        continue;
+      }
       if (room === undefined || !matches(this.#pattern, room.topic)) continue;
 
       // Two lines of one room keep their order.
@@ -65,7 +71,7 @@ export class Import {
     };
   }
 
-  #parse(line: number, bytes: Buffer, nowMs: number): ImportedRoom | undefined {
+  #parse(line: number, bytes: Buffer, nowMs: number): ImportedRoom | Revocations | undefined {
     try {
       const text = textOf(bytes);
       return text === "" ? undefined : parseLine(text, nowMs);
@@ -73,6 +79,11 @@ export class Import {
       this.#fail(line, cause);
       return undefined;
     }
+  }
+
+  async #revoke(revocations: Revocations): Promise<void> {
+    const host = this.#host;
+    await (host.auth === undefined ? storeRevocations(host, revocations) : host.auth.share(revocations));
   }
 
   /** Throws unless only this line is at fault. */

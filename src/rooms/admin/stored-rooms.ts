@@ -1,6 +1,6 @@
 import type { NodeHistory } from "../../history/node-history.js";
 import { SimurghError } from "../../shared/errors.js";
-import type { AdminHost } from "./admin-host.js";
+import type { AdminHost, NodeAuth } from "./admin-host.js";
 import { listRooms, showRoom } from "./describe.js";
 import { eraseOnlyHistory, eraseTopic } from "./erase.js";
 import { exportRooms } from "./export.js";
@@ -30,16 +30,17 @@ export function storedRooms(host: () => AdminHost): StoredRooms {
 export function storedRoomsOf(
   rooms: { adminHost(): AdminHost } | undefined,
   history: Pick<NodeHistory, "erase"> | undefined,
+  auth: NodeAuth,
 ): StoredRooms {
-  const commands = storedRooms(() => adminHostOf(rooms));
+  const commands = storedRooms(() => adminHostOf(rooms, auth));
   if (rooms !== undefined || history === undefined) return commands;
 
   return { ...commands, erase: async (topic) => eraseOnlyHistory(history, requireTopic(topic)) };
 }
 
 /** The host of a node's commands. */
-export function adminHostOf(rooms: { adminHost(): AdminHost } | undefined): AdminHost {
+export function adminHostOf(rooms: { adminHost(): AdminHost } | undefined, auth: NodeAuth): AdminHost {
   if (rooms === undefined)
     throw new SimurghError("room_unknown", "no channel of this endpoint has .state(…)");
-  return rooms.adminHost();
+  return { ...rooms.adminHost(), auth };
 }

@@ -21,7 +21,7 @@ import type { Claim } from "./claims.js";
 /** A dense notice of this length would take too long to parse. The node reads the store instead, which it does with pauses. */
 const HEAVY_FROM_LENGTH = 300_000;
 
-const commitsTopic = (room: string): string => `phx_room:${room}`;
+export const commitsTopic = (room: string): string => `phx_room:${room}`;
 const requestsTopic = (node: string): string => `phx_rooms:${node}`;
 
 /** What a writer tells the other nodes about its commit. */

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it } from "vitest";
-import type { JwtOptions } from "../../../src/auth/jwt/options.js";
+import type { JwtOptions } from "../../../src/options/jwt-options.js";
 import { jwt } from "../../../src/system/jwt.js";
 import {
   byKey,

@@ -1,8 +1,8 @@
 import { EncryptJWT } from "jose";
 import { describe, expect, it } from "vitest";
 import type { JwtAlgorithm } from "../../../src/auth/jwt/algorithms.js";
-import type { JwtOptions } from "../../../src/auth/jwt/options.js";
 import type { TokenVerifier } from "../../../src/auth/token.js";
+import type { JwtOptions } from "../../../src/options/jwt-options.js";
 import { jwt } from "../../../src/system/jwt.js";
 import {
   byKey,

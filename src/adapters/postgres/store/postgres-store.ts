@@ -4,6 +4,7 @@ import { readOptions } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
 import { brokerPrefix } from "../../shared/broker-options.js";
 import { hostWithoutNode } from "../../shared/host-without-node.js";
+import { withRestores } from "../../shared/restores.js";
 import { cannotOpen, requirePrefix } from "../../shared/store-errors.js";
 import { topicNames } from "../../shared/topic-names.js";
 import type { PostgresClientOptions } from "../connection/access.js";
@@ -52,7 +53,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
   requireSchema(settings.schema);
   requirePrefix(settings.prefix);
 
-  return {
+  const store: Store = {
     name: "postgres",
     rooms: async (host) => new PostgresRooms(await Database.open(settings, host), settings, host),
 
@@ -70,17 +71,17 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
       );
     },
 
-    async markRestored() {
-      const database = await Database.open(settings, hostWithoutNode);
-      try {
-        await database.beginEpoch();
-      } catch (cause) {
-        throw cannotOpen("postgres", cause);
-      } finally {
-        database.close();
-      }
-    },
-
     eraseHistory: (topic) => eraseHistory(settings, topicNames(settings.prefix, ":")(topic)),
   };
+
+  return withRestores(store, async () => {
+    const database = await Database.open(settings, hostWithoutNode);
+    try {
+      await database.beginEpoch();
+    } catch (cause) {
+      throw cannotOpen("postgres", cause);
+    } finally {
+      database.close();
+    }
+  });
 }

@@ -1,6 +1,7 @@
 import { checkNames } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
 import { brokerPrefix, resolveBrokerOptions } from "../../shared/broker-options.js";
+import { withRestores } from "../../shared/restores.js";
 import { cannotOpen, requirePrefix } from "../../shared/store-errors.js";
 import { parseServers, type RedisOptions, redisDriver } from "../connection/redis-driver.js";
 import { eraseHistory } from "./erase-history.js";
@@ -27,12 +28,12 @@ export interface RedisStoreOptions extends Pick<RedisOptions, "url" | "client" |
  */
 export function redisStore(options: RedisStoreOptions = {}): Store {
   const { url, client, prefix = brokerPrefix, idlePeriodMs = 0 } = options;
-  checkNames({ group: "redisStore()", defaults: { url, client, prefix, idlePeriodMs } }, options, {});
+  checkNames({ group: "redisStore()", defaults: { url, client, prefix, idlePeriodMs } }, options);
   requirePrefix(prefix);
   const servers = parseServers(options);
   const settings = resolveBrokerOptions({ prefix, timing: { idlePeriodMs } });
 
-  return {
+  const store: Store = {
     name: "redis",
     rooms: (host) => RedisRooms.open(servers, settings, host),
 
@@ -50,7 +51,7 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
       }
     },
 
-    markRestored: () => markRestored(servers, settings),
     eraseHistory: (topic) => eraseHistory(servers, settings, topic),
   };
+  return withRestores(store, () => markRestored(servers, settings));
 }

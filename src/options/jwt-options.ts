@@ -1,9 +1,6 @@
 import type { RemoteJWKSetOptions } from "jose";
-import { option } from "../../options/option-checks.js";
-import type { Clock } from "../../shared/clock.js";
-import { SimurghError } from "../../shared/errors.js";
-import type { Logger } from "../../shared/logger.js";
-import type { JwtAlgorithm } from "./algorithms.js";
+import type { JwtAlgorithm } from "../auth/jwt/algorithms.js";
+import { option } from "./option-checks.js";
 
 /** A public key: PEM text (SPKI, or an X.509 certificate), or a JSON Web Key. */
 export type PublicKey = string | { readonly kty: string; readonly [member: string]: unknown };
@@ -36,13 +33,3 @@ export const jwtDefaults = {
 
 /** Which tokens are valid. Needs `secret`, `publicKeys` or `jwksUrl`; a secret can stand beside either of the others. */
 export type JwtOptions = Partial<Readonly<typeof jwtDefaults>>;
-
-/** What a verifier needs from the machine. */
-export interface JwtSurroundings {
-  readonly clock: Pick<Clock, "now" | "monotonic">;
-  readonly logger: Logger;
-}
-
-export function invalidOption(message: string): SimurghError {
-  return new SimurghError("token_config_invalid", message);
-}

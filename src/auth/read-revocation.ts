@@ -1,0 +1,45 @@
+import { checkOptionsOf } from "../options/read-options.js";
+import { readId } from "../shared/json.js";
+import { cannotRevoke, type Revocation } from "./auth-options.js";
+import { type Revocations, revocationEntry, revocationKinds } from "./revocation-table.js";
+
+/** Maximum length of a subject, socket id or token id that can be revoked. */
+const NAME_LENGTH_MAX = 512;
+
+const FIELDS = { user: true, socketId: true, tokenId: true, issuedBefore: true } as const;
+
+export interface ReadRevocation extends Revocations {
+  /** Tokens whose issue time is in whole seconds are valid again from this time. */
+  readonly validFromMs: number;
+}
+
+/** Reads the argument of `revoke`. Throws `revocation_invalid`. */
+export function readRevocation(revocation: Revocation, nowMs: number): ReadRevocation {
+  checkOptionsOf("revoke()", revocation, FIELDS, cannotRevoke);
+
+  const { user, socketId, tokenId, issuedBefore } = revocation;
+  const names = { user, socket: socketId, token: tokenId };
+  const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
+  if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
+  if (kind === undefined && issuedBefore === undefined) throw cannotRevoke("name what to revoke");
+
+  // Without `issuedBefore`, it includes the current millisecond.
+  const timeS = (issuedBefore === undefined ? Math.floor(nowMs) + 1 : pastMs(issuedBefore, nowMs)) / 1_000;
+  const validFromMs = kind === "token" ? 0 : Math.ceil(timeS) * 1_000;
+  if (kind === undefined) return { everyoneBeforeS: timeS, entries: [], validFromMs };
+
+  return { everyoneBeforeS: 0, entries: [revocationEntry(kind, checkName(names[kind]), timeS)], validFromMs };
+}
+
+function pastMs(date: Date, nowMs: number): number {
+  const timeMs = date instanceof Date ? date.getTime() : Number.NaN;
+  if (timeMs >= 0 && timeMs <= nowMs) return timeMs;
+
+  throw cannotRevoke("issuedBefore must be a date such as 2026-01-31T12:00:00Z, and not in the future");
+}
+
+function checkName(given: unknown): string {
+  const name = readId(given) ?? "";
+  if (name !== "" && name.length <= NAME_LENGTH_MAX) return name;
+  throw cannotRevoke(`a name must be a string of 1 to ${NAME_LENGTH_MAX} characters`);
+}

@@ -1,0 +1,58 @@
+/** When a token counts as issued and as expired. Every entrance asks here. */
+
+import { hashOf } from "./claims-hash.js";
+import type { Revocable } from "./revocation-table.js";
+import type { TokenRefusal, VerifiedToken } from "./token.js";
+
+/** Tolerated seconds between the issue time of a token and this node's clock. */
+const ISSUE_AHEAD_S = 10;
+/** No clock is this far ahead. The time is in milliseconds, for example. */
+const ISSUE_AHEAD_S_MAX = 30 * 86_400;
+
+export interface LiveToken extends Revocable {
+  readonly expiresAtS: number;
+}
+
+export interface Verifying {
+  /** The token as the client has sent it. */
+  readonly text: string;
+  /** When its verification began and ended. */
+  readonly sinceMs: number;
+  readonly nowMs: number;
+}
+
+export function liveToken(
+  token: Omit<VerifiedToken, "claims">,
+  verifying: Verifying,
+  lifetimeMaxS: number,
+): LiveToken | { readonly reason: TokenRefusal; readonly fix: string | undefined } {
+  const nowS = verifying.nowMs / 1_000;
+  // A verifier in plain JavaScript can return null for a missing time.
+  const statedS = token.issuedAtS ?? undefined;
+  if (statedS !== undefined && !(Number.isFinite(statedS) && statedS <= nowS + ISSUE_AHEAD_S_MAX))
+    return { reason: "not_yet_valid", fix: "the issue time must be a number of seconds since 1970" };
+
+  // Without an issue time, the maximum age begins now.
+  const tooOldAtS = (statedS ?? nowS) + lifetimeMaxS;
+  const expiresAtS = Math.min(token.expiresAtS ?? Number.POSITIVE_INFINITY, tooOldAtS);
+  if (expiresAtS <= nowS) {
+    const isTooOld = expiresAtS !== token.expiresAtS;
+    const fix = isTooOld ? "it was issued too long ago: increase auth.lifetimeMaxS" : undefined;
+    return { reason: "expired", fix };
+  }
+
+  const { subject, tokenId } = token;
+  const issuedAtS = statedS === undefined ? undefined : issueTimeOf(statedS, verifying);
+  return { subject, tokenId, issuedAtS, expiresAtS, fingerprint: hashOf(verifying.text) };
+}
+
+/**
+ * A token is older than its verification, so a revocation from then on must include it. It may claim otherwise if the issuer's clock is
+ * ahead, or if the verifier has looked up a session, which may have been deleted while the answer was on its way.
+ */
+function issueTimeOf(statedS: number, { sinceMs, nowMs }: Verifying): number {
+  const [sinceS, nowS] = [sinceMs / 1_000, nowMs / 1_000];
+
+  const isFromVerifier = statedS > sinceS && statedS <= nowS;
+  return isFromVerifier || statedS > Math.floor(nowS) + ISSUE_AHEAD_S ? sinceS : statedS;
+}
