@@ -1,21 +1,63 @@
 import type { Logger } from "../shared/logger.js";
-import { isFailedResponse, Refuse, Stop } from "../shared/result.js";
+import { meansNo, Refuse, Reply, Stop } from "../shared/result.js";
+
+type AdmittingCallback = "join" | "enter" | "state" | "load";
 
 /**
- * Catches the wrong ways to refuse a client in `join` and `enter`. It throws for those that can only mean no, and warns of those that a
- * short arrow function can return by accident.
+ * Stands in for the `error(…)` of a callback that has said no in another way. It is neither a crash nor a `Refusal` of the server, because
+ * clients and rooms retry those.
  */
+export class Denial extends Reply<"error", { readonly reason: string }> {
+  readonly callback: AdmittingCallback;
+  /** The kind of the result, without its content. */
+  readonly returned: string;
+
+  constructor(callback: AdmittingCallback, result: unknown) {
+    super("error", { reason: "unauthorized" });
+    this.callback = callback;
+    this.returned = kindOf(result);
+  }
+}
+
+function kindOf(result: unknown): string {
+  if (result instanceof Stop) return "stop(…)";
+  if (result instanceof Refuse) return "refuse(…)";
+  if (result instanceof Error) return "an Error";
+  return typeof result === "object" && result !== null ? "a failed Response" : String(result);
+}
+
+/** Whether a result refuses, but is no reply that the client could get. */
+export function refusesWithoutReply(result: unknown): boolean {
+  return meansNo(result) && !(result instanceof Reply);
+}
+
+/** Replaces a no of `join` or `enter` by a denial. `0` and `""` stay: they can be a count or a text. */
+export function admissionOf<Result>(callback: "join" | "enter", result: Result): Result | Denial {
+  // As in a handler, the client gets the message of a returned error.
+  if (result === undefined || result instanceof Error) return result;
+
+  const saysNo = result === false || result === null || refusesWithoutReply(result);
+  return saysNo ? new Denial(callback, result) : result;
+}
+
+/** The client learns nothing from a denial, and a short arrow function can return one by accident, so the log explains it. */
+export function logDenial(result: unknown, topic: string, logger: Logger): void {
+  if (!(result instanceof Denial)) return;
+
+  const { callback, returned } = result;
+  logger.warn(`${callback} refused a client`, {
+    topic,
+    callback,
+    returned,
+    fix: "if you meant to refuse, return error(…): see docs/reference/channels.md#how-to-refuse",
+  });
+}
+
 export function checkAdmissionResult(
-  callback: "join" | "enter",
+  _callback: "join",
   result: unknown,
   topic: string,
   logger: Logger,
 ): void {
-  if (result instanceof Stop || result instanceof Refuse)
-    throw new TypeError(`${callback} must return error(…) instead of stop(…) or refuse(…)`);
-
-  if (result === false || isFailedResponse(result)) {
-    const message = result === false ? "client joined with false" : "client joined with a failed Response";
-    logger.warn(message, { topic, callback, fix: "return error(…) to refuse the client" });
-  }
+  logDenial(result, topic, logger);
 }

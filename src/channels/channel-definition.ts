@@ -15,7 +15,15 @@ import type {
 } from "../rooms/room-types.js";
 import type { SimurghError } from "../shared/errors.js";
 import type { Json } from "../shared/json.js";
-import type { HandlerResult, MaybePromise, Reply, ReplyOf, Sendable } from "../shared/result.js";
+import {
+  andThen,
+  type HandlerResult,
+  type MaybePromise,
+  type Reply,
+  type ReplyOf,
+  type Sendable,
+} from "../shared/result.js";
+import { admissionOf } from "./admission-result.js";
 import type { ChannelContext, EventPayload, TerminateReason } from "./channel-types.js";
 import type { Payload } from "./delivery/broadcast.js";
 import type { KeyFunction } from "./delivery/latest-keys.js";
@@ -132,11 +140,23 @@ type WithFields<Value, Fields> = Value extends unknown
 
 type Nothing = Readonly<Record<never, never>>;
 
-// The next two repeat `HandlerResult` and `EventMap`, so that the compiler's error names the mistake. It would skip a plain alias.
+// The next three repeat `HandlerResult` and `EventMap`, so that the compiler's error names the mistake. It would skip a plain alias.
 
 /** What a callback that changes a room may return. It can't be `async`. */
 // biome-ignore lint/suspicious/noConfusingVoidType: an action without a return statement is the usual case.
 type SynchronousResult = void | Sendable;
+
+/** What `join` and `enter` may return. They refuse with `error(…)`, not with `false`, `null` or a `Response`. */
+type ReplyOrErrorToRefuse =
+  // biome-ignore lint/suspicious/noConfusingVoidType: a callback without a return statement is the usual case.
+  | void
+  | undefined
+  | string
+  | number
+  | true
+  | { readonly [key: string]: unknown }
+  // The excluded properties are those of functions, promises and responses.
+  | (object & { readonly apply?: never; readonly then?: never; readonly bodyUsed?: never });
 
 /** Payload types by event name. The assigns are the second type argument of `channel`. */
 type EventsFirstThenAssigns<Events> = { readonly [Event in keyof Events]: EventPayload };
@@ -180,7 +200,7 @@ export interface Channel<
    * });
    * ```
    */
-  join<Schema extends StandardSchemaV1, Result extends HandlerResult>(
+  join<Schema extends StandardSchemaV1, Result extends ReplyOrErrorToRefuse>(
     schema: Schema,
     handler: Handler<Assigns, Sends, Stateful, StandardSchemaV1.InferOutput<Schema>, Result>,
   ): Channel<
@@ -193,7 +213,7 @@ export interface Channel<
     Stateful,
     Present
   >;
-  join<Result extends HandlerResult>(
+  join<Result extends ReplyOrErrorToRefuse>(
     handler: Handler<Assigns, Sends, Stateful, Payload, Result>,
   ): Channel<Sends, Assigns, object | undefined, ReplyOf<Result>, Pushes, History, Stateful, Present>;
   /** Every client of the socket may join. */
@@ -370,8 +390,10 @@ export interface Channel<
    * ```
    */
   state<State>(
-    // With `Reply<"error">`, the field `status` of a state would keep its literal type.
-    initial: (topic: string) => State | Reply | PromiseLike<State | Reply>,
+    // With `Reply<"error">`, the field `status` of a state would keep its literal type. A query that finds nothing is no state.
+    initial: (
+      topic: string,
+    ) => State | Reply | (PromiseLike<State | Reply> & PromiseLike<NonNullable<unknown>>),
     options?: StateOptions<NoInfer<State>>,
   ): Channel<Sends, Assigns, Params, Joined, Pushes, History, RoomTypes<State, State, Nothing>, Present>;
 
@@ -538,7 +560,7 @@ export interface Channel<
    * });
    * ```
    */
-  enter(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => SynchronousResult): this;
+  enter(run: (room: RoomOf<Stateful, Sends, Assigns>, member: Member<Assigns>) => ReplyOrErrorToRefuse): this;
 
   /**
    * Changes the room as an action does when a member has had no connection to it for `afterMs`, or is removed. It cannot refuse.
@@ -622,7 +644,11 @@ class ChannelBuilder {
 
   join(...rest: SchemaAndHandler | readonly []): ChannelBuilder {
     // Not for `join(undefined)`, so that a typo cannot open a channel.
-    return this.#with("join", withSchema("join", rest.length === 0 ? [() => {}] : rest));
+    const { schema, handle } = withSchema("join", rest.length === 0 ? [() => {}] : rest);
+    const decide: AnyHandler = (ch, params) =>
+      andThen<HandlerResult, HandlerResult>(handle(ch, params), (result) => admissionOf("join", result));
+
+    return this.#with("join", { schema, handle: decide });
   }
 
   on(event: string, ...rest: SchemaAndHandler): ChannelBuilder {

@@ -57,7 +57,7 @@ export interface Use extends Identified {
   readonly epoch?: string | undefined;
 }
 
-/** A client joins at a process. Its member enters, unless it is in the room already. */
+/** A client joins at a process. Its member enters, or gets this identity if it is in the room already. */
 export interface Enter extends Identified {
   readonly kind: "enter";
   readonly epoch: string;

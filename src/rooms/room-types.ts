@@ -77,7 +77,7 @@ export interface Member<Assigns = object> {
   readonly id: string;
   /** The user of the socket, if it has one. */
   readonly user?: string;
-  /** A JSON copy of the assigns that the member entered with. It never changes, so don't use it for permissions. */
+  /** A JSON copy of assigns. For an action's caller and a view's own member, those of that connection. For others, those of their latest join. */
   readonly assigns: Readonly<Assigns>;
   /** False while the room waits for the member to return. */
   readonly isConnected: boolean;

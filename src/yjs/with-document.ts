@@ -1,4 +1,5 @@
 import * as Y from "yjs";
+import { Denial, refusesWithoutReply } from "../channels/admission-result.js";
 import {
   type AnyChannel,
   type AnyHandler,
@@ -23,7 +24,7 @@ type Loaded = Y.Doc | Uint8Array | Reply | null | undefined;
 export interface DocumentOptions {
   /**
    * Returns the first content of a new room: a document, or the result of `Y.encodeStateAsUpdate`. `error(…)` refuses the join. Default: an
-   * empty document, as when it returns nothing. It can run on several nodes at once.
+   * empty document, as when it returns `null` or nothing. It can run on several nodes at once.
    */
   load?(topic: string): Loaded | PromiseLike<Loaded>;
   /**
@@ -133,8 +134,10 @@ async function receiveUpdate(ch: Caller, payload: unknown): Promise<HandlerResul
   return storeUpdate(checked, (edit) => ch.call(actions.append, edit));
 }
 
-function firstState(loaded: Loaded): DocumentState | Reply {
+/** Plain JavaScript can return more than `Loaded`. */
+function firstState(loaded: Loaded | false): DocumentState | Reply {
   if (loaded instanceof Reply) return loaded;
+  if (loaded === false || refusesWithoutReply(loaded)) return new Denial("load", loaded);
 
   // Even a document goes through its bytes, because it may keep deleted content for undo.
   const doc = new Y.Doc();

@@ -39,14 +39,8 @@ type Way = keyof typeof ways;
 /** Plain JavaScript can return anything. */
 type Say = () => never;
 
-let log: string[] = [];
-
 async function start(users: unknown, options = {}): Promise<number> {
-  log = [];
-  const write = (message: string) => void log.push(message);
-  const logger = { debug() {}, info() {}, warn: write, error: write };
-  return (await listen({ sockets: { "/socket": users as never }, store: memoryStore(), logger, ...options }))
-    .port;
+  return (await listen({ sockets: { "/socket": users as never }, store: memoryStore(), ...options })).port;
 }
 
 async function connects(users: unknown): Promise<boolean> {
@@ -128,8 +122,8 @@ const callbacks: Record<string, { passes(say: Say): Promise<boolean>; yes: unkno
     passes: (say) => joins(room, socket({ auth: { ...optional, permissions: () => say } })),
     yes: ["join"],
   },
-  join: { passes: (say) => joins(channel().join(say)), yes: {}, admitting: replies },
-  enter: { passes: (say) => joins(room.enter(say)), yes: {}, admitting: replies },
+  join: { passes: (say) => joins(channel().join(say)), yes: {}, admitting: ["nothing"] },
+  enter: { passes: (say) => joins(room.enter(say)), yes: {}, admitting: ["nothing"] },
   state: { passes: (say) => joins(channel().state(say).join()), yes: {}, admitting: ["false", "null"] },
   on: {
     passes: (say) => pushes(room.on("go", say)),
@@ -197,18 +191,6 @@ describe.each(Object.entries(callbacks))("%s", (_name, { passes, yes, admitting 
 
   it.each(Object.entries(ways))("with %s", async (way, say) => {
     expect(await passes(say as Say)).toBe(admitting.includes(way as Way));
-  });
-});
-
-describe.each(["join", "enter"])("the log of %s", (name) => {
-  it.each([
-    ["refuse(…)", `${name} crashed`],
-    ["false", "client joined with false"],
-    ["a Response", "client joined with a failed Response"],
-  ] as const)("tells of %s", async (way, line) => {
-    await callbacks[name]?.passes(ways[way] as Say);
-
-    expect(log).toContain(line);
   });
 });
 

@@ -124,9 +124,9 @@ describe("the result of a handler", () => {
     expect(exists).toEqual([false]);
   });
 
-  it("for a join is the response of the join reply, with a warning for false", async () => {
+  it("for a join is the response of the join reply", async () => {
     const users = socket();
-    const answers = [null, 5, ["a"], undefined, false];
+    const answers = [0, 5, ["a"], undefined, ""];
     const room = channel().join((ch) => answers[Number(ch.topic)]);
     const node = await startNode(users.channel("*", room));
     const client = await node.connect();
@@ -136,8 +136,7 @@ describe("the result of a handler", () => {
         ["1", "1", `${topic}`, "phx_reply", { status: "ok", response }],
       ]);
     }
-    const fix = "return error(…) to refuse the client";
-    expect(node.logger.lines).toMatchObject([{ level: "warn", fields: { topic: "4", fix } }]);
+    expect(node.logger.lines).toEqual([]);
   });
 });
 

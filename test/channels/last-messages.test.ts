@@ -1,14 +1,16 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
-import { error, type HandlerResult } from "../../src/shared/result.js";
+import { error, type Reply } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { type FakeClient, type FakeNode, startNode, turn } from "../support/channels/node.js";
 
+type Answer = Reply | Record<string, unknown> | undefined;
+
 let node: FakeNode;
 let log: string[];
 /** Settles the pending joins, in order. */
-let answers: ((answer: HandlerResult) => void)[];
+let answers: ((answer: Answer) => void)[];
 
 /** Joins of `slow:*` are pending until the test answers them. */
 async function start(options: Parameters<typeof startNode>[1] = {}): Promise<FakeClient> {
@@ -18,7 +20,7 @@ async function start(options: Parameters<typeof startNode>[1] = {}): Promise<Fak
     .join((ch) => {
       log.push(`join ${ch.topic}`);
       const pending = ch.topic.startsWith("slow:");
-      const joining = pending ? new Promise<HandlerResult>((resolve) => answers.push(resolve)) : undefined;
+      const joining = pending ? new Promise<Answer>((resolve) => answers.push(resolve)) : undefined;
       const answer = joining?.then((result) => {
         ch.afterJoin(() => void log.push(`after ${ch.topic}`));
         return result;

@@ -1,12 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
+import { reply } from "../../src/shared/result.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
 import { heads, startNode, turn } from "../support/channels/node.js";
 
 const users = socket();
 const room = channel<AnyEvents>()
-  .join((ch, params) => (ch.topic === "room:echo" ? params : {}))
+  .join((ch, params) => (ch.topic === "room:echo" ? reply("ok", params) : {}))
   .on("ping", (_ch, payload) => payload)
   .on("pushBytes", (ch) => ch.push("bytes", Uint8Array.of(1)))
   .on("replyBytes", () => Uint8Array.of(1));

@@ -79,3 +79,38 @@ channel()
     "close",
     (room) => void expectTypeOf(room.state).toEqualTypeOf<{ status: string; response: number }>(),
   );
+
+// `join`, `enter` and the initializer refuse with `error(…)`.
+declare const isAllowed: boolean;
+declare function findRow(): Promise<{ id: number } | null>;
+interface Profile {
+  name: string;
+}
+declare const profile: Profile;
+const seats = channel().state(() => ({ seats: 0 }));
+
+// @ts-expect-error: a boolean
+channel().join(() => isAllowed);
+// @ts-expect-error: a boolean
+channel().join(z.object({}), async () => isAllowed && profile);
+// @ts-expect-error: null
+channel().join(findRow);
+// @ts-expect-error: a Response
+channel().join(() => new Response(null, { status: 403 }));
+// @ts-expect-error: a boolean
+seats.enter(() => isAllowed);
+// @ts-expect-error: null
+seats.enter(() => (isAllowed ? profile : null));
+// @ts-expect-error: a Response
+seats.enter(() => new Response(null, { status: 403 }));
+// @ts-expect-error: null
+channel().state(findRow);
+// @ts-expect-error: undefined
+channel().state(load);
+
+channel().join(async () => (isAllowed ? profile : error()));
+seats.enter((room) => room.state.seats++);
+channel().state((): Profile | null => null);
+channel()
+  .state(async () => (await findRow()) ?? error())
+  .enter((room) => void expectTypeOf(room.state).toEqualTypeOf<{ id: number }>());

@@ -1,6 +1,7 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
+import { withOwnAssigns } from "../members/own-assigns.js";
 import type { Viewer } from "../room-types.js";
 import { namesOfUser } from "../state/inherited-names.js";
 import { plainOf, type StateValue } from "../state/overlay.js";
@@ -27,8 +28,11 @@ export class Views {
     else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
   }
 
-  /** Throws what the view throws. */
-  of(assigns: object, viewer?: Viewer): StateValue {
+  /** `stored` has the members as the record has them. Throws what the view throws. */
+  of(assigns: object, stored?: Viewer): StateValue {
+    if (this.#sight.kind === "common") return this.#sight.result;
+
+    const viewer = stored && ownViewerOf(stored, assigns);
     if (this.#sight.kind === "untried") this.#sight = this.#tryOut(this.#sight.view, assigns, viewer);
 
     if (this.#sight.kind === "common") return this.#sight.result;
@@ -95,4 +99,15 @@ export class Views {
     }
     return runOn(plainOf(this.#state));
   }
+}
+
+/** The member has the assigns of this connection, and stays the same object as its entry in `members`. */
+function ownViewerOf(stored: Viewer, assigns: object): Viewer {
+  const member = withOwnAssigns(stored.member, assigns);
+  if (member === stored.member) return stored;
+
+  return {
+    member,
+    members: Object.freeze(stored.members.map((one) => (one === stored.member ? member : one))),
+  };
 }

@@ -1,3 +1,5 @@
+import { Denial, logDenial, refusesWithoutReply } from "../../channels/admission-result.js";
+import { toJson } from "../../channels/delivery/payload.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Cancel } from "../../shared/clock.js";
 import type { Json } from "../../shared/json.js";
@@ -42,7 +44,7 @@ export class FirstState {
     if (this.#load.kind === "done") return this.#load.result;
 
     const returned = this.#definition.initialState(this.#topic);
-    if (!isPromise(returned)) return toResult(returned);
+    if (!isPromise(returned)) return this.#toResult(returned);
 
     this.#await(returned);
     return failures.busy;
@@ -74,14 +76,20 @@ export class FirstState {
     const load = { kind: "running", cancelTimeout } as const;
     this.#load = load;
 
-    Promise.resolve(loading).then(toResult).then(finish, fail);
+    Promise.resolve(loading)
+      // A query that finds nothing must not create the room. Only a synchronous `null` is a state.
+      .then((loaded) => this.#toResult(loaded ?? new Denial("state", loaded)))
+      .then(finish, fail);
   }
-}
 
-function toResult(returned: unknown): Json | Reply {
-  if (!(returned instanceof Reply)) return toState(returned);
-  if (returned.status === "ok")
-    throw new TypeError("the state callback must return the state itself, or error(…)");
+  #toResult(returned: unknown): Json | Reply {
+    const result = refusesWithoutReply(returned) ? new Denial("state", returned) : returned;
+    logDenial(result, this.#topic, this.#context.logger);
 
-  return new Reply(returned.status, toState(returned.response ?? {}));
+    if (!(result instanceof Reply)) return toState(result);
+    if (result.status === "ok")
+      throw new TypeError("the state callback must return the state itself, or error(…)");
+
+    return new Reply(result.status, JSON.parse(toJson(result.response ?? {})));
+  }
 }

@@ -1,4 +1,4 @@
-import { checkAdmissionResult } from "../../channels/admission-result.js";
+import { admissionOf, logDenial } from "../../channels/admission-result.js";
 import { LEAVE_AFTER_MS, type RoomDefinition } from "../../channels/room-definition.js";
 import { type Reply, requireSync } from "../../shared/result.js";
 import { failures } from "../failures.js";
@@ -6,6 +6,7 @@ import { retryDelayMs } from "../jobs/attempts.js";
 import {
   bytesOfMembers,
   connectedMember,
+  hasIdentity,
   visibleOf,
   withConnection,
   withoutConnection,
@@ -44,10 +45,7 @@ export class MemberChanges {
   enter({ member: id, process, identity }: Enter): Reply {
     const room = this.#room;
     const known = room.members.get(id);
-    if (known !== undefined) {
-      room.members.set(id, withConnection(known, process));
-      return DONE;
-    }
+    if (known !== undefined) return this.#reconnect(known, process, identity);
 
     const bytes = Buffer.byteLength(identity);
     const newcomer = connectedMember(id, { ...JSON.parse(identity), bytes, processes: [process] });
@@ -57,6 +55,27 @@ export class MemberChanges {
     if (reply.status === "ok") return DONE;
 
     room.members.delete(id);
+    return reply;
+  }
+
+  /** The member takes the assigns of its latest connection. */
+  #reconnect(known: RoomMember, process: string, identity: string): Reply {
+    const room = this.#room;
+    const connected = withConnection(known, process);
+    if (hasIdentity(known, identity)) {
+      room.members.set(known.id, connected);
+      return DONE;
+    }
+
+    const bytes = Buffer.byteLength(identity);
+    const updated = { ...connected, info: { ...connected.info, ...JSON.parse(identity), bytes } };
+    room.members.set(known.id, updated);
+    if (bytes <= known.info.bytes) return DONE;
+
+    // A member that grows must pass the same limits as a newcomer.
+    const reply =
+      this.#refuseIfFull() ?? room.change({ kind: "enter", member: visibleOf(updated) }, () => {});
+    if (reply.status !== "ok") room.members.set(known.id, known);
     return reply;
   }
 
@@ -119,8 +138,8 @@ export class MemberChanges {
     const member = visibleOf(newcomer);
 
     return this.#room.change({ kind: "enter", member }, (room) => {
-      const result = requireSync("enter", enter?.(room, member));
-      checkAdmissionResult("enter", result, room.topic, this.#context.logger);
+      const result = admissionOf("enter", requireSync("enter", enter?.(room, member)));
+      logDenial(result, room.topic, this.#context.logger);
       return result;
     });
   }

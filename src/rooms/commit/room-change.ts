@@ -76,7 +76,7 @@ export class RoomChange implements UntypedRoom {
 
   get members(): readonly Member[] {
     this.#requireMembers("members");
-    this.#members ??= Object.freeze([...this.#scene.members.values()].map(visibleOf));
+    this.#members ??= Object.freeze([...this.#scene.members.values()].map((one) => this.#visible(one)));
     return this.#members;
   }
 
@@ -95,7 +95,7 @@ export class RoomChange implements UntypedRoom {
 
     left.push(leaving);
     this.#members = Object.freeze(this.members.filter(({ id }) => id !== member.id));
-    requireSync("leave", leave?.(this, visibleOf(leaving)));
+    requireSync("leave", leave?.(this, this.#visible(leaving)));
   }
 
   broadcast(event: string, payload: object): void {
@@ -150,6 +150,12 @@ export class RoomChange implements UntypedRoom {
     const effects = this.#open("finish");
     this.#effects = undefined;
     return effects;
+  }
+
+  /** The caller's entry is `room.member` itself, so that a callback can compare the two with `===`. */
+  #visible(stored: RoomMember): Member {
+    const { member } = this.#scene;
+    return member?.id === stored.id ? member : visibleOf(stored);
   }
 
   #add(call: string, job: Job): void {

@@ -19,7 +19,7 @@ export function memberIdOf({ client, session }: AttachedChannel, ids: Ids): stri
   return id;
 }
 
-/** What a room stores about a newcomer, as JSON text. Throws if the assigns are not JSON. */
+/** What a room stores about a member, as JSON text. Throws if the assigns are not JSON. */
 export function identityOf({ client, context }: AttachedChannel): string {
   return toJson({ user: client.userId, assigns: context.assigns });
 }

@@ -5,7 +5,7 @@ import { instanceIdOf, isAlive } from "../instances.js";
 import type { ConnectionChange, Enter, Operation } from "../operations.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
-import { isConnectedAt, membersOf } from "./members.js";
+import { hasIdentity, isConnectedAt, membersOf } from "./members.js";
 
 interface TrackedRoom {
   readonly topic: string;
@@ -63,11 +63,11 @@ export class MemberConnections {
     };
   }
 
-  /** Call `hold` first. Resolves with `ok` when the member is in the room of this epoch, and connected here. Never rejects. */
+  /** Call `hold` first. Resolves with `ok` when the member is in the room of this epoch with this identity, and connected here. Never rejects. */
   async enter(member: string, identity: string, epoch: string): Promise<Reply> {
     while (this.#requests.has(member)) await this.#requests.get(member);
 
-    if (this.#recorded.get(member) === true && isAlive(this.#room.record, epoch)) return OK;
+    if (this.#isRecorded(member, identity) && isAlive(this.#room.record, epoch)) return OK;
     // The client has gone while it waited.
     if (!this.#channels.has(member)) return failures.unavailable;
 
@@ -99,6 +99,11 @@ export class MemberConnections {
 
   close(): void {
     this.#isClosed = true;
+  }
+
+  #isRecorded(member: string, identity: string): boolean {
+    if (this.#recorded.get(member) !== true) return false;
+    return membersOf(this.#room.record).some((one) => one.id === member && hasIdentity(one, identity));
   }
 
   #correct(member: string): void {

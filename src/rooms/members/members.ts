@@ -44,6 +44,11 @@ export function visibleOf({ id, info }: RoomMember): Member {
   return visible;
 }
 
+/** Whether a member has the user and the assigns of this result of `identityOf`. */
+export function hasIdentity({ info: { user, assigns } }: RoomMember, identity: string): boolean {
+  return JSON.stringify({ user, assigns }) === identity;
+}
+
 /** The memory of the members of a record. */
 export function heapBytesOfMembers(record: RoomHead | undefined): number {
   return HEAP_BYTES_PER_BYTE * bytesOfMembers(membersOf(record));
