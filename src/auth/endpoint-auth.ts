@@ -24,7 +24,6 @@ import {
   bucketOf,
   fingerprintKey,
   type Revocable,
-  type RevocationEntry,
   type Revocations,
   RevocationTable,
   type SocketNames,
@@ -211,7 +210,7 @@ export class EndpointAuth implements Subscriber {
     const { entries } = revocations;
     this.add(revocations);
 
-    const broadcast = (): void => this.#sendEntries(entries);
+    const broadcast = (): void => this.#sendEntries(revocations);
     broadcast();
     // A node without `auth` in its sockets has not started. It must repeat the revocation, in case the message is lost.
     void this.#join();
@@ -257,7 +256,8 @@ export class EndpointAuth implements Subscriber {
     }
 
     if (message.kind === "pull") {
-      if (message.to === pubsub.nodeName) this.#sendEntries(this.revocations.entriesOf(message.parts));
+      const { everyoneBeforeS } = this.revocations;
+      if (message.to === pubsub.nodeName) this.#sendEntries({ everyoneBeforeS, entries: this.revocations.entriesOf(message.parts) });
       return;
     }
 
@@ -362,17 +362,18 @@ export class EndpointAuth implements Subscriber {
   }
 
   /** Sent to all nodes, because others often lack the same entries. Without entries, the message has only the cutoff. */
-  #sendEntries(entries: readonly RevocationEntry[]): void {
+  #sendEntries({ everyoneBeforeS, entries }: Revocations): void {
     for (let sent = 0; sent === 0 || sent < entries.length; sent += ENTRIES_PER_MESSAGE)
-      this.#publish("entries", { entries: entries.slice(sent, sent + ENTRIES_PER_MESSAGE) });
+      this.#publish("entries", { everyoneBeforeS, entries: entries.slice(sent, sent + ENTRIES_PER_MESSAGE) });
   }
 
-  #publish(kind: RevocationMessage["kind"], { entries = [], ...content }: Partial<RevocationMessage>): void {
+  #publish(kind: RevocationMessage["kind"], content: Partial<RevocationMessage>): void {
     if (this.#state === "stopped") return;
 
     const { pubsub, logger } = this.#context;
-    const revocations = encodeRevocations({ everyoneBeforeS: this.revocations.everyoneBeforeS, entries });
-    const message = { sentS: this.#nowS, from: pubsub.nodeName, ...revocations, ...content };
+    const { everyoneBeforeS = this.revocations.everyoneBeforeS, entries = [] } = content;
+    const revocations = encodeRevocations({ everyoneBeforeS, entries });
+    const message = { ...content, ...revocations, sentS: this.#nowS, from: pubsub.nodeName };
     try {
       pubsub.broadcast(REVOCATION_TOPIC, kind, message, this);
     } catch (cause) {

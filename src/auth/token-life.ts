@@ -7,7 +7,7 @@ import type { TokenRefusal, VerifiedToken } from "./token.js";
 /** Tolerated seconds between the issue time of a token and this node's clock. */
 const ISSUE_AHEAD_S = 10;
 /** No clock is this far ahead. The time is in milliseconds, for example. */
-const ISSUE_AHEAD_S_MAX = 30 * 86_400;
+const ISSUE_AHEAD_S_MAX = 100 * 365 * 86_400;
 
 export interface LiveToken extends Revocable {
   readonly expiresAtS: number;

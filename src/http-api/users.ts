@@ -63,7 +63,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     if (!core.serving || !core.auth.admitsTokens()) throw notReady();
 
     const isAnonymous = rights.anonymous === true;
-    const token = givenToken(rights) ?? (isAnonymous ? undefined : guessToken(secret));
+    const token = givenToken(rights) ?? tokenInBearer(secret, isAnonymous);
     if (!isAnonymous && !isRevocable(core, token)) {
       core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
       return undefined;
@@ -101,6 +101,12 @@ type TokenFacts = Omit<VerifiedToken, "claims">;
 function givenToken({ token }: ApiRights): TokenFacts | undefined {
   const { subject, tokenId, issuedAtS, expiresAtS } = Object(token);
   return (subject ?? tokenId ?? issuedAtS ?? expiresAtS ?? undefined) === undefined ? undefined : token;
+}
+
+/** A project's public key can be a JSON Web Token that is years old. It has no subject. */
+function tokenInBearer(bearer: string, isAnonymous: boolean): TokenFacts | undefined {
+  const token = guessToken(bearer);
+  return isAnonymous && !token?.subject ? undefined : token;
 }
 
 /** Whether the revocation of its user would reach a token. If it has no subject, only the `user` of a socket knows whose it is. */

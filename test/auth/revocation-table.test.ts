@@ -5,6 +5,7 @@ import {
   type RevocationEntry,
   RevocationTable,
   revocationEntry,
+  type SocketNames,
 } from "../../src/auth/revocation-table.js";
 
 const NOW_S = 1_000;
@@ -22,12 +23,12 @@ const token = (about: Partial<Revocable>): Revocable => ({
   subject: "ada",
   tokenId: "t1",
   issuedAtS: 900,
-  socketId: "user:ada",
+  fingerprint: "f1",
   ...about,
 });
 
 describe("a table of revocations", () => {
-  it.each<[RevocationEntry, Partial<Revocable>, boolean]>([
+  it.each<[RevocationEntry, Partial<Revocable & SocketNames>, boolean]>([
     [{ key: "user:ada", issuedBeforeS: 901 }, {}, true],
     [{ key: "user:ada", issuedBeforeS: 900 }, {}, false],
     [{ key: "user:ada", issuedBeforeS: 901 }, { subject: "grace" }, false],
@@ -35,11 +36,13 @@ describe("a table of revocations", () => {
     [{ key: "user:undefined", issuedBeforeS: 901 }, { subject: undefined }, false],
     [{ key: "socket:user:ada", issuedBeforeS: 901 }, {}, true],
     [{ key: "socket:user:ada", issuedBeforeS: 900 }, {}, false],
-    [{ key: "socket:ada", issuedBeforeS: 901 }, { socketId: undefined }, false],
+    [{ key: "socket:ada", issuedBeforeS: 901 }, { id: undefined }, false],
     [{ key: "token:t1", issuedBeforeS: 800 }, {}, true],
     [{ key: "token:t1", issuedBeforeS: 901 }, { tokenId: "t2" }, false],
   ])("with %j revokes the token %j: %s", (entry, about, revoked) => {
-    expect(tableOf([entry]).revokes(token(about))).toBe(revoked);
+    const table = tableOf([entry]);
+    const names = { id: "user:ada", userId: undefined, ...about };
+    expect(table.revokes(token(about)) || table.revokesAt(names, token(about))).toBe(revoked);
   });
 
   it("revokes no token while it is empty", () => {
@@ -115,7 +118,9 @@ describe("revocations that nodes exchange", () => {
   it("are never lost at the limit", () => {
     const shown = fc.record({
       subject: fc.constantFrom("a", "b", "c"),
-      socketId: fc.constantFrom("a", "b", undefined),
+      id: fc.constantFrom("a", "b", undefined),
+      userId: fc.constantFrom("a", "b", undefined),
+      fingerprint: fc.constant("f"),
       tokenId: fc.constantFrom("a", "b", undefined),
       issuedAtS: fc.option(fc.integer({ min: 890, max: 912 }), { nil: undefined }),
     });
@@ -125,7 +130,8 @@ describe("revocations that nodes exchange", () => {
         const lasting = received.filter(
           ({ key, issuedBeforeS }) => !key.startsWith("token:") || (revocable.issuedAtS ?? 0) < issuedBeforeS,
         );
-        if (tableOf(lasting).revokes(revocable)) expect(tableOf(received, max).revokes(revocable)).toBe(true);
+        const revokes = (table: RevocationTable) => table.revokes(revocable) || table.revokesAt(revocable, revocable);
+ if (revokes(tableOf(lasting))) expect(revokes(tableOf(received, max))).toBe(true);
       }),
     );
   });

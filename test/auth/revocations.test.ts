@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Revocation } from "../../src/auth/auth-options.js";
-import { decodeRevocations } from "../../src/auth/revocation-codec.js";
+import { decodeMessage } from "../../src/auth/revocation-codec.js";
 import { channel } from "../../src/channels/channel-definition.js";
 import { Broadcast } from "../../src/channels/delivery/broadcast.js";
 import { socket } from "../../src/sockets/socket-definition.js";
@@ -304,7 +304,7 @@ describe("an invalid message from another node", () => {
     ["disconnect", valid],
     ["entries", Uint8Array.of(1)],
   ])("cannot be decoded: %s %j", (event, payload) => {
-    expect(decodeRevocations(Broadcast.of("t", event, payload))).toBeUndefined();
+    expect(decodeMessage(Broadcast.of("t", event, payload))).toBeUndefined();
   });
 
   it("is logged and ignored", async () => {

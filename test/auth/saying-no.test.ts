@@ -95,7 +95,7 @@ async function broadcasts(authorize: () => unknown): Promise<boolean> {
 const room = channel()
   .state(() => ({ messages: [] }), { idleMs: 60_000 })
   .join();
-const rights = { actions: ["broadcast"], topics: ["room"] };
+const rights = { anonymous: true, actions: ["broadcast"], topics: ["room"] };
 const optional = { verifier: jsonVerifier, required: false } as const;
 const file = { type: "file", url: "https://files.example/a.png", mediaType: "image/png" };
 const chat = { readUIMessageStream: () => new ReadableStream(), answer: () => new ReadableStream() };

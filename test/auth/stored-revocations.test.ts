@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Revocation } from "../../src/auth/auth-options.js";
+import { readRevocation } from "../../src/auth/read-revocation.js";
 import { channel, memoryStore, type RoomStore, type Store, socket } from "../../src/index.js";
 import { StoreUnreachableError } from "../../src/shared/errors.js";
 import { silentLogger } from "../../src/system/logger.js";
@@ -92,6 +93,8 @@ async function setUp() {
       withToken(jsonToken({ sub: "ada", jti: "t1", iat: clock.now() / 1_000 - 20, ...claims }));
     return {
       ...node,
+      /** `revokeAndWait` without its wait for the next second. */
+      revokeAndStore: (revocation: Revocation) => node.core.auth.share(readRevocation(revocation, clock.now() + aheadMs)),
       connectAs: (claims: Claims = {}) => node.connect(tokenOf(claims)),
       async statusOf(claims: Claims = {}) {
         const decision = await tryConnect(node, handshake(tokenOf(claims)));
@@ -112,7 +115,7 @@ describe("a stored revocation", () => {
     ["all tokens", (now) => ({ issuedBefore: now })],
   ])("of %s holds on a node that starts alone", async (_what, revocation) => {
     const { clock, pass, start } = await setUp();
-    await (await start()).core.revokeAndWait(revocation(new Date(clock.now())));
+    await (await start()).revokeAndStore(revocation(new Date(clock.now())));
 
     await pass(2_000);
     const next = await start();
@@ -122,9 +125,9 @@ describe("a stored revocation", () => {
 
   it("has this format", async () => {
     const { clock, start, stored } = await setUp();
-    await (await start()).core.revokeAndWait({ user: "ada" });
+    await (await start()).revokeAndStore({ user: "ada" });
 
-    const entries = [{ key: "user:ada", issuedBeforeS: Math.floor(clock.now() / 1_000) + 1 }];
+    const entries = [{ key: "user:ada", issuedBeforeS: Math.floor(clock.now() / 1_000) + 1, earlyMs: 999 }];
     expect(await stored()).toEqual({
       value: { everyoneBeforeS: 0, entries },
       tag: expect.any(String),
@@ -136,7 +139,7 @@ describe("a stored revocation", () => {
     const { start } = await setUp();
     const nodes = [await start(), await start(), await start(withRooms)];
     const users = Array.from({ length: 600 }, (_, n) => `user ${n}`);
-    await Promise.all(users.map((user, n) => nodes[n % 3]?.core.revokeAndWait({ user })));
+    await Promise.all(users.map((user, n) => nodes[n % 3]?.revokeAndStore({ user })));
 
     const next = await start();
     expect(new Set(await Promise.all(users.map((sub) => next.statusOf({ sub }))))).toEqual(new Set([401]));
@@ -144,7 +147,7 @@ describe("a stored revocation", () => {
 
   it("is removed when its tokens have expired", async () => {
     const { pass, start, stored } = await setUp();
-    await (await start()).core.revokeAndWait({ user: "ada" });
+    await (await start()).revokeAndStore({ user: "ada" });
 
     await pass((LIFETIME_S - 1) * 1_000);
     expect((await stored()).value.entries).toHaveLength(1);
@@ -154,7 +157,7 @@ describe("a stored revocation", () => {
 
   it.each([600_000, -600_000])("is not changed by a node whose clock is %i ms ahead", async (aheadMs) => {
     const { pass, start, stored } = await setUp();
-    await (await start()).core.revokeAndWait({ user: "ada" });
+    await (await start()).revokeAndStore({ user: "ada" });
     const before = await stored();
 
     await start(withoutRooms, { aheadMs });
@@ -165,7 +168,7 @@ describe("a stored revocation", () => {
   it("from a clock that was a day ahead does not revoke the tokens of that day", async () => {
     const { clock, pass, start } = await setUp();
     const ahead = await start(withoutRooms, { aheadMs: 86_400_000 });
-    await ahead.core.revokeAndWait({ issuedBefore: new Date(clock.now() + 86_400_000) });
+    await ahead.revokeAndStore({ issuedBefore: new Date(clock.now() + 86_400_000) });
     await ahead.core.stop();
 
     expect(await (await start()).statusOf()).toBe(401);
@@ -178,7 +181,7 @@ describe("a stored revocation", () => {
   it("costs no request while nothing changes, and none for a token", async () => {
     const { pass, control, start } = await setUp();
     const node = await start();
-    await node.core.revokeAndWait({ user: "ada" });
+    await node.revokeAndStore({ user: "ada" });
     const { requests } = control;
 
     await pass(8_000);
@@ -204,16 +207,18 @@ describe("a stored revocation", () => {
     expect(await (await start()).statusOf()).toBe(401);
   });
 
-  it("replaces a damaged record, which doesn't keep a node from starting", async () => {
-    const { records, start, stored } = await setUp();
+  it("in a damaged record is replaced by one of all earlier tokens", async () => {
+    const { clock, pass, records, start, stored } = await setUp();
     const write = { room: KEY_OF_ADA, expectedTag: undefined, tag: "a", version: 1, dueAtMs: undefined };
     await records.write({ ...write, record: '{"value":', entry: "{}" });
 
     const node = await start(withRooms);
-    expect(node.logger.at("error")).toEqual(["damaged record of revocations removed"]);
-    expect(await node.statusOf()).toBe(101);
+    expect(node.logger.at("error")).toEqual(["damaged record of revocations removed, so all earlier tokens are revoked"]);
+    await pass(1_000);
+    for (const one of [node, await start()])
+      expect([await one.statusOf({ sub: "omar" }), await one.statusOf({ iat: clock.now() / 1_000 })]).toEqual([401, 101]);
 
-    await node.core.revokeAndWait({ user: "ada" });
+    await node.revokeAndStore({ user: "ada" });
     expect((await stored()).value.entries).toHaveLength(1);
   });
 });
@@ -226,7 +231,7 @@ describe("in a cluster with stored revocations", () => {
     const [first, second] = [await join(), await join(), await join()];
 
     await Promise.all(
-      Array.from({ length: 1_000 }, (_, n) => first.core.revokeAndWait({ user: `user ${n}` })),
+      Array.from({ length: 1_000 }, (_, n) => first.revokeAndStore({ user: `user ${n}` })),
     );
     await setup.pass(2_000);
     setup.control.reads = 0;
@@ -237,8 +242,8 @@ describe("in a cluster with stored revocations", () => {
     const { pass, control, stored, first, second } = await setUpCluster();
     const { version } = await stored();
 
-    for (const { core } of [first, second, first]) {
-      await core.revokeAndWait({ user: "ada" });
+    for (const node of [first, second, first]) {
+      await node.revokeAndStore({ user: "ada" });
       await pass(2_000);
     }
     expect(await stored()).toMatchObject({
@@ -271,10 +276,10 @@ describe("in a cluster with stored revocations", () => {
           dueAtMs: undefined,
         });
       } else {
-        await (await start()).core.revokeAndWait({ user: "ada" });
+        await (await start()).revokeAndStore({ user: "ada" });
       }
 
-      await first.core.revokeAndWait({ user: "ada", issuedBefore: new Date(clock.now() - 25_000) });
+      await first.revokeAndStore({ user: "ada", issuedBefore: new Date(clock.now() - 25_000) });
       expect([await first.statusOf(), await (await start()).statusOf()]).toEqual([401, 401]);
     },
   );
@@ -284,7 +289,7 @@ describe("in a cluster with stored revocations", () => {
     const { tag, value } = await stored();
     await records.remove(KEY_OF_ADA, tag);
 
-    await first.core.revokeAndWait({ user: "ada" });
+    await first.revokeAndStore({ user: "ada" });
     expect((await stored()).value.entries).toHaveLength(value.entries.length + 1);
   });
 
@@ -324,7 +329,7 @@ describe("while the store is down", () => {
       control.fault = fault;
       expect(node.core.revoke({ user: "omar" })).toBeUndefined();
       // Nobody handles this promise before it rejects.
-      const saved = node.core.revokeAndWait({ user: "ada" });
+      const saved = node.revokeAndStore({ user: "ada" });
       await pass(200);
       expect(client.sink.closing?.code).toBe(4003);
       expect([await node.statusOf(), await node.statusOf({ sub: "kim" })]).toEqual([401, 101]);
@@ -343,21 +348,18 @@ describe("while the store is down", () => {
     },
   );
 
-  it.each(["silent", "unusable"] as const)(
-    "a store that was %s at the start is opened later",
-    async (fault) => {
-      const { pass, control, start, stored } = await setUp();
-      control.fault = fault;
-      const starting = start();
-      await pass(12_000);
+  it("a store that was silent at the start is opened later", async () => {
+    const { pass, control, start, stored } = await setUp();
+    control.fault = "silent";
+    const starting = start();
+    await pass(12_000);
 
-      control.fault = "none";
-      const saved = (await starting).core.revokeAndWait({ user: "ada" });
-      await pass(5_000);
-      await saved;
-      expect((await stored()).value.entries).toHaveLength(1);
-    },
-  );
+    control.fault = "none";
+    const saved = (await starting).core.revokeAndWait({ user: "ada" });
+    await pass(5_000);
+    await saved;
+    expect((await stored()).value.entries).toHaveLength(1);
+  });
 
   it("a stop rejects the callers, and leaves no timer", async () => {
     const { clock, control, start } = await setUp();
@@ -402,7 +404,7 @@ describe("while the store is down", () => {
 
   it("a node with rooms answers 503 until it has read the revocations, even if it can't write", async () => {
     const { pass, control, start } = await setUp();
-    await (await start()).core.revokeAndWait({ user: "ada" });
+    await (await start()).revokeAndStore({ user: "ada" });
 
     control.fault = "reads fail";
     const node = await start(withRooms);
@@ -412,41 +414,26 @@ describe("while the store is down", () => {
       node.core.ready,
     ];
     expect(await statuses()).toEqual([503, 503, false]);
-    expect(node.logger.at("warn")).toContain("stored revocations cannot be read");
+    expect(node.logger.at("warn")).toContain("stored revocations cannot be read, so tokens get 503");
 
     control.fault = "writes fail";
     await pass(1_000);
     expect(await statuses()).toEqual([401, 101, true]);
   });
 
-  it("a node without rooms admits tokens, and closes revoked ones when the store is back", async () => {
+  it("a node that the store refuses after its start asks it only every 10 seconds", async () => {
     const { pass, control, start } = await setUp();
-    await (await start()).core.revokeAndWait({ user: "ada" });
-
     control.fault = "unreachable";
     const node = await start();
-    const client = await node.connectAs();
-    await pass(3_000);
-    expect([node.core.ready, node.logger.at("warn")]).toEqual([true, ["stored revocations cannot be read"]]);
 
+    control.fault = "unusable";
+    await pass(1_000);
     control.fault = "none";
-    await pass(1_200);
-    expect(client.sink.closing?.code).toBe(4003);
+    await pass(8_000);
+    expect(await node.statusOf()).toBe(503);
+    await pass(3_000);
+    expect(await node.statusOf()).toBe(101);
   });
-
-  it.each(["silent", "unusable"] as const)(
-    "a node without rooms starts if the store is %s",
-    async (fault) => {
-      const { pass, control, start } = await setUp();
-      control.fault = fault;
-      const starting = start();
-      await pass(3_000);
-
-      const node = await starting;
-      expect(await node.statusOf()).toBe(101);
-      expect(node.logger.at("warn")).toEqual(["stored revocations cannot be read"]);
-    },
-  );
 });
 
 it("a node that starts between the broadcast and the write has the revocation when it's confirmed", async () => {
@@ -455,7 +442,7 @@ it("a node that starts between the broadcast and the write has the revocation wh
   const first = await start(withoutRooms, { cluster });
 
   control.fault = "writes fail";
-  const saved = first.core.revokeAndWait({ user: "ada" });
+  const saved = first.revokeAndStore({ user: "ada" });
   await pass(990);
   const second = await start(withoutRooms, { cluster });
   expect(await second.statusOf()).toBe(101);
@@ -474,7 +461,7 @@ it("a running node reads a revocation whose broadcast was lost, when a node goes
   const staying = await start(withoutRooms, { cluster });
   const leaving = await start(withoutRooms, { cluster });
 
-  await (await start()).core.revokeAndWait({ user: "ada" });
+  await (await start()).revokeAndStore({ user: "ada" });
   expect(await staying.statusOf()).toBe(101);
 
   cluster.cutOff([leaving.core.name]);
@@ -487,7 +474,7 @@ it("a running node reads a revocation whose broadcast was lost, when its engine 
   const cluster = new FakeCluster(clock);
   const node = await start(withoutRooms, { cluster });
 
-  await (await start()).core.revokeAndWait({ user: "ada" });
+  await (await start()).revokeAndStore({ user: "ada" });
   await pass(1_100);
   expect(await node.statusOf()).toBe(101);
 

@@ -447,7 +447,7 @@ describe("onError outside of channels", () => {
   it("gets the error of a function that authorize returns, but never the secret as the user", async () => {
     const token = { subject: "7", issuedAtS: Date.now() / 1_000, claims: {} };
     const ask = (rights: object) => {
-      const authorize = () => ({ actions: ["history" as const], topics: fail, ...rights });
+      const authorize = () => ({ anonymous: true, actions: ["history" as const], topics: fail, ...rights });
       return request({ sockets: {}, api: { authorize } }, "/api/history/chat");
     };
 
@@ -457,7 +457,7 @@ describe("onError outside of channels", () => {
 
   it("gets the error about invalid rights", async () => {
     // @ts-expect-error Plain JavaScript can return anything.
-    const reports = await request({ sockets: {}, api: { authorize: () => ({}) } }, "/api/history/chat");
+    const reports = await request({ sockets: {}, api: { authorize: () => ({ anonymous: true }) } }, "/api/history/chat");
     expect(reports).toMatchObject([{ kind: "api", error: { code: "endpoint_config_invalid" } }]);
   });
 

@@ -41,7 +41,7 @@ describe("stored rooms in the HTTP API", () => {
           { key: keys.reader, actions: ["rooms/list"] },
           { key: keys.tenant, actions: allActions, topics: ["auction:a*"] },
         ],
-        authorize: () => ({ actions: allActions, topics: ["*"] }),
+        authorize: () => ({ anonymous: true, actions: allActions, topics: ["*"] }),
       },
     });
 

@@ -38,6 +38,7 @@ describe("the HTTP API for users", () => {
 
   /** With a pattern made of the name, and without `token` and `events`. */
   const authorize = (token: string): ApiRights => ({
+    anonymous: true,
     actions: ["broadcast"],
     topics: [`user:${nameOf(token)}`, "room:*"],
   });

@@ -72,8 +72,9 @@ describe("a verifier of Phoenix tokens", () => {
   it("says what to change if the secret or salt is missing or another one", async () => {
     expect(await phoenixTokenVerifier({ tokens }).verify("nonsense")).toHaveProperty("fix");
     const secret = "a secret of more than twenty bytes";
-    expect(() => phoenixToken({ secretKeyBase: secret, salt: "a" } as never)).toThrow("there is no secret");
+    expect(() => phoenixToken({ secretKeyBase: secret, salt: "a" } as never)).toThrow("is not an option");
+    expect(() => phoenixToken({ salt: "a" } as never)).toThrow("there is no secret");
     expect(() => phoenixToken({ secret } as never)).toThrow("there is no salt");
-    expect(() => phoenixTokenVerifier({ token: tokens } as never)).toThrow("phoenixToken(");
+    expect(() => phoenixTokenVerifier({ tokens: secret } as never)).toThrow("phoenixToken(");
   });
 });

@@ -1,0 +1,424 @@
+/** A sign-out holds at every entrance and on every node, and ends nothing but the tokens that it names. */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import {
+  channel,
+  createEndpoint,
+  type Endpoint,
+  type EndpointOptions,
+  fileStore,
+  memoryStore,
+  type PubSubAdapter,
+  phoenixToken,
+  phoenixTokenVerifier,
+  type Revocation,
+  type RoomStore,
+  type Store,
+  socket,
+  type TokenVerifier,
+} from "../../src/index.js";
+import { SimurghError, StoreUnreachableError } from "../../src/shared/errors.js";
+import { silentLogger } from "../../src/system/logger.js";
+import { type Claims, jsonToken, jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
+import { askPoll, nextJson, openWire, sendJson } from "../support/clients/wire-client.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
+import { FakeClock } from "../support/fake-clock.js";
+import { speedUpTime } from "../support/fast-time.js";
+import { ask } from "../support/http.js";
+import { lasting } from "../support/lasting.js";
+import { shakeHands } from "../support/transports/handshake.js";
+import { deferred, until } from "../support/wait.js";
+
+const KEY = "the key of an operator".replaceAll(" ", "-");
+const DAY_S = 86_400;
+const nowS = () => Date.now() / 1_000;
+const tokenOf = (claims: Claims = {}) => jsonToken({ sub: "ada", iat: nowS() - 5, ...claims });
+
+const game = channel()
+  .state(() => ({}))
+  .join();
+
+interface NodeOptions extends Partial<EndpointOptions> {
+  readonly verifier?: TokenVerifier;
+  /** Whether the socket's `user` reads the claim `name`. */
+  readonly namesUser?: boolean;
+  readonly hasRooms?: boolean;
+}
+
+function create({ verifier = jsonVerifier, namesUser = false, hasRooms = false, ...options }: NodeOptions) {
+  const named = socket({
+    auth: { verifier },
+    connect: ({ token }) => ({ name: String(token.claims.name ?? token.subject) }),
+    id: ({ assigns }) => `socket:${assigns.name}`,
+    ...(namesUser && { user: ({ assigns }: { assigns: { name: string } }) => assigns.name }),
+  });
+
+  const endpoint = createEndpoint({
+    sockets: {
+      "/socket": { socket: hasRooms ? named.channel("game:*", game) : named, longpoll: true },
+      "/plain": socket({ auth: { verifier, cookie: "session", param: "token" } }),
+    },
+    api: {
+      keys: [
+        { key: KEY, actions: ["revoke", "rooms/export", "rooms/import"] },
+        { key: `${KEY}-of-one-game`, actions: ["rooms/export", "rooms/import"], topics: ["game:1"] },
+      ],
+      async authorize(bearer) {
+        const checked = await verifier.verify(bearer);
+        return checked.ok ? { token: checked.token, actions: ["nodes"], topics: [] } : undefined;
+      },
+    },
+    secretKeyBase: "a secret that all nodes share",
+    logger: false,
+    ...options,
+  });
+  onTestFinished(() => endpoint.stop());
+  return endpoint as Endpoint;
+}
+
+async function start(options: NodeOptions = {}) {
+  const endpoint = create(options);
+  const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+
+  const shake = async (target: string, headers: Record<string, string> = {}) => {
+    const { status } = await shakeHands(port, target, { headers });
+    return status === 101 ? 200 : status;
+  };
+  const entrances = {
+    websocket: (token: string) => shake("/socket/websocket?vsn=2.0.0", { "sec-websocket-protocol": offeredAs(token) }),
+    header: (token: string) => shake("/socket/websocket?vsn=2.0.0", { authorization: `Bearer ${token}` }),
+    async longPoll(token: string) {
+      const headers = { "x-phoenix-authtoken": token };
+      const { status, http } = await askPoll(port, "/socket/longpoll?vsn=2.0.0", { headers });
+      return status === 410 ? 200 : status === 403 ? 401 : (status ?? http);
+    },
+    cookieOfAnotherSocket: (token: string) => shake("/plain/websocket?vsn=2.0.0", { cookie: `session=${encodeURIComponent(token)}` }),
+    paramOfAnotherSocket: (token: string) => shake(`/plain/websocket?vsn=2.0.0&token=${encodeURIComponent(token)}`),
+    api: async (token: string) => (await ask(port, "/api/nodes", { headers: { authorization: `Bearer ${token}` } })).status,
+  };
+
+  return {
+    endpoint,
+    entrances,
+    /** The status, if all entrances agree on it. */
+    async statusOf(token: string) {
+      const statuses: Record<string, number> = {};
+      for (const [name, enter] of Object.entries(entrances)) statuses[name] = await enter(token);
+      return new Set(Object.values(statuses)).size === 1 ? statuses.api : statuses;
+    },
+    async connect(token: string) {
+      const client = await openWire(port, "/socket/websocket?vsn=2.0.0", { protocols: offeredAs(token).split(", ") });
+      onTestFinished(() => client.close());
+      return client;
+    },
+    ready: async () => (await ask(port, "/ready")).status,
+    request: (path: string, body?: string, key = KEY) =>
+      ask(port, `/api/${path}`, { headers: { authorization: `Bearer ${key}` }, ...(body !== undefined && { method: "POST", body }) }),
+  };
+}
+
+type Node = Awaited<ReturnType<typeof start>>;
+
+describe("a token that is signed right after a sign-out works, and the one before it doesn't", () => {
+  const tokens = phoenixToken({ secret: "a secret of at least 20 bytes", salt: "user" });
+  const inMs = { verifier: phoenixTokenVerifier({ tokens }), sign: () => tokens.sign("ada") };
+  const inSeconds = { verifier: jsonVerifier, sign: () => tokenOf({ iat: Math.floor(nowS()) }) };
+  const ada = { user: "ada" };
+
+  it.each<[string, typeof inMs, (node: Node) => unknown]>([
+    ["revoke of a user, with milliseconds", inMs, ({ endpoint }) => endpoint.revoke(ada)],
+    ["revoke of a socket, with milliseconds", inMs, ({ endpoint }) => endpoint.revoke({ socketId: "socket:ada" })],
+    ["the HTTP API, with milliseconds", inMs, ({ request }) => request("revoke", JSON.stringify(ada))],
+    ["revokeAndWait of a user, with milliseconds", inMs, ({ endpoint }) => endpoint.revokeAndWait(ada)],
+    ["revokeAndWait of a user, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait(ada)],
+    ["revokeAndWait of a socket, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait({ socketId: "socket:ada" })],
+    ["revokeAndWait of everyone, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait({ issuedBefore: new Date() })],
+    ["the HTTP API that waits, with seconds", inSeconds, ({ request }) => request("revoke?wait=true", JSON.stringify(ada))],
+  ])("%s", async (_how, { verifier, sign }, signOut) => {
+    const node = await start({ verifier });
+    await until(() => Date.now() % 1_000 > 20 && Date.now() % 1_000 < 900, "the middle of a second");
+
+    const before = sign();
+    const done = signOut(node);
+    if (done !== undefined) await done;
+    const after = sign();
+
+    expect([await node.statusOf(before), await node.statusOf(after)]).toEqual([401, 200]);
+  });
+
+  it("on another node, and after a restart", async () => {
+    const { store } = await faultyStore();
+    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+    const startNode = (pubsub?: PubSubAdapter) => start({ verifier: inMs.verifier, store, ...(pubsub && { pubsub }) });
+    const [first, second] = [await startNode(cluster.createAdapter()), await startNode(cluster.createAdapter())];
+
+    const before = inMs.sign();
+    first.endpoint.revoke(ada);
+    const after = inMs.sign();
+    await first.endpoint.stop();
+
+    for (const node of [second, await startNode()])
+      expect([await node.statusOf(before), await node.statusOf(after)]).toEqual([401, 200]);
+  });
+});
+
+describe("every entrance", () => {
+  it.each<[string, Claims, ((endpoint: Endpoint) => void)?]>([
+    ["the token of a revoked socket", {}, (endpoint) => endpoint.revoke({ socketId: "socket:ada" })],
+    ["a token that is older than lifetimeMaxS", { iat: nowS() - 15 * DAY_S, exp: nowS() + DAY_S }],
+    ["a token whose issue time is in milliseconds", { iat: Date.now() }],
+    ["a token whose issue time is a text", { iat: new Date().toISOString() as never }],
+  ])("refuses %s", async (_what, claims, signOut) => {
+    const node = await start();
+    signOut?.(node.endpoint);
+
+    expect(await node.statusOf(tokenOf(claims))).toBe(401);
+    expect(await node.statusOf(tokenOf({ sub: "omar" }))).toBe(200);
+  });
+
+  it("refuses a token without a subject, whose user only a socket names", async () => {
+    const node = await start({ namesUser: true });
+    const [ada = "", omar = ""] = ["ada", "omar"].map((name) => jsonToken({ name, iat: nowS() - 5 }));
+    const [ofAda, ofOmar] = [await node.connect(ada), await node.connect(omar)];
+
+    node.endpoint.revoke({ user: "ada" });
+    await until(() => ofAda.closing, "the connection is closed");
+
+    expect([ofAda.closing?.code, ofOmar.closing]).toEqual([4003, undefined]);
+    expect(await node.entrances.cookieOfAnotherSocket(ada)).toBe(401);
+    expect(await node.statusOf(ada)).toBe(401);
+    expect(await node.entrances.websocket(jsonToken({ name: "ada", iat: nowS() }))).toBe(200);
+  });
+
+  it("refuses the token of a revoked socket on the other nodes, too", async () => {
+    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+    const [first, second] = [await start({ pubsub: cluster.createAdapter() }), await start({ pubsub: cluster.createAdapter() })];
+    const token = tokenOf();
+    const client = await first.connect(token);
+
+    second.endpoint.revoke({ socketId: "socket:ada" });
+    await until(() => client.closing, "the connection is closed");
+    expect(await second.entrances.api(token)).toBe(401);
+  });
+
+  it("refuses a token that a renewal has found revoked", async () => {
+    const node = await start();
+    const old = tokenOf({ iat: nowS() - 60 });
+    const client = await node.connect(tokenOf());
+    node.endpoint.revoke({ socketId: "socket:ada", issuedBefore: new Date(Date.now() - 30_000) });
+
+    await sendJson(client, [null, "1", "phoenix", "access_token", { access_token: old }]);
+    expect(await nextJson(client)).toMatchObject({ 4: { response: { reason: "token revoked" } } });
+    expect(await node.entrances.api(old)).toBe(401);
+  });
+
+  it.each(["websocket", "api"] as const)("refuses a session that ends while the %s looks it up", async (entrance) => {
+    const [asked, answer] = [deferred(), deferred()];
+    const verifier: TokenVerifier = {
+      async verify() {
+        asked.resolve();
+        await answer.promise;
+        return { ok: true, token: { subject: "ada", issuedAtS: nowS(), claims: {} } };
+      },
+    };
+    const node = await start({ verifier });
+
+    const status = node.entrances[entrance]("session");
+    await asked.promise;
+    await node.endpoint.revokeAndWait({ user: "ada" });
+    await lasting(1_005 - (Date.now() % 1_000));
+    answer.resolve();
+    expect(await status).toBe(401);
+  });
+});
+
+it("a misspelt name doesn't sign everyone out", async () => {
+  const node = await start();
+  const revocation = { userId: "omar", issuedBefore: new Date() } as Revocation;
+
+  expect(() => node.endpoint.revoke(revocation)).toThrow("revoke().userId is not an option: use user");
+  expect(await node.statusOf(tokenOf())).toBe(200);
+});
+
+type Fault = "none" | "unreachable" | "silent" | "refuses to open" | "refuses to read";
+
+/** A store that outlives its nodes. Each node can have its own fault. */
+async function faultyStore() {
+  const records = await memoryStore().rooms({ clock: new FakeClock(), logger: silentLogger, logMs: 1_000 });
+
+  function withFault(control: { fault: Fault }): Store {
+    async function request<Result>(send: () => Promise<Result>): Promise<Result> {
+      if (control.fault === "silent") await new Promise(() => {});
+      if (control.fault === "unreachable") throw new StoreUnreachableError("away", undefined);
+      if (control.fault === "refuses to read") throw new SimurghError("store_refused", "permission denied");
+      return send();
+    }
+
+    const connection: RoomStore = {
+      identity: "own",
+      read: (key) => request(() => records.read(key)),
+      tags: (keys) => request(() => records.tags(keys)),
+      log: (key, after) => request(() => records.log(key, after)),
+      due: (from, to, limit) => request(() => records.due(from, to, limit)),
+      write: (write) => request(() => records.write(write)),
+      remove: (key, tag) => request(() => records.remove(key, tag)),
+      close: async () => {},
+    };
+    return {
+      name: "own",
+      async rooms() {
+        if (control.fault === "refuses to open") throw new Error("permission denied");
+        return control.fault === "refuses to read" ? connection : request(async () => connection);
+      },
+    };
+  }
+  return { store: withFault({ fault: "none" }), withFault };
+}
+
+describe("a stored revocation", () => {
+  async function setUp() {
+    speedUpTime(10);
+    const { store, withFault } = await faultyStore();
+    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+    const [ada, omar] = [tokenOf(), tokenOf({ sub: "omar" })];
+
+    const statuses = async (node: Node) => [await node.entrances.websocket(ada), await node.entrances.api(ada), await node.entrances.websocket(omar), await node.ready()];
+    async function revokeElsewhere() {
+      const { endpoint } = await start({ store });
+      await endpoint.revokeAndWait({ user: "ada" });
+      await endpoint.stop();
+    }
+    return { store, withFault, cluster, statuses, revokeElsewhere };
+  }
+  const [waits, knows] = [[503, 503, 503, 503], [401, 401, 200, 200]];
+  const untilStatuses = (read: () => Promise<unknown>, wanted: number[]) =>
+    until(async () => String(await read()) === String(wanted), `the statuses are ${wanted}`, 60_000);
+
+  it.each(["unreachable", "silent"] as const)("keeps a node from being ready while its store is %s", async (fault) => {
+    const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
+    await revokeElsewhere();
+
+    const control = { fault: fault as Fault };
+    const startNode = () => start({ store: withFault(control), pubsub: cluster.createAdapter() });
+    const nodes = await Promise.all([startNode(), startNode()]);
+    for (const node of nodes) expect(await statuses(node)).toEqual(waits);
+
+    control.fault = "none";
+    for (const node of nodes) await untilStatuses(() => statuses(node), knows);
+  });
+
+  it.each([true, false])("comes only from a peer that has read the store: %s", async (hasRead) => {
+    const { store, withFault, cluster, statuses, revokeElsewhere } = await setUp();
+    await revokeElsewhere();
+    await start({ pubsub: cluster.createAdapter() });
+    const away = () => start({ store: withFault({ fault: "unreachable" }), pubsub: cluster.createAdapter() });
+
+    const node = await away();
+    expect(await statuses(node)).toEqual(waits);
+
+    const peer = await (hasRead ? start({ store, pubsub: cluster.createAdapter() }) : away());
+    if (!hasRead) return expect(await statuses(node)).toEqual(waits);
+    await untilStatuses(() => statuses(node), knows);
+
+    // The copy is as good as the original.
+    await peer.endpoint.stop();
+    const next = await away();
+    await untilStatuses(() => statuses(next), knows);
+  });
+
+  it.each(["refuses to open", "refuses to read"] as const)("stops the start if the store %s", async (fault) => {
+    const { withFault } = await faultyStore();
+    const endpoint = create({ store: withFault({ fault }) });
+
+    await expect(endpoint.listen({ port: 0, host: "127.0.0.1" })).rejects.toMatchObject({
+      code: "store_unusable",
+      message: expect.stringMatching(/revocations.*permission denied/),
+    });
+  });
+
+  it.each(["has lost its broker", "has lost another node", "is alone on the mesh"])("reaches a running node that %s", async (how) => {
+    const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
+    const control = { fault: "none" as Fault };
+    const pubsub = { ...cluster.createAdapter(), ...(how === "is alone on the mesh" && { engine: "mesh" }) };
+    const node = await start({ store: withFault(control), pubsub, readyNeedsEngine: false });
+
+    if (how === "has lost its broker") pubsub.healthy = false;
+    if (how === "has lost another node") {
+      await start({ name: "other", pubsub: cluster.createAdapter() });
+      cluster.cutOff(["other"]);
+    }
+
+    control.fault = "unreachable";
+    await lasting(2_000);
+    expect(await statuses(node)).toEqual([200, 200, 200, 200]);
+    control.fault = "none";
+    await lasting(2_000);
+
+    await revokeElsewhere();
+    await untilStatuses(() => statuses(node), knows);
+  });
+});
+
+describe("a revocation survives", () => {
+  function newStore(): Store {
+    const folder = mkdtempSync(join(tmpdir(), "simurgh-sign-outs-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    return fileStore({ folder });
+  }
+
+  async function exportOf({ endpoint }: Node, pattern?: string): Promise<string> {
+    let text = "";
+    for await (const line of endpoint.storedRooms.export(pattern)) text += line;
+    return text;
+  }
+
+  it("a restore, which revokes all earlier tokens", async () => {
+    const store = newStore();
+    await (await start({ store })).endpoint.stop();
+    const before = tokenOf({ iat: Math.floor(nowS()) });
+
+    await store.markRestored?.();
+    const after = tokenOf({ iat: Math.floor(nowS()) });
+    const node = await start({ store });
+    expect([await node.statusOf(before), await node.statusOf(after)]).toEqual([401, 200]);
+  });
+
+  const transfers: Record<string, (from: Node, to: Node) => Promise<unknown>> = {
+    code: async (from, to) => to.endpoint.storedRooms.import(await exportOf(from)),
+    "the HTTP API": async (from, to) => to.request("rooms/import", JSON.parse((await from.request("rooms/export")).body).lines),
+  };
+
+  it.each([
+    ["code", "files"],
+    ["code", "memory"],
+    ["the HTTP API", "files"],
+  ])("an export and import by %s, in %s", async (how, kind) => {
+    const [source, target] = kind === "files" ? [newStore(), newStore()] : [memoryStore(), memoryStore()];
+    const [from, to] = [await start({ store: source, hasRooms: true }), await start({ store: target, hasRooms: true })];
+    const issuedBefore = new Date(Date.now() - 60_000);
+    for (const revocation of [{ user: "ada" }, { tokenId: "lost" }, { issuedBefore }]) from.endpoint.revoke(revocation);
+    to.endpoint.revoke({ user: "kim" });
+
+    await transfers[how]?.(from, to);
+    const revoked = [{}, { sub: "omar", jti: "lost" }, { sub: "omar", iat: nowS() - 120 }, { sub: "kim" }].map(tokenOf);
+
+    for (const node of kind === "files" ? [to, await start({ store: target })] : [to]) {
+      for (const token of revoked) expect(await node.statusOf(token), token).toBe(401);
+      expect(await node.statusOf(tokenOf({ sub: "omar" }))).toBe(200);
+    }
+  });
+
+  it("but is not for whoever has only some of the rooms", async () => {
+    const [from, to] = [await start({ hasRooms: true }), await start({ hasRooms: true })];
+    from.endpoint.revoke({ user: "ada" });
+    const all = await exportOf(from);
+
+    expect(all).toContain("user:ada");
+    expect(await exportOf(from, "game:*")).toBe("");
+    expect((await to.request("rooms/import?pattern=game:1", all, `${KEY}-of-one-game`)).status).toBe(200);
+    expect(await to.statusOf(tokenOf())).toBe(200);
+  });
+});
