@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from "commander";
 import { SimurghError, stackOf } from "../shared/errors.js";
+import { readSecret } from "../system/cluster-id.js";
 import { flushOutput, writeErr } from "../system/output.js";
 import { build } from "../system/process-metrics.js";
 import { warnAboutStrayWhitespace } from "./stray-whitespace.js";
@@ -48,6 +49,15 @@ function printUsageError(text: string): void {
   printError(text.replace(/:\/\/.*@/s, "://"));
 }
 
+/** The other commands work with any secret, so that an operator can still inspect a fleet, or export its rooms. */
+const startingNodes = ["dev", "up", "node", "deploy"];
+
+function checkInput(command: Command): void {
+  // Throws for a short secret, before a port opens or a node starts.
+  if (startingNodes.includes(command.name())) readSecret();
+  warnAboutStrayWhitespace(command);
+}
+
 function report(error: unknown): number {
   // Commander has already printed the message.
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : usageError;
@@ -75,7 +85,7 @@ const program = new Command("simurgh")
   .configureHelp({ minWidthToWrap: 20 })
   .configureOutput({ writeErr: printError, outputError: printUsageError })
   .showHelpAfterError("(add --help for the options)")
-  .hook("preAction", (_program, command) => warnAboutStrayWhitespace(command))
+  .hook("preAction", (_program, command) => checkInput(command))
   .exitOverride();
 
 // Only the given command is loaded, which makes the start faster. The help of the program lists all.

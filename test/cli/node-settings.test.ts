@@ -35,7 +35,6 @@ describe("a node warns at its start", () => {
     ["a broker without a secret", { SIMURGH_SECRET: "" }, { engine: "redis" }, "set SIMURGH_SECRET"],
     ["all addresses without a secret", { SIMURGH_SECRET: "" }, { host: "::" }, "set SIMURGH_SECRET"],
     ["a platform without an engine", { DYNO: "web.1" }, { host: "::" }, "SIMURGH_ENGINE=postgres"],
-    ["a short secret", { SIMURGH_SECRET: "1" }, {}, "forge tokens"],
     ["peers beside a broker", {}, { engine: "nats", peers: ["a:1"] }, "have no effect"],
     ["--idle-period without a broker", {}, { idlePeriod: 90 }, "has no effect"],
   ])("about %s", (_name, env, options, warning) => {

@@ -1,4 +1,3 @@
-import { secretBytesMin } from "../../adapters/mesh/options.js";
 import type { Logger } from "../../shared/logger.js";
 import { currentPlatform } from "../../system/platform.js";
 import { variables } from "../fleet/messages.js";
@@ -23,10 +22,6 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
   if (!process.env[variables.secret] && (hasBroker || isPublic)) {
     logger.warn(RANDOM_KEY, { fix: SET_SECRET });
   }
-
-  const secretBytes = Buffer.byteLength(process.env[variables.secret] ?? "");
-  if (secretBytes > 0 && secretBytes < secretBytesMin)
-    logger.warn(`${variables.secret} is so short that others can forge tokens`, { fix: SET_SECRET });
 
   if (platform !== undefined && !hasBroker && !isLinked(options)) {
     const fix = `before you run a second instance, set ${variables.engine}=postgres and DATABASE_URL`;

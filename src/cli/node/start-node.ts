@@ -7,6 +7,7 @@ import { formatHostPort } from "../../cluster/node-address.js";
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
 import type { RequestWait } from "../../endpoint/app-host.js";
 import type { Logger } from "../../shared/logger.js";
+import { readSecret } from "../../system/cluster-id.js";
 import { makeUpKey } from "../../system/made-up-key.js";
 import { forward } from "../../transports/forward.js";
 import { brokerUrl, describeEngine, loadEngine } from "../engine.js";
@@ -122,10 +123,6 @@ export async function startNode(
     requestWait,
     takeOver: listening.takeOver ?? ((client) => forward(client, { host, port })),
   };
-}
-
-function readSecret(): string | undefined {
-  return process.env[variables.secret] || undefined;
 }
 
 function acceptedSecretsOf({ engine }: NodeOptions): readonly string[] {
