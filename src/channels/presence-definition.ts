@@ -13,6 +13,8 @@ export interface Publication {
   readonly key?: string;
   /** Null removes the presence. A reply removes it too, and tells the client why. */
   readonly meta: object | null | Reply;
+  /** For the log: where the value doesn't match its schema. */
+  readonly issue?: string;
 }
 
 export interface ClientPresence {
@@ -55,9 +57,11 @@ export function definePresence(
       if (value === null) return { meta: null };
       if (!isRecord(value)) return { meta: new Refusal("invalid payload") };
 
-      return andThen(check(schema, value), (checked) => ({
-        meta: "refusal" in checked ? checked.refusal : metaOf(checked.value, assigns),
-      }));
+      return andThen(check(schema, value), (checked) =>
+        "refusal" in checked
+          ? { meta: checked.refusal, issue: checked.issue }
+          : { meta: metaOf(checked.value, assigns) },
+      );
     },
   };
 }

@@ -39,3 +39,8 @@ export class ChannelError extends Error {
     Object.assign(this, { status, response, reason, code, issues });
   }
 }
+
+/** Why something failed, for the console. The message of a `ChannelError` has its issues, which can quote the payload. */
+export function reasonOf(error: unknown): string {
+  return error instanceof ChannelError ? (error.reason ?? error.status) : String(error);
+}

@@ -1,4 +1,4 @@
-import { ChannelError } from "./errors.js";
+import { ChannelError, reasonOf } from "./errors.js";
 import { after } from "./timer.js";
 
 /** In this time, each failure is logged once, and at most `warningsMax` different ones. */
@@ -34,7 +34,7 @@ export class PushWarnings {
       // The application knows of a push that it has aborted itself.
       if (reply.isHandled || Object(error).name === "AbortError") return;
 
-      const message = error instanceof ChannelError ? error.message : `push ${event}: ${error}`;
+      const message = `push ${event}: ${reasonOf(error)}`;
       // `await` calls `then` only in a later microtask.
       after(0, () => reply.isHandled || this.#warn(topic ? `${message} (in ${topic})` : message));
     });

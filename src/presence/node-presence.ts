@@ -290,6 +290,12 @@ export class NodePresence {
     };
   }
 
+  /** A client doesn't wait for the reply to its value. */
+  warnOfInvalid(topic: string, issue: string): void {
+    const fix = "correct the client's value or the presence's schema";
+    this.#context.logger.warn("invalid presence", { topic, issue, fix });
+  }
+
   /** Logs mistakes of the application, which often ignores the result: the user would be missing without a trace. */
   #refuse(topic: string, reason: PresenceFault): PresenceResult {
     const { name, isSetByClients } = this.settings;

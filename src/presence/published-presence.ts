@@ -189,7 +189,9 @@ export class PublishedPresence implements ChannelAttachment {
   #publish(channel: AttachedChannel, read: Publication | Reply): Reply | undefined {
     if (read instanceof Reply) return read;
 
-    const { key = this.#ownKey, meta } = read;
+    const { key = this.#ownKey, meta, issue } = read;
+    if (issue !== undefined) this.#node.warnOfInvalid(channel.topic, issue);
+
     if (meta === null || (this.#isReplaced && key === this.#ownKey)) {
       this.#node.untrack(channel, channel.topic, key);
       return undefined;

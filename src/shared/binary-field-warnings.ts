@@ -1,4 +1,4 @@
-import { binaryFieldOf } from "./binary-field.js";
+import { hasBinaryField } from "./binary-field.js";
 import type { Logger } from "./logger.js";
 import type { Reply } from "./result.js";
 
@@ -37,12 +37,10 @@ export class BinaryFieldWarnings {
     if (checked.size >= EVENTS_MAX || String(event).length > EVENT_LENGTH_MAX) return;
 
     checked.add(event);
-    const field = binaryFieldOf(payload);
-    if (field === undefined) return;
+    if (!hasBinaryField(payload)) return;
 
     this.#logger.warn(`a ${kind} has bytes in a field, which do not arrive as bytes`, {
       [kind === "join reply" ? "channel" : "event"]: event,
-      field,
       fix: this.#fix,
     });
   }

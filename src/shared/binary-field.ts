@@ -1,10 +1,10 @@
-/** The name of the first top-level field that holds bytes, which JSON cannot carry. Calls no getter. */
-export function binaryFieldOf(payload: unknown): string | undefined {
+/** Whether a top-level field holds bytes, which JSON cannot carry. Calls no getter. */
+export function hasBinaryField(payload: unknown): boolean {
   // A payload with `toJSON` decides by itself what is sent.
   if (typeof payload !== "object" || payload === null || isBinary(payload) || "toJSON" in payload)
-    return undefined;
+    return false;
 
-  return Object.keys(payload).find((name) => isBinary(Object.getOwnPropertyDescriptor(payload, name)?.value));
+  return Object.keys(payload).some((name) => isBinary(Object.getOwnPropertyDescriptor(payload, name)?.value));
 }
 
 function isBinary(value: unknown): boolean {

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { channel, createEndpoint, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
-import { binaryFieldOf } from "../../src/shared/binary-field.js";
+import { hasBinaryField } from "../../src/shared/binary-field.js";
 import { connect } from "../../src/testing/index.js";
 import { MemoryLogger } from "../support/channels/node.js";
 
@@ -38,7 +38,7 @@ async function open() {
 const warning = (kind: string, fields: object) => ({
   level: "warn",
   message: expect.stringContaining(`a ${kind} has`),
-  fields: { ...fields, field: "data", fix: expect.stringContaining("base64") },
+  fields: { ...fields, fix: expect.stringContaining("base64") },
 });
 
 describe("bytes in a field of a payload", () => {
@@ -122,13 +122,13 @@ describe("bytes in a field of a payload", () => {
 });
 
 it.each([
-  ["a Buffer", { a: 1, b: Buffer.alloc(1) }, "b"],
-  ["a typed array", { b: new Float32Array(1) }, "b"],
-  ["bytes as the whole payload", new Uint8Array(1), undefined],
-  ["bytes at a deeper level", { a: file }, undefined],
-  ["a payload with toJSON", { ...file, toJSON: () => ({}) }, undefined],
-  ["a getter", Object.defineProperty({}, "a", { enumerable: true, get: expect.unreachable }), undefined],
-  ["null", null, undefined],
-])("binaryFieldOf handles %s", (_case, payload, field) => {
-  expect(binaryFieldOf(payload)).toBe(field);
+  ["a Buffer", { a: 1, b: Buffer.alloc(1) }, true],
+  ["a typed array", { b: new Float32Array(1) }, true],
+  ["bytes as the whole payload", new Uint8Array(1), false],
+  ["bytes at a deeper level", { a: file }, false],
+  ["a payload with toJSON", { ...file, toJSON: () => ({}) }, false],
+  ["a getter", Object.defineProperty({}, "a", { enumerable: true, get: expect.unreachable }), false],
+  ["null", null, false],
+])("hasBinaryField handles %s", (_case, payload, expected) => {
+  expect(hasBinaryField(payload)).toBe(expected);
 });

@@ -334,7 +334,7 @@ describe("a failed push", () => {
 
     for (let count = 0; count < 20; count++) void chat.push("say", tooLong);
     await pass(11_000);
-    expect(pushWarnings()).toEqual([expect.stringContaining("push say: invalid payload: text")]);
+    expect(pushWarnings()).toEqual([expect.stringContaining("push say: invalid payload")]);
 
     for (let count = 0; count < 20; count++) void chat.push(`event ${count}`);
     await pass(1_000);

@@ -72,7 +72,7 @@ describe("a push", () => {
     await one.push("bytes", new ArrayBuffer(2));
 
     expect(received).toHaveLength(2);
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/field data of the push note .* base64/)]]);
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/a field of the push note .* base64/)]]);
   });
 
   it("is rejected with the limit if it is too large or too deep, and nothing else is touched", async () => {

@@ -259,9 +259,9 @@ describe("a presence that clients set", () => {
   });
 
   it.each([
-    ["invalid payload", { x: "left" }],
-    ["presence above 4096 bytes", { x: 1, text: "a".repeat(5_000) }],
-  ])("is hidden after a value with %s, and the console warns once", async (reason, value) => {
+    ["invalid payload", { x: "left" }, ["invalid presence"]],
+    ["presence above 4096 bytes", { x: 1, text: "a".repeat(5_000) }, []],
+  ])("is hidden after a value with %s, and the console warns once", async (reason, value, logged) => {
     const warnings = catchWarnings();
     const { open, logger } = await start();
     const [writer, reader] = [await open(), await open()];
@@ -273,7 +273,7 @@ describe("a presence that clients set", () => {
     setPresence(writer.handle, { ...value, more: 1 } as never);
     await until(() => writer.down.count(reason) === 2, "both are refused");
     expect(warnings).toEqual([expect.stringContaining(reason)]);
-    expect(logger.lines.filter(({ level }) => level === "warn")).toEqual([]);
+    expect(logger.at("warn")).toEqual(logged);
 
     setPresence(writer.handle, { x: 2 });
     await eventually(reader.metas).toMatchObject([{ x: 2 }]);

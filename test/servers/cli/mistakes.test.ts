@@ -100,7 +100,7 @@ push sya: unmatched event`,
   [
     "a payload that does not match the schema",
     async () => (await join("room:1")).push("say", { body: 1 }),
-    `WARN  invalid payload path=/socket topic=room:1 event=say issue="body: Invalid input: expected string, received number" fix="correct the client's payload or the event's schema"
+    `WARN  invalid payload path=/socket topic=room:1 event=say issue=payload.body fix="correct the client's payload or the event's schema"
 push say: invalid payload: body: Invalid input: expected string, received number`,
   ],
   [
