@@ -52,12 +52,3 @@ export function logDenial(result: unknown, topic: string, logger: Logger): void 
     fix: "if you meant to refuse, return error(…): see docs/reference/channels.md#how-to-refuse",
   });
 }
-
-export function checkAdmissionResult(
-  _callback: "join",
-  result: unknown,
-  topic: string,
-  logger: Logger,
-): void {
-  logDenial(result, topic, logger);
-}

@@ -1,3 +1,4 @@
+import { checkOptionsOf } from "../options/read-options.js";
 import * as Y from "yjs";
 import { Denial, refusesWithoutReply } from "../channels/admission-result.js";
 import {
@@ -67,6 +68,8 @@ export function withDocument<
   channel: Channel<Sends, Assigns, Params, Joined, Pushes, History>,
   options: DocumentOptions = {},
 ): Channel<Sends, Assigns, Params, Joined, Pushes, History, DocumentRoom> {
+  checkOptionsOf("withDocument()", options, { load: true, save: true, idleMs: true });
+
   const { callbacks } = channel;
   const { load, save, idleMs } = options;
   if (Y.decodeUpdate === undefined) throw tooOld("yjs");

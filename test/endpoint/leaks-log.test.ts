@@ -12,6 +12,8 @@ import { withAnswers } from "../../src/ai.js";
 import { connect, setPresence } from "../../src/client-node.js";
 import { channel, createEndpoint, memoryStore, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
+import { withDocument } from "../../src/yjs.js";
+import { documentProvider } from "../../src/yjs-client.js";
 import { chatChannel } from "../ai/chats.js";
 import { sdk7 } from "../ai/sdks.js";
 import { MemoryLogger } from "../support/channels/node.js";
@@ -24,7 +26,9 @@ const KEY = "the-key-of-a-server-of-the-shop";
 type Schema = StandardSchemaV1<Record<string, unknown>>;
 type Fields = Record<string, unknown>;
 
-async function open(schema: Schema = z.looseObject({})) {
+const named = z.object({ name: z.string() });
+
+async function open(schema: Schema) {
   const consoles = (["warn", "error"] as const).map((level) => vi.spyOn(console, level).mockReturnValue());
   onTestFinished(() => void vi.restoreAllMocks());
 
@@ -36,7 +40,11 @@ async function open(schema: Schema = z.looseObject({})) {
   const room = channel()
     .state(() => ({}))
     .join(() => {})
-    .action("say", schema, () => {});
+    .task("mail", { retryMs: 0 }, () => Promise.reject(new Error("no mail server")))
+    .action("say", schema, () => {})
+    .action("mail", named, (room, { name }) => void room.start("mail", name))
+    .action("date", named, (room, { name }) => void Reflect.set(room.state, name, new Date()))
+    .action("pollute", named, (_room, { name }) => void Reflect.set(Object.prototype, name, 1));
   const chat = withAnswers(chatChannel, {
     readUIMessageStream: sdk7.ai.readUIMessageStream,
     answer: () => expect.unreachable(),
@@ -51,7 +59,8 @@ async function open(schema: Schema = z.looseObject({})) {
       channel().join(schema, () => {}),
     )
     .channel("room", room)
-    .channel("chat", chat);
+    .channel("chat", chat)
+    .channel("doc", withDocument(channel().join(schema, () => ({ canWrite: true }))));
 
   const logger = new MemoryLogger();
   const onError = vi.fn();
@@ -278,8 +287,27 @@ it.each<[string, (scene: Scene) => Promise<unknown>]>([
     "a push with bytes in a field",
     async ({ join }) => (await join("plain")).push("say", { [SECRET]: new Uint8Array(1) }),
   ],
+  ["a key of the state", ({ endpoint }) => endpoint.room("room").call("date", { name: SECRET })],
+  ["a key on a built-in object", ({ endpoint }) => endpoint.room("room").call("pollute", { name: SECRET })],
+  [
+    "the key of a dropped task",
+    async ({ endpoint, logger }) => {
+      await endpoint.room("room").call("mail", { name: SECRET });
+      await until(() => logger.at("error").includes("timer or task dropped"), "the task is dropped");
+    },
+  ],
+  [
+    "the params of a document with unsaved edits",
+    async ({ client, untilConsole }) => {
+      const provider = documentProvider(client, "doc", { params: { password: SECRET } });
+      provider.doc.getText().insert(0, "a");
+      await until(() => provider.error, "the join is refused");
+      provider.destroy();
+      await untilConsole();
+    },
+  ],
 ])("nothing quotes %s", async (_name, send) => {
-  const scene = await open();
+  const scene = await open(v.object({ password: v.optional(v.number()) }));
   await send(scene);
 
   expect(scene.written()).not.toContain(SECRET);

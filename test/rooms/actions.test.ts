@@ -127,7 +127,7 @@ describe("an action that fails", () => {
     ["throws", "action crashed", "SyntaxError"],
     ["returns a promise", "action crashed", "must return its value, not a promise"],
     ["returns the room", "action crashed", "a room cannot be sent"],
-    ["stores a Map", "action crashed", "state.players.all is a Map"],
+    ["stores a Map", "action crashed", "state.*.* is a Map"],
     ["stores too much", "state too large", "rooms.stateBytesMax"],
     ["replies too much", "broadcasts too large", "rooms.stateBytesMax"],
     ["sets an unknown timer", "action crashed", "the channel has no timer"],

@@ -382,10 +382,10 @@ describe("the state of a callback", () => {
       const state = deepFreeze({ seats: {}, list: [], ...further });
 
       expect(() => change(state, (given) => Reflect.set(given, "seats", new Map()))).toThrow(
-        "state.seats is a Map",
+        "state.* is a Map",
       );
       expect(() => change(state, ({ list }) => Reflect.set(list, 4_000_000_000, 1))).toThrow(
-        "state.list[0] is undefined",
+        "state.*[0] is undefined",
       );
     },
   );

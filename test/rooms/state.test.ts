@@ -37,12 +37,12 @@ describe("the state of a room", () => {
   });
 
   it.each([
-    ["a Date", new Date(0), "state.value is a Date"],
-    ["NaN", Number.NaN, "state.value is NaN"],
-    ["Infinity", Number.POSITIVE_INFINITY, "state.value is Infinity"],
-    ["a function", () => {}, "state.value is a function"],
-    ["a Set as the first item of a list", [new Set(), 1], "state.value[0] is a Set"],
-    ["undefined as the last item of a list", [1, undefined], "state.value[1] is undefined"],
+    ["a Date", new Date(0), "state.* is a Date"],
+    ["NaN", Number.NaN, "state.* is NaN"],
+    ["Infinity", Number.POSITIVE_INFINITY, "state.* is Infinity"],
+    ["a function", () => {}, "state.* is a function"],
+    ["a Set as the first item of a list", [new Set(), 1], "state.*[0] is a Set"],
+    ["undefined as the last item of a list", [1, undefined], "state.*[1] is undefined"],
   ])("cannot hold %s, and the log names the place", async (_what, value, place) => {
     const node = await cluster().start(roomThatStores(value));
     const ada = await node.join("room:1");

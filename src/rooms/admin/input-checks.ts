@@ -1,5 +1,6 @@
 /** Checks of what operators give. Each throws `room_input_invalid`. */
 
+import { InvalidState } from "../state/state-errors.js";
 import { patternFault } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { isRecord, type Json } from "../../shared/json.js";
@@ -71,6 +72,6 @@ export function requireState(value: unknown): Json {
   try {
     return toState(value);
   } catch (cause) {
-    throw invalidInput(plainMessageOf(cause));
+    throw invalidInput(cause instanceof InvalidState ? cause.messageWithKeys() : plainMessageOf(cause));
   }
 }

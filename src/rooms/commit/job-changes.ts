@@ -122,14 +122,13 @@ export class JobChanges {
   }
 
   retryLater(job: Job): void {
-    const { name, key, attempts } = job;
+    const { name, attempts } = job;
     const failedAttempts = (job.failedAttempts ?? 0) + 1;
 
     if (retriedMs(failedAttempts) >= (this.#writer.definition.retryMs.get(name) ?? 0)) {
       this.#context.logger.error("timer or task dropped", {
         topic: this.#topic,
         name,
-        key,
         attempts,
         fix: "fix the cause, and run simurgh rooms retry within 7 days",
       });
@@ -169,7 +168,7 @@ export class JobChanges {
       if (fits(encodeFailedJob({ ...job, lastError: undefined }))) continue;
 
       failedJobs.delete(id);
-      const fields = { topic: this.#topic, name: job.name, key: job.key };
+      const fields = { topic: this.#topic, name: job.name };
       this.#context.logger.error("room has no space to keep a given-up timer or task", fields);
     }
 
@@ -211,9 +210,8 @@ export class JobChanges {
   /** The node of an attempt has died or frozen. That may be the fault of the task, which must not bring down one node after another. */
   #recoverTask(job: TaskJob): void {
     const { logger, random } = this.#context;
-    const { name, key } = job;
     const lostAttempts = (job.lostAttempts ?? 0) + 1;
-    const fields = { topic: this.#topic, name, key, lostAttempts };
+    const fields = { topic: this.#topic, name: job.name, lostAttempts };
 
     if (lostAttempts >= LOST_ATTEMPTS_MAX) {
       logger.error("task dropped, because its node has failed in each of its last attempts", {

@@ -107,8 +107,9 @@ export function protectingPrototypes<Result>(work: () => Result): Result {
   }
 
   if (changed === undefined) return result;
+  // Without the key, which usually comes from a payload.
   throw new TypeError(
-    `the callback set ${JSON.stringify(changed.slice(0, 100))} on a built-in object, through a key such as __proto__: ` +
+    "the callback set a property on a built-in object, through a key such as __proto__: " +
       "make the new object with Object.create(null)",
   );
 }

@@ -103,6 +103,6 @@ export function applyChanges(state: Json, changes: readonly Change[]): Json {
   return result;
 }
 
-function misfit([kind, path]: Change): TypeError {
-  return new TypeError(`${kind} does not fit the state at ${path.join(".")}`);
+function misfit([kind]: Change): TypeError {
+  return new TypeError(`${kind} does not fit the state`);
 }

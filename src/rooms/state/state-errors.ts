@@ -14,10 +14,25 @@ export class TooManyKeys extends RangeError {}
 export class NotJson extends TypeError {
   /** The keys and indexes that lead to the value. Each level adds its own while the error passes. */
   readonly path: (string | number)[] = [];
+}
 
-  /** Such as `state.players is a Map`. */
-  describe(): string {
-    const steps = this.path.map((step) => (typeof step === "number" ? `[${step}]` : `.${step}`));
-    return `state${steps.join("")} ${this.message}`;
+/** Any key may have come from a payload, and the message is logged, so it names none: `state.*[0] is a Map`. */
+export class InvalidState extends TypeError {
+  readonly #cause: NotJson;
+
+  constructor(cause: NotJson) {
+    super(describe(cause, () => "*"));
+    this.#cause = cause;
   }
+
+  /** For whoever has sent the state. */
+  messageWithKeys(): string {
+    return describe(this.#cause, (key) => key);
+  }
+}
+
+function describe({ path, message }: NotJson, show: (key: string) => string): string {
+  const steps = path.map((step) => (typeof step === "number" ? `[${step}]` : `.${show(step)}`));
+  const fix = "use objects, arrays, strings, finite numbers, booleans and null";
+  return `state${steps.join("")} ${message}, which JSON cannot store: ${fix}`;
 }

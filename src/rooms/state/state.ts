@@ -12,7 +12,7 @@ import { Finalizer } from "./finalize.js";
 import { HiddenNames, namesInTexts } from "./inherited-names.js";
 import { plainOf, type StateValue } from "./overlay.js";
 import { isContainer } from "./plain-json.js";
-import { NotJson } from "./state-errors.js";
+import { InvalidState, NotJson } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
 
 /**
@@ -148,10 +148,7 @@ function finalize(
   try {
     return finalizer.finalize(value, old);
   } catch (cause) {
-    if (!(cause instanceof NotJson)) throw cause;
-
-    const fix = "use objects, arrays, strings, finite numbers, booleans and null";
-    throw new TypeError(`${cause.describe()}, which JSON cannot store: ${fix}`);
+    throw cause instanceof NotJson ? new InvalidState(cause) : cause;
   }
 }
 

@@ -1,5 +1,6 @@
 /** What happens to unsaved edits when a provider, its client or its page closes. */
 
+import { reasonOf } from "../../client/errors.js";
 import { after } from "../../client/timer.js";
 import type { DocumentChannel } from "./document-channel.js";
 import type { UnsavedEdits } from "./unsaved-edits.js";
@@ -84,9 +85,9 @@ export class Closing {
     if (this.#edits.isEmpty || this.#hasWarned) return;
     this.#hasWarned = true;
 
-    const cause =
-      this.#failure()?.message ??
-      "it was closed before they were confirmed; await provider.whenSaved() first";
+    const cause = reasonOf(
+      this.#failure() ?? "it was closed before they were confirmed; await provider.whenSaved() first",
+    );
     console.warn(`simurgh: the last edits of ${this.#channel.topic} may be lost: ${cause}`);
   }
 
