@@ -35,7 +35,21 @@ export const app = socket({ user: () => "42" }).channel("game:*", game);
 const LISTEN = `
 const { createServer } = await import("node:http");
 const server = createServer((_request, response) => {
-  endpoint.broadcast("game:1", "news", {});
+  const describeAda = (scope, name) => {
+    scope.setUser({ id: "of-ada", email: "of-ada@example.com" });
+    scope.setExtra(name, "of-ada").setTag(name, "of-ada").setContext(name, { card: "of-ada" });
+    scope.addBreadcrumb({ message: "of-ada" }).setTransactionName("of-ada").setFingerprint(["of-ada"]);
+    scope.addEventProcessor((event) => ({ ...event, logger: "of-ada" }));
+  };
+
+  describeAda(Sentry.getIsolationScope(), "request");
+  Sentry.withScope((scope) => {
+    describeAda(scope, "block");
+    Sentry.startSpan({ name: "of-ada" }, (span) => {
+      response.write(span.spanContext().traceId);
+      endpoint.broadcast("game:1", "news", {});
+    });
+  });
   response.end();
 });
 await endpoint.attach(server);
@@ -56,16 +70,18 @@ async function startSentry() {
   return { events, dsn: `http://key@127.0.0.1:${(server.address() as AddressInfo).port}/1` };
 }
 
-it("the monitoring guide sends errors to Sentry, with their stacks, causes and context", async () => {
+/** Runs the example of the monitoring guide, with more options for `Sentry.init`. */
+async function startExample(options: object = {}) {
   const { events, dsn } = await startSentry();
   const printed = codeBlocks("docs/monitoring.md").find((block) => block.text.includes("Sentry.init"));
+  const example = printed?.text.replace("Sentry.init({", `Sentry.init({ ...${JSON.stringify(options)},`);
 
   const folder = mkdtempSync(join(tmpdir(), "simurgh-sentry-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
   writeFileSync(join(folder, "socket.js"), SOCKET);
-  writeFileSync(join(folder, "server.js"), `${printed?.text}\n${LISTEN}`);
+  writeFileSync(join(folder, "server.js"), `${example}\n${LISTEN}`);
 
   const server = startProgram(process.execPath, ["server.js"], { SENTRY_DSN: dsn }, folder);
   onTestFinished(() => void server.child.kill("SIGKILL"));
@@ -73,6 +89,12 @@ it("the monitoring guide sends errors to Sentry, with their stacks, causes and c
   const port = Number((await server.line("port ")).split(" ")[1]);
   const client = await connectChannels(port);
   await client.join("game:1");
+  return { events, server, port, client };
+}
+
+it("the monitoring guide sends errors to Sentry, with their stacks, causes and context", async () => {
+  const { events, server, client } = await startExample();
+
   await client.send("1", "2", "game:1", "move", {});
   await until(() => events.length === 1, "the action's error has arrived");
   await client.send("1", "3", "game:1", "finish", {});
@@ -99,10 +121,24 @@ it("the monitoring guide sends errors to Sentry, with their stacks, causes and c
   ]);
   expect(events[1]).not.toHaveProperty("user.id");
   expect(server.stderr).toContain("action crashed");
+});
 
-  // The request of one user makes a callback fail for another.
-  await fetch(`http://127.0.0.1:${port}/publish`);
-  await until(() => events.length === 3, "the intercept's error has arrived");
-  expect(events[2]).toMatchObject({ tags: { kind: "intercept" }, user: { id: "42" } });
-  expect(events[2]).not.toHaveProperty("request.url");
+it.each([
+  ["by default", {}],
+  ["with tracing", { tracesSampleRate: 1 }],
+  ["with OpenTelemetry", { tracesSampleRate: 1, enableOpenTelemetrySetup: true }],
+])("an error inherits nothing from another user's request: %s", async (_name, options) => {
+  const { events, port } = await startExample({ ...options, initialScope: { tags: { region: "eu" } } });
+
+  // Ada's request makes a callback fail for the user 42.
+  const response = await fetch(`http://127.0.0.1:${port}/of-ada`);
+  const traceId = await response.text();
+  await until(() => events.length === 1, "the intercept's error has arrived");
+
+  expect(events[0]).toMatchObject({ tags: { kind: "intercept", region: "eu" }, user: { id: "42" } });
+  // The stack trace quotes the program.
+  const sent = JSON.stringify(events[0], (key, value) => (key === "stacktrace" ? undefined : value));
+  expect(sent).not.toContain("of-ada");
+  expect(traceId).toMatch(/^[0-9a-f]{32}$/);
+  expect(sent).not.toContain(traceId);
 });
