@@ -1,4 +1,5 @@
 import { copyJson } from "../shared/json.js";
+import { withoutErrors } from "../shared/json-errors.js";
 import type { Chunk, Message } from "./chat-state.js";
 import { isUnfinished } from "./conversation.js";
 
@@ -25,6 +26,12 @@ const deltaFields: Readonly<Record<string, string>> = {
 
 /** Marks a `finish` without a reason. Only hand-written streams send one, to say that they are complete. */
 const UNSTATED = "unstated";
+
+/** Runs before the SDK gets the chunk, because the SDK merges metadata, which would make an error's fields those of a plain object. */
+function withoutErrorsIn(chunk: Chunk): Chunk {
+  // A chunk is a plain object, so it keeps its fields.
+  return withoutErrors(chunk) as Chunk;
+}
 
 /** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */
 export class AnswerReader {
@@ -58,7 +65,7 @@ export class AnswerReader {
 
     // A broken stream also closes the input, because an error would discard the chunks that the SDK has not read yet.
     void stream
-      .pipeTo(new WritableStream({ write: (chunk) => this.#take(chunk) }), { signal })
+      .pipeTo(new WritableStream({ write: (chunk) => this.#take(withoutErrorsIn(chunk)) }), { signal })
       .catch(fail)
       .then(() => {
         this.passDeltas();

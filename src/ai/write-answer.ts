@@ -1,5 +1,6 @@
 import type { Task } from "../rooms/room-types.js";
 import { copyJson } from "../shared/json.js";
+import { withoutErrors } from "../shared/json-errors.js";
 import { Reply } from "../shared/result.js";
 import { AnswerReader } from "./answer-reader.js";
 import { type Chunk, endsWithResults, type Message, type StoredChat } from "./chat-state.js";
@@ -104,7 +105,8 @@ async function askModel(
 
   if (isStream(answer)) return answer;
 
-  const { reason } = fieldsOf(answer instanceof Reply && answer.status === "error" && answer.response);
+  const isRefusal = answer instanceof Reply && answer.status === "error";
+  const { reason } = fieldsOf(isRefusal && withoutErrors(answer.response));
   if (typeof reason === "string") return reason;
 
   throw new TypeError(

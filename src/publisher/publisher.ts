@@ -4,6 +4,7 @@ import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
+import { withoutErrors } from "../shared/json-errors.js";
 import { PublishError } from "./publish-error.js";
 import { type PublisherOptions, type RequestOptions, requester } from "./requests.js";
 
@@ -156,7 +157,7 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
       async call(action: string, payload?: unknown, { id = randomKey(), assigns, only }: CallOptions = {}) {
         binaryFields.check("call", action, payload);
 
-        const body = { action, payload: requireJson(payload), assigns, only };
+        const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only };
         const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
         const path = topicPath("call", topic);
         return request({ path, body, ...retries, resultField: "status", signal });
@@ -215,15 +216,15 @@ function topicPath(route: string, topic: string, params: Readonly<Record<string,
 
 /** Leaves out other fields, to which the API may give a meaning. */
 function toJsonMessage({ topic, event, payload }: Message): Message {
-  return { topic, event, payload: requireJson(payload) };
+  return { topic, event, payload: toSendable(payload) };
 }
 
-function requireJson(payload: unknown): unknown {
+function toSendable(payload: unknown): unknown {
   // JSON would turn bytes into an object with a key for each of them.
   if (ArrayBuffer.isView(payload) || payload instanceof ArrayBuffer) {
     throw new TypeError("the HTTP API accepts a JSON object as the payload, not bytes");
   }
-  return payload;
+  return withoutErrors(payload);
 }
 
 /** `crypto.randomUUID` is missing in pages without TLS. */

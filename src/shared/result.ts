@@ -1,5 +1,6 @@
 import { SimurghError } from "./errors.js";
 import type { HttpAnswer } from "./http-answer.js";
+import { isError } from "./json-errors.js";
 
 /** A reply with a status. phoenix.js calls the callback that `receive` was given for this status. */
 export class Reply<Status extends string = string, Response = unknown> {
@@ -169,7 +170,7 @@ export const OK_ALONE = new Reply("ok", undefined);
 /** The reply that a result stands for; undefined: there is none. */
 export function toReply(result: unknown): Reply | undefined {
   if (result instanceof Reply) return result;
-  if (result instanceof Error) return error(result);
+  if (isError(result)) return error(result);
   if (result instanceof Refuse) return error({ reason: result.reason ?? "refused" });
   return result === undefined ? undefined : new Reply("ok", result);
 }
@@ -177,9 +178,7 @@ export function toReply(result: unknown): Reply | undefined {
 /** Whether a result is one of the objects that some callback refuses with. No other callback may take it for a yes. */
 export function meansNo(result: unknown): boolean {
   if (result instanceof Reply) return result.status !== "ok";
-  return (
-    result instanceof Error || result instanceof Refuse || result instanceof Stop || isFailedResponse(result)
-  );
+  return isError(result) || result instanceof Refuse || result instanceof Stop || isFailedResponse(result);
 }
 
 /** Other frameworks refuse with a `Response`. Not `instanceof`, because Node loads all of `fetch` when that class is first used. */

@@ -63,7 +63,11 @@ describe("the result of a handler", () => {
   it.each([
     ["returned", () => new Error("no money"), { reason: "no money" }],
     ["in error()", () => error(new RangeError("no money")), { reason: "no money" }],
-    ["with a code", () => error(Object.assign(new Error("no"), { code: 7 })), { reason: "no", code: 7 }],
+    [
+      "with a code",
+      () => error(Object.assign(new Error("no"), { code: "E7" })),
+      { reason: "no", code: "E7" },
+    ],
     [
       "as a reason",
       () => error({ reason: new Error("no money"), left: {} }),

@@ -1,5 +1,6 @@
 import { SimurghError } from "../../shared/errors.js";
-import { requireAwaited } from "../../shared/result.js";
+import { withoutErrors } from "../../shared/json-errors.js";
+import { isPromise, requireAwaited } from "../../shared/result.js";
 
 /** The bytes of a payload; undefined: it is sent as JSON, which would write an ArrayBuffer as `{}`. */
 export function bytesOf(payload: unknown): Uint8Array | undefined {
@@ -7,16 +8,15 @@ export function bytesOf(payload: unknown): Uint8Array | undefined {
   return payload instanceof ArrayBuffer ? new Uint8Array(payload) : undefined;
 }
 
-/**
- * JSON text of any value. An error becomes `{"reason":"its message"}` with its fields; within an object its fields, or its message if
- * it has none. Throws `payload_not_json` for values that JSON cannot write.
- */
+/** JSON text of any value, with only the message and `code` of its errors. Throws `payload_not_json` for values that JSON cannot write. */
 export function toJson(value: unknown): string {
   requireAwaited(value);
-  if (value instanceof Error && !("toJSON" in value)) return toJson({ reason: value.message, ...value });
+
+  let sendable: unknown;
   let text: string | undefined;
   try {
-    text = JSON.stringify(value);
+    sendable = withoutErrors(value);
+    text = JSON.stringify(sendable);
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     const fix = why.endsWith("BigInt") ? ": convert it with String(…)" : "";
@@ -25,15 +25,13 @@ export function toJson(value: unknown): string {
     });
   }
   if (text === undefined) throw new SimurghError("payload_not_json", `${typeof value} is not a JSON value`);
-  if (text === "{}" || !text.includes("{}")) return text;
-  // JSON writes promises and errors as `{}`.
-  const parts = Object.values(Object(value));
-  for (const part of parts) requireAwaited(part);
-  return parts.some((part) => part instanceof Error) ? JSON.stringify(value, withMessages) : text;
-}
 
-function withMessages(_key: string, part: unknown): unknown {
-  return part instanceof Error ? part.message : part;
+  // JSON writes a promise as `{}`.
+  if (typeof sendable === "object" && sendable !== null)
+    for (const part of Object.values(sendable))
+      if (isPromise(part) && text.includes("{}")) requireAwaited(part);
+
+  return text;
 }
 
 /** JSON text of an object. Throws `payload_not_object` for all other values, and for objects such as a Date. */
@@ -51,8 +49,11 @@ export function toObjectJson(value: unknown): string {
 
 const sharedTexts = new WeakMap<object, string>();
 
-/** Encodes a plain object once for all clients that receive it. It MUST NOT be changed afterwards. */
-export function shared(payload: object, json = toJson(payload)): object {
+/**
+ * Encodes a plain object once for all clients that receive it. It MUST NOT be changed afterwards. It isn't searched for errors, so it MUST
+ * hold only values that are JSON already, such as states, views and metas.
+ */
+export function shared(payload: object, json = JSON.stringify(payload)): object {
   sharedTexts.set(payload, json);
   return payload;
 }

@@ -1,5 +1,6 @@
 import { toJson } from "../../channels/delivery/payload.js";
 import type { Json } from "../../shared/json.js";
+import { withoutErrors } from "../../shared/json-errors.js";
 import { isPromise } from "../../shared/result.js";
 import type { JsonContainer } from "../state/changes.js";
 import { INHERITED_VALUES } from "../state/inherited-names.js";
@@ -25,7 +26,7 @@ export function isConstant(value: unknown): value is JsonContainer {
 export function viewToJson(result: unknown, { refusesInherited = false } = {}): Json {
   if (isConstant(result)) return result;
   if (refusesInherited && INHERITED_VALUES.has(result)) throw new InheritedValue();
-  if (!isPlain(result) || Object.values(result).some(hasOwnRule)) return JSON.parse(toJson(result));
+  if (!isPlain(result) || Object.values(result).some(isPromise)) return JSON.parse(toJson(result));
 
   try {
     return convert(result, "", 0) ?? null;
@@ -35,11 +36,6 @@ export function viewToJson(result: unknown, { refusesInherited = false } = {}): 
     // `toJson` names the fault and its fix.
     return JSON.parse(toJson(result));
   }
-}
-
-/** `toJson` writes the message of an error, and refuses a promise. */
-function hasOwnRule(child: unknown): boolean {
-  return child instanceof Error || isPromise(child);
 }
 
 /** Undefined for values that JSON leaves out. */
@@ -52,7 +48,7 @@ function convert(value: unknown, key: string | number, depth: number): Json | un
 
   if (!isPlain(value)) {
     // The value is stringified under its key, because `toJSON` is called with it.
-    const [parsed] = Object.values<Json>(JSON.parse(JSON.stringify({ [key]: value })));
+    const [parsed] = Object.values<Json>(JSON.parse(JSON.stringify(withoutErrors({ [key]: value }))));
     return parsed;
   }
 
