@@ -3,6 +3,7 @@
 import { type Checked, check } from "../channels/schema.js";
 import { RoomChange } from "../rooms/commit/room-change.js";
 import { shortened } from "../rooms/commit/stored-reply.js";
+import { withoutErrors } from "../shared/json-errors.js";
 import { error, meansNo, Reply, requireSync } from "../shared/result.js";
 import { isLargeFile, type Message, type Part, type RequestData, reasons } from "./chat-state.js";
 import type { ChatRoom } from "./conversation.js";
@@ -41,7 +42,9 @@ export function readQuestion(room: ChatRoom, payload: unknown, settings: Setting
 
   const checked = parse("messageMetadata", metadata, settings);
   // Through JSON, because a schema can return a `Date`.
-  return checked instanceof Reply ? checked : JSON.parse(JSON.stringify({ ...question, metadata: checked }));
+  return checked instanceof Reply
+    ? checked
+    : JSON.parse(JSON.stringify({ ...question, metadata: withoutErrors(checked) }));
 }
 
 /** The data of a request on top of the `earlier` data, or its refusal. */

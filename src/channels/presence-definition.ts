@@ -2,6 +2,7 @@
 
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isRecord, type JsonObject } from "../shared/json.js";
+import { isError } from "../shared/json-errors.js";
 import { andThen, type MaybePromise, meansNo, type Reply, requireSync } from "../shared/result.js";
 import { Refusal } from "./delivery/refusal.js";
 import { clientPresenceEvents } from "./protocol/presence.js";
@@ -40,7 +41,8 @@ export function definePresence(
   fields: FieldsFunction = () => ({}),
 ): ClientPresence {
   function metaOf(value: unknown, assigns: object): object {
-    if (!isRecord(value)) throw new TypeError("the schema of presence must describe an object");
+    if (!isRecord(value) || isError(value))
+      throw new TypeError("the schema of presence must describe an object");
 
     const added = requireSync("the function passed to presence", fields(assigns));
     if (meansNo(added))

@@ -81,7 +81,10 @@ export class CompactReader extends ChannelReader {
     // The first message tells the client that its list from before the join is outdated.
     const isNews = seen === undefined || forAll.count !== undefined || Object.keys(patch).length > 0;
     if (isNews)
-      this.channel.push(clientPresenceEvents.others, patch === forAll.patch ? forAll : { ...forAll, patch });
+      this.channel.push(
+        clientPresenceEvents.others,
+        patch === forAll.patch ? forAll : shared({ ...forAll, patch }),
+      );
   }
 
   #payloadOf(seen: ListSnapshot, list: ListSnapshot): OthersPayload {

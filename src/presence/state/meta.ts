@@ -1,4 +1,5 @@
 import { isRecord, type JsonObject } from "../../shared/json.js";
+import { withoutErrors } from "../../shared/json-errors.js";
 
 export const metaDepthMax = 32;
 
@@ -11,7 +12,7 @@ export function copyMeta(meta: unknown, bytesMax: number): JsonObject | "meta_in
 
   let text: string | undefined;
   try {
-    text = JSON.stringify(withoutRefs(meta));
+    text = JSON.stringify(withoutRefs(withoutErrors(meta)));
   } catch {
     // It contains itself, or a bigint.
     return "meta_invalid";
@@ -26,8 +27,8 @@ export function copyMeta(meta: unknown, bytesMax: number): JsonObject | "meta_in
   return isMeta(copy) ? copy : "meta_invalid";
 }
 
-function withoutRefs(meta: Readonly<Record<string, unknown>>): object {
-  if (!Object.hasOwn(meta, "phx_ref")) return meta;
+function withoutRefs(meta: unknown): unknown {
+  if (!isRecord(meta) || !Object.hasOwn(meta, "phx_ref")) return meta;
   const { phx_ref: _ref, phx_ref_prev: _prevRef, ...own } = meta;
   return own;
 }

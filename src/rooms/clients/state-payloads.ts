@@ -87,7 +87,7 @@ export class StatePayloads {
   whole(state: StateValue, recovered: boolean): object {
     const { revision: version, epoch } = this.record;
     const payload: RoomStatePayload = { state: plainOf(state), version, epoch, recovered };
-    if (!this.#views?.isShared(state) || !recovered) return payload;
+    if (!this.#views?.isShared(state) || !recovered) return shared(payload);
 
     const whole = this.#shared().wholes.get(state) ?? shared(payload);
     this.#shared().wholes.set(state, whole);

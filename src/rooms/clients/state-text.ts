@@ -1,5 +1,4 @@
 import { Buffer } from "node:buffer";
-import { toJson } from "../../channels/delivery/payload.js";
 import type { KnownBlocks, StatePieces } from "../../channels/protocol/room.js";
 import type { Json } from "../../shared/json.js";
 import type { Random } from "../../shared/random.js";
@@ -14,7 +13,7 @@ export class StateText {
   #check: Pick<StatePieces, "seed" | "checksum"> | undefined = undefined;
 
   constructor(state: Json) {
-    this.json = toJson(state);
+    this.json = JSON.stringify(state);
     this.#bytes = Buffer.from(this.json);
   }
 
