@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isSchema } from "../channels/schema.js";
 import { invalid } from "../options/option-checks.js";
+import { checkOptionsOf } from "../options/read-options.js";
 import type { Task } from "../rooms/room-types.js";
 import type { Reply } from "../shared/result.js";
 import type { ReadMessages } from "./answer-reader.js";
@@ -83,9 +84,22 @@ export interface Settings extends Schemas {
   readonly missedOptions: Set<string>;
 }
 
+const OPTIONS = {
+  answer: true,
+  readUIMessageStream: true,
+  bodySchema: true,
+  metadataSchema: true,
+  messageMetadataSchema: true,
+  acceptFile: true,
+  browserTools: true,
+  bytesMax: true,
+} as const;
+
 /** Throws `endpoint_config_invalid` for options that cannot work. */
 export function readSettings(options: object): Settings {
-  const given: Partial<Settings> = options;
+  const given: Partial<Omit<Settings, "missedOptions">> = options;
+  checkOptionsOf("withAnswers()", given, OPTIONS);
+
   const { answer, readUIMessageStream, acceptFile, browserTools = [], bytesMax = DEFAULT_BYTES_MAX } = given;
 
   if (typeof answer !== "function")

@@ -257,7 +257,8 @@ export class EndpointAuth implements Subscriber {
 
     if (message.kind === "pull") {
       const { everyoneBeforeS } = this.revocations;
-      if (message.to === pubsub.nodeName) this.#sendEntries({ everyoneBeforeS, entries: this.revocations.entriesOf(message.parts) });
+      if (message.to === pubsub.nodeName)
+        this.#sendEntries({ everyoneBeforeS, entries: this.revocations.entriesOf(message.parts) });
       return;
     }
 

@@ -1,3 +1,4 @@
+import { isError } from "../shared/json-errors.js";
 import type { Logger } from "../shared/logger.js";
 import { meansNo, Refuse, Reply, Stop } from "../shared/result.js";
 
@@ -22,7 +23,7 @@ export class Denial extends Reply<"error", { readonly reason: string }> {
 function kindOf(result: unknown): string {
   if (result instanceof Stop) return "stop(…)";
   if (result instanceof Refuse) return "refuse(…)";
-  if (result instanceof Error) return "an Error";
+  if (isError(result)) return "an Error";
   return typeof result === "object" && result !== null ? "a failed Response" : String(result);
 }
 
@@ -34,7 +35,7 @@ export function refusesWithoutReply(result: unknown): boolean {
 /** Replaces a no of `join` or `enter` by a denial. `0` and `""` stay: they can be a count or a text. */
 export function admissionOf<Result>(callback: "join" | "enter", result: Result): Result | Denial {
   // As in a handler, the client gets the message of a returned error.
-  if (result === undefined || result instanceof Error) return result;
+  if (result === undefined || isError(result)) return result;
 
   const saysNo = result === false || result === null || refusesWithoutReply(result);
   return saysNo ? new Denial(callback, result) : result;

@@ -620,7 +620,8 @@ export function channel<
   Sends extends EventsFirstThenAssigns<Sends> = Readonly<Record<never, never>>,
   Assigns extends object = Readonly<Record<never, never>>,
 >(...misplaced: readonly never[]): Channel<Sends, Assigns> {
-  if (misplaced.length > 0) throw invalid("channel() takes no options: check clients in .join(…), and tokens in socket({ auth })");
+  if (misplaced.length > 0)
+    throw invalid("channel() takes no options: check clients in .join(…), and tokens in socket({ auth })");
   return channelWith(noCallbacks);
 }
 

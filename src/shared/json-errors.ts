@@ -77,7 +77,7 @@ function convert(value: unknown, key: string | number, parents: Set<object>): un
 
   // The rows of an ORM come this way.
   if (written !== value && !hasToJson(written) && isHarmless(written, 0)) return written;
-  if (parents.has(written)) throw new TypeError(`the key ${JSON.stringify(key)} closes a circular structure`);
+  if (parents.has(written)) throw new TypeError("it has a circular structure");
 
   parents.add(written);
   const converted = Array.isArray(written) ? convertItems(written, parents) : convertFields(written, parents);

@@ -1,4 +1,3 @@
-import { checkOptionsOf } from "../options/read-options.js";
 import * as Y from "yjs";
 import { Denial, refusesWithoutReply } from "../channels/admission-result.js";
 import {
@@ -8,6 +7,7 @@ import {
   channelWith,
 } from "../channels/channel-definition.js";
 import { invalid } from "../options/option-checks.js";
+import { checkOptionsOf } from "../options/read-options.js";
 import type { ActionCaller, ActionTypes, RoomTypes } from "../rooms/room-types.js";
 import { tooOld } from "../shared/load-package.js";
 import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/result.js";

@@ -130,8 +130,9 @@ describe("revocations that nodes exchange", () => {
         const lasting = received.filter(
           ({ key, issuedBeforeS }) => !key.startsWith("token:") || (revocable.issuedAtS ?? 0) < issuedBeforeS,
         );
-        const revokes = (table: RevocationTable) => table.revokes(revocable) || table.revokesAt(revocable, revocable);
- if (revokes(tableOf(lasting))) expect(revokes(tableOf(received, max))).toBe(true);
+        const revokes = (table: RevocationTable) =>
+          table.revokes(revocable) || table.revokesAt(revocable, revocable);
+        if (revokes(tableOf(lasting))) expect(revokes(tableOf(received, max))).toBe(true);
       }),
     );
   });

@@ -94,7 +94,8 @@ async function setUp() {
     return {
       ...node,
       /** `revokeAndWait` without its wait for the next second. */
-      revokeAndStore: (revocation: Revocation) => node.core.auth.share(readRevocation(revocation, clock.now() + aheadMs)),
+      revokeAndStore: (revocation: Revocation) =>
+        node.core.auth.share(readRevocation(revocation, clock.now() + aheadMs)),
       connectAs: (claims: Claims = {}) => node.connect(tokenOf(claims)),
       async statusOf(claims: Claims = {}) {
         const decision = await tryConnect(node, handshake(tokenOf(claims)));
@@ -213,10 +214,14 @@ describe("a stored revocation", () => {
     await records.write({ ...write, record: '{"value":', entry: "{}" });
 
     const node = await start(withRooms);
-    expect(node.logger.at("error")).toEqual(["damaged record of revocations removed, so all earlier tokens are revoked"]);
+    expect(node.logger.at("error")).toEqual([
+      "damaged record of revocations removed, so all earlier tokens are revoked",
+    ]);
     await pass(1_000);
     for (const one of [node, await start()])
-      expect([await one.statusOf({ sub: "omar" }), await one.statusOf({ iat: clock.now() / 1_000 })]).toEqual([401, 101]);
+      expect([await one.statusOf({ sub: "omar" }), await one.statusOf({ iat: clock.now() / 1_000 })]).toEqual(
+        [401, 101],
+      );
 
     await node.revokeAndStore({ user: "ada" });
     expect((await stored()).value.entries).toHaveLength(1);
@@ -230,9 +235,7 @@ describe("in a cluster with stored revocations", () => {
     const join = () => setup.start(withoutRooms, { cluster });
     const [first, second] = [await join(), await join(), await join()];
 
-    await Promise.all(
-      Array.from({ length: 1_000 }, (_, n) => first.revokeAndStore({ user: `user ${n}` })),
-    );
+    await Promise.all(Array.from({ length: 1_000 }, (_, n) => first.revokeAndStore({ user: `user ${n}` })));
     await setup.pass(2_000);
     setup.control.reads = 0;
     return { ...setup, cluster, join, first, second };

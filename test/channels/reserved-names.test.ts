@@ -59,7 +59,10 @@ async function open() {
   const endpoint: Endpoint = createEndpoint({
     sockets: { "/socket": app, "/plain": socket().channel("*", plain) },
     presence: people,
-    api: { keys: [key], authorize: () => ({ anonymous: true, actions: ["broadcast"], topics: ["*"], events: ["*"] }) },
+    api: {
+      keys: [key],
+      authorize: () => ({ anonymous: true, actions: ["broadcast"], topics: ["*"], events: ["*"] }),
+    },
     outbox: {
       start: async (host) => {
         outbox = host;

@@ -33,7 +33,8 @@ const tokens = phoenixToken({ secret, salt: "user" });
 const app = socket().channel("room:*", channel().join());
 
 /** Calls a function as plain JavaScript may. */
-const call = (target: (...values: never[]) => unknown, ...values: unknown[]) => target(...(values as never[]));
+const call = (target: (...values: never[]) => unknown, ...values: unknown[]) =>
+  target(...(values as never[]));
 
 async function start(options: object, ...listenAt: unknown[]) {
   const logger = new MemoryLogger();
@@ -58,30 +59,57 @@ describe("the start is refused", () => {
   it.each<[message: string, begin: () => unknown]>([
     // In the wrong place.
     ["auth.verifier is not an option: use socket().auth.verifier", () => start({ auth: { verifier } })],
-    ["auth.permission is not an option: use socket().auth.permissions", () => start({ auth: { permission: "may" } })],
+    [
+      "auth.permission is not an option: use socket().auth.permissions",
+      () => start({ auth: { permission: "may" } }),
+    ],
     ["verifier is not an option: use socket().auth.verifier", () => start({ verifier })],
     ["connect is not an option: use socket().connect", () => start({ connect: () => ({}) })],
     ["checkOrigin is not an option: use sockets[path].checkOrigin", () => start({ checkOrigin: [] })],
     ["authorize is not an option: use api.authorize", () => start({ authorize: () => {} })],
     ["port is not an option: use listen.port", () => start({ port: 4000 })],
     ['sockets["/socket"].auth is not an option: use socket().auth', () => mount({ auth: { verifier } })],
-    ['sockets["/socket"].connect is not an option: use socket().connect', () => mount({ connect: () => ({}) })],
+    [
+      'sockets["/socket"].connect is not an option: use socket().connect',
+      () => mount({ connect: () => ({}) }),
+    ],
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket({ verifier })],
-    ["socket().permissions is not an option: use socket().auth.permissions", () => startSocket({ auth: { verifier }, permissions: "may" })],
-    ['socket().checkOrigin is not an option: use sockets["/socket"].checkOrigin', () => startSocket({ checkOrigin: [] })],
+    [
+      "socket().permissions is not an option: use socket().auth.permissions",
+      () => startSocket({ auth: { verifier }, permissions: "may" }),
+    ],
+    [
+      'socket().checkOrigin is not an option: use sockets["/socket"].checkOrigin',
+      () => startSocket({ checkOrigin: [] }),
+    ],
     ["socket().auth.audience is not an option: use jwt().audience", () => startAuth({ audience: "chat" })],
-    ["socket().auth.lifetimeMaxS is not an option: use auth.lifetimeMaxS", () => startAuth({ lifetimeMaxS: 60 })],
-    ["jwt().permissions is not an option: use socket().auth.permissions", () => call(jwt, { secret, permissions: "may" })],
+    [
+      "socket().auth.lifetimeMaxS is not an option: use auth.lifetimeMaxS",
+      () => startAuth({ lifetimeMaxS: 60 }),
+    ],
+    [
+      "jwt().permissions is not an option: use socket().auth.permissions",
+      () => call(jwt, { secret, permissions: "may" }),
+    ],
     [
       "phoenixToken().maxAgeSeconds is not an option: use sign().maxAgeSeconds or verify().maxAgeSeconds or phoenixTokenVerifier().maxAgeSeconds",
       () => call(phoenixToken, { secret, salt: "user", maxAgeSeconds: 60 }),
     ],
-    ["channel() takes no options: check clients in .join(…), and tokens in socket({ auth })", () => call(channel, { auth: { verifier } })],
-    ["listen takes one argument: use await listen({ port, host })", () => start({}, { port: 0, host: "127.0.0.1" }, "127.0.0.1")],
+    [
+      "channel() takes no options: check clients in .join(…), and tokens in socket({ auth })",
+      () => call(channel, { auth: { verifier } }),
+    ],
+    [
+      "listen takes one argument: use await listen({ port, host })",
+      () => start({}, { port: 0, host: "127.0.0.1" }, "127.0.0.1"),
+    ],
 
     // Misspelt.
     ["socket().auth.permission is not an option: use permissions", () => startAuth({ permission: "may" })],
-    ["socket().auth.permission is not an option: use permissions", () => startSocket({ auth: new AuthSettings() })],
+    [
+      "socket().auth.permission is not an option: use permissions",
+      () => startSocket({ auth: new AuthSettings() }),
+    ],
     ["socket().conect is not an option: use connect", () => startSocket({ conect: () => ({}) })],
     ["drian is not an option: use drain", () => start({ drian: {} })],
     ["drain.noticeMS is not an option: use noticeMs", () => start({ drain: { noticeMS: 1 } })],
@@ -91,44 +119,97 @@ describe("the start is refused", () => {
     ["fleet.rebalanced is not an option: use rebalance", () => start({ fleet: { rebalanced: true } })],
     ["url.hostname is not an option: use host", () => start({ url: { hostname: "a" } })],
     ["api.key is not an option: use keys", () => start({ api: { key: secret } })],
-    ["api.limits.readPerS is not an option: use readsPerS", () => start({ api: { limits: { readPerS: 1 } } })],
-    ["api.keys[0].topic is not an option: use topics", () => start({ api: { keys: [{ key: secret, topic: ["a"] }] } })],
-    ["listen.dashboardTokens is not an option: use dashboardToken", () => start({}, { port: 0, host: "127.0.0.1", dashboardTokens: secret })],
+    [
+      "api.limits.readPerS is not an option: use readsPerS",
+      () => start({ api: { limits: { readPerS: 1 } } }),
+    ],
+    [
+      "api.keys[0].topic is not an option: use topics",
+      () => start({ api: { keys: [{ key: secret, topic: ["a"] }] } }),
+    ],
+    [
+      "listen.dashboardTokens is not an option: use dashboardToken",
+      () => start({}, { port: 0, host: "127.0.0.1", dashboardTokens: secret }),
+    ],
     ['sockets["/socket"].longPoll is not an option: use longpoll', () => mount({ longPoll: true })],
-    ['sockets["/socket"].limits.messagesPerSecond is not an option: use messagesPerS', () => mount({ limits: { messagesPerSecond: 20 } })],
-    ['sockets["/socket"].websocket.timeout is not an option: use timeoutMs', () => mount({ websocket: { timeout: 1 } })],
+    [
+      'sockets["/socket"].limits.messagesPerSecond is not an option: use messagesPerS',
+      () => mount({ limits: { messagesPerSecond: 20 } }),
+    ],
+    [
+      'sockets["/socket"].websocket.timeout is not an option: use timeoutMs',
+      () => mount({ websocket: { timeout: 1 } }),
+    ],
     [
       'sockets["/socket"].longpoll.xyz is not an option: use one of path, windowMs, pubsubTimeoutMs, tokenMaxAgeS, sessionsMax',
       () => mount({ longpoll: { xyz: 1 } }),
     ],
     ["presence().fetsh is not an option: use fetch", () => call(presence, { fetsh: () => ({}) })],
-    ['presence().topics["room:*"].maxKeys is not an option: use keysMax', () => call(presence, { topics: { "room:*": { maxKeys: 5 } } })],
+    [
+      'presence().topics["room:*"].maxKeys is not an option: use keysMax',
+      () => call(presence, { topics: { "room:*": { maxKeys: 5 } } }),
+    ],
     ["jwt().audiense is not an option: use audience", () => call(jwt, { secret, audiense: "chat" })],
-    ["phoenixTokenVerifier().maxAge is not an option: use maxAgeSeconds", () => call(phoenixTokenVerifier, { tokens, maxAge: 60 })],
+    [
+      "phoenixTokenVerifier().maxAge is not an option: use maxAgeSeconds",
+      () => call(phoenixTokenVerifier, { tokens, maxAge: 60 }),
+    ],
     ["sign().maxAge is not an option: use maxAgeSeconds", () => call(tokens.sign, "ada", { maxAge: 60 })],
-    ["verify().max_age is not an option: use maxAgeSeconds", () => call(tokens.verify, "token", { max_age: 60 })],
+    [
+      "verify().max_age is not an option: use maxAgeSeconds",
+      () => call(tokens.verify, "token", { max_age: 60 }),
+    ],
     ["mesh.peer is not an option: use peers", () => call(mesh, { secret, peer: [] })],
-    ["mesh.listen.hosts is not an option: use host", () => call(mesh, { secret, listen: { hosts: "127.0.0.1" } })],
-    ["tls.serverNames is not an option: use serverName", () => call(mesh, { secret, tls: { serverNames: "a" } })],
+    [
+      "mesh.listen.hosts is not an option: use host",
+      () => call(mesh, { secret, listen: { hosts: "127.0.0.1" } }),
+    ],
+    [
+      "tls.serverNames is not an option: use serverName",
+      () => call(mesh, { secret, tls: { serverNames: "a" } }),
+    ],
     ["redis().prefx is not an option: use prefix", () => call(redis, { prefx: "chat" })],
     ["nats().secrets is not an option: use secret", () => call(nats, { secrets: secret })],
     ["postgresEngine().schemas is not an option: use schema", () => call(postgresEngine, { schemas: "a" })],
     ["fileStore().folders is not an option: use folder", () => call(fileStore, { folders: "a" })],
     ["dns().server is not an option: use servers", () => call(dns, { name: "nodes.example", server: [] })],
     ["gossip().ports is not an option: use port", () => call(gossip, { ports: 1 })],
-    ["kubernetes().namespaces is not an option: use namespace", () => call(kubernetes, { service: "a", port: 1, namespaces: "a" })],
+    [
+      "kubernetes().namespaces is not an option: use namespace",
+      () => call(kubernetes, { service: "a", port: 1, namespaces: "a" }),
+    ],
     ["lineLogger().levels is not an option: use level", () => call(lineLogger, { levels: "warn" })],
-    ["withDocument().onLoad is not an option: use load", () => call(withDocument, channel().join(), { onLoad: () => {} })],
+    [
+      "withDocument().onLoad is not an option: use load",
+      () => call(withDocument, channel().join(), { onLoad: () => {} }),
+    ],
     [
       "withAnswers().acceptFiles is not an option: use acceptFile",
-      () => call(withAnswers, channel().join(), { readUIMessageStream, answer: () => {}, acceptFiles: () => false }),
+      () =>
+        call(withAnswers, channel().join(), {
+          readUIMessageStream,
+          answer: () => {},
+          acceptFiles: () => false,
+        }),
     ],
 
     // Not options at all.
-    ["auth takes an object of options, not a boolean: lifetimeMaxS, revocationsMax", () => start({ auth: true })],
-    ["auth takes an object of options, not a function: lifetimeMaxS, revocationsMax", () => start({ auth: () => {} })],
-    ["socket() takes an object of options, not a function: connect, id, user, auth", () => startSocket(() => ({}))],
-    ["socket() takes an object of options, not a promise: connect, id, user, auth", () => startSocket(Promise.resolve({ auth: { verifier } }))],
+    [
+      "auth takes an object of options, not a boolean: lifetimeMaxS, revocationsMax",
+      () => start({ auth: true }),
+    ],
+    [
+      "auth takes an object of options, not a function: lifetimeMaxS, revocationsMax",
+      () => start({ auth: () => {} }),
+    ],
+    [
+      "socket() takes an object of options, not a function: connect, id, user, auth",
+      () => startSocket(() => ({})),
+    ],
+    [
+      "socket() takes an object of options, not a promise: connect, id, user, auth",
+      () => startSocket(Promise.resolve({ auth: { verifier } })),
+    ],
     ["url takes an object of options, not a string: host", () => start({ url: "https://app.example" })],
     ["fileStore() takes an object of options, not a string: folder", () => call(fileStore, "/data")],
   ])("%s", async (message, begin) => {
@@ -160,7 +241,12 @@ describe("the rights of authorize", () => {
     ["with the whole verification as the token", { ...rights, token: { ok: true, token } }],
     ["with a user instead of a token", { ...rights, user: "ada" }],
     ["with anonymous: false", { ...rights, anonymous: false }],
-    ["with a token whose user only a socket knows", { ...rights, token: { ...token, subject: undefined } }, "opaque", namingUsers],
+    [
+      "with a token whose user only a socket knows",
+      { ...rights, token: { ...token, subject: undefined } },
+      "opaque",
+      namingUsers,
+    ],
     ["for a JSON Web Token whose user only a socket knows", rights, jwtOf({ name: "ada" }), namingUsers],
   ])("are refused %s", async (_what, returned, bearer, options) => {
     const { status, log } = await statusOf(returned, bearer, options);
@@ -172,18 +258,31 @@ describe("the rights of authorize", () => {
     ["error(…)", 401, error()],
     ["a misspelt field", 500, { ...rights, token, event: [] }],
     ["a JSON Web Token that is too old", 401, rights, jwtOf({ sub: "ada", iat: 1_000 })],
-    ["the same, with anonymous: true", 401, { ...rights, anonymous: true }, jwtOf({ sub: "ada", iat: 1_000 })],
+    [
+      "the same, with anonymous: true",
+      401,
+      { ...rights, anonymous: true },
+      jwtOf({ sub: "ada", iat: 1_000 }),
+    ],
     ["a token", 200, { ...rights, token }],
     ["a JSON Web Token", 200, rights, jwtOf({ sub: "ada" })],
     ["anonymous: true", 200, { ...rights, anonymous: true }],
-    ["anonymous: true, for an old public key", 200, { ...rights, anonymous: true }, jwtOf({ role: "anon", iat: 1_000 })],
+    [
+      "anonymous: true, for an old public key",
+      200,
+      { ...rights, anonymous: true },
+      jwtOf({ role: "anon", iat: 1_000 }),
+    ],
   ])("with %s get %i", async (_what, status, returned, bearer) => {
     expect((await statusOf(returned, bearer)).status).toBe(status);
   });
 });
 
-it.each([{ ok: true }, { ok: true, subject: "ada" }])("a verifier that returns %j refuses the client", async (result) => {
-  const { port } = await startAuth({ verifier: { verify: () => result } });
-  const headers = { "sec-websocket-protocol": offeredAs("token") };
-  expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status).toBe(401);
-});
+it.each([{ ok: true }, { ok: true, subject: "ada" }])(
+  "a verifier that returns %j refuses the client",
+  async (result) => {
+    const { port } = await startAuth({ verifier: { verify: () => result } });
+    const headers = { "sec-websocket-protocol": offeredAs("token") };
+    expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status).toBe(401);
+  },
+);

@@ -23,10 +23,14 @@ describe("a renewed token", () => {
       .join()
       .onOther((_ch, event, payload) => relayed.push([event, payload]));
     const app = hasAuth ? socket({ auth: { verifier: jsonVerifier } }) : socket();
-    const { port } = await startEndpoint({ sockets: { "/socket": { socket: app.channel("*", relay), longpoll: true } } });
+    const { port } = await startEndpoint({
+      sockets: { "/socket": { socket: app.channel("*", relay), longpoll: true } },
+    });
 
     const open = transport === "websocket" ? openWire : openLongPoll;
-    const client = await open(port, `/socket/${transport}?vsn=2.0.0`, { headers: { authorization: `Bearer ${token}` } });
+    const client = await open(port, `/socket/${transport}?vsn=2.0.0`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
     onTestFinished(() => client.close());
 
     const messages = [

@@ -456,8 +456,9 @@ describe("onError outside of channels", () => {
   });
 
   it("gets the error about invalid rights", async () => {
+    const api = { authorize: () => ({ anonymous: true }) };
     // @ts-expect-error Plain JavaScript can return anything.
-    const reports = await request({ sockets: {}, api: { authorize: () => ({ anonymous: true }) } }, "/api/history/chat");
+    const reports = await request({ sockets: {}, api }, "/api/history/chat");
     expect(reports).toMatchObject([{ kind: "api", error: { code: "endpoint_config_invalid" } }]);
   });
 

@@ -88,16 +88,20 @@ async function start(options: NodeOptions = {}) {
     return status === 101 ? 200 : status;
   };
   const entrances = {
-    websocket: (token: string) => shake("/socket/websocket?vsn=2.0.0", { "sec-websocket-protocol": offeredAs(token) }),
+    websocket: (token: string) =>
+      shake("/socket/websocket?vsn=2.0.0", { "sec-websocket-protocol": offeredAs(token) }),
     header: (token: string) => shake("/socket/websocket?vsn=2.0.0", { authorization: `Bearer ${token}` }),
     async longPoll(token: string) {
       const headers = { "x-phoenix-authtoken": token };
       const { status, http } = await askPoll(port, "/socket/longpoll?vsn=2.0.0", { headers });
       return status === 410 ? 200 : status === 403 ? 401 : (status ?? http);
     },
-    cookieOfAnotherSocket: (token: string) => shake("/plain/websocket?vsn=2.0.0", { cookie: `session=${encodeURIComponent(token)}` }),
-    paramOfAnotherSocket: (token: string) => shake(`/plain/websocket?vsn=2.0.0&token=${encodeURIComponent(token)}`),
-    api: async (token: string) => (await ask(port, "/api/nodes", { headers: { authorization: `Bearer ${token}` } })).status,
+    cookieOfAnotherSocket: (token: string) =>
+      shake("/plain/websocket?vsn=2.0.0", { cookie: `session=${encodeURIComponent(token)}` }),
+    paramOfAnotherSocket: (token: string) =>
+      shake(`/plain/websocket?vsn=2.0.0&token=${encodeURIComponent(token)}`),
+    api: async (token: string) =>
+      (await ask(port, "/api/nodes", { headers: { authorization: `Bearer ${token}` } })).status,
   };
 
   return {
@@ -110,13 +114,18 @@ async function start(options: NodeOptions = {}) {
       return new Set(Object.values(statuses)).size === 1 ? statuses.api : statuses;
     },
     async connect(token: string) {
-      const client = await openWire(port, "/socket/websocket?vsn=2.0.0", { protocols: offeredAs(token).split(", ") });
+      const client = await openWire(port, "/socket/websocket?vsn=2.0.0", {
+        protocols: offeredAs(token).split(", "),
+      });
       onTestFinished(() => client.close());
       return client;
     },
     ready: async () => (await ask(port, "/ready")).status,
     request: (path: string, body?: string, key = KEY) =>
-      ask(port, `/api/${path}`, { headers: { authorization: `Bearer ${key}` }, ...(body !== undefined && { method: "POST", body }) }),
+      ask(port, `/api/${path}`, {
+        headers: { authorization: `Bearer ${key}` },
+        ...(body !== undefined && { method: "POST", body }),
+      }),
   };
 }
 
@@ -130,13 +139,29 @@ describe("a token that is signed right after a sign-out works, and the one befor
 
   it.each<[string, typeof inMs, (node: Node) => unknown]>([
     ["revoke of a user, with milliseconds", inMs, ({ endpoint }) => endpoint.revoke(ada)],
-    ["revoke of a socket, with milliseconds", inMs, ({ endpoint }) => endpoint.revoke({ socketId: "socket:ada" })],
+    [
+      "revoke of a socket, with milliseconds",
+      inMs,
+      ({ endpoint }) => endpoint.revoke({ socketId: "socket:ada" }),
+    ],
     ["the HTTP API, with milliseconds", inMs, ({ request }) => request("revoke", JSON.stringify(ada))],
     ["revokeAndWait of a user, with milliseconds", inMs, ({ endpoint }) => endpoint.revokeAndWait(ada)],
     ["revokeAndWait of a user, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait(ada)],
-    ["revokeAndWait of a socket, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait({ socketId: "socket:ada" })],
-    ["revokeAndWait of everyone, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait({ issuedBefore: new Date() })],
-    ["the HTTP API that waits, with seconds", inSeconds, ({ request }) => request("revoke?wait=true", JSON.stringify(ada))],
+    [
+      "revokeAndWait of a socket, with seconds",
+      inSeconds,
+      ({ endpoint }) => endpoint.revokeAndWait({ socketId: "socket:ada" }),
+    ],
+    [
+      "revokeAndWait of everyone, with seconds",
+      inSeconds,
+      ({ endpoint }) => endpoint.revokeAndWait({ issuedBefore: new Date() }),
+    ],
+    [
+      "the HTTP API that waits, with seconds",
+      inSeconds,
+      ({ request }) => request("revoke?wait=true", JSON.stringify(ada)),
+    ],
   ])("%s", async (_how, { verifier, sign }, signOut) => {
     const node = await start({ verifier });
     await until(() => Date.now() % 1_000 > 20 && Date.now() % 1_000 < 900, "the middle of a second");
@@ -152,8 +177,12 @@ describe("a token that is signed right after a sign-out works, and the one befor
   it("on another node, and after a restart", async () => {
     const { store } = await faultyStore();
     const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
-    const startNode = (pubsub?: PubSubAdapter) => start({ verifier: inMs.verifier, store, ...(pubsub && { pubsub }) });
-    const [first, second] = [await startNode(cluster.createAdapter()), await startNode(cluster.createAdapter())];
+    const startNode = (pubsub?: PubSubAdapter) =>
+      start({ verifier: inMs.verifier, store, ...(pubsub && { pubsub }) });
+    const [first, second] = [
+      await startNode(cluster.createAdapter()),
+      await startNode(cluster.createAdapter()),
+    ];
 
     const before = inMs.sign();
     first.endpoint.revoke(ada);
@@ -195,7 +224,10 @@ describe("every entrance", () => {
 
   it("refuses the token of a revoked socket on the other nodes, too", async () => {
     const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
-    const [first, second] = [await start({ pubsub: cluster.createAdapter() }), await start({ pubsub: cluster.createAdapter() })];
+    const [first, second] = [
+      await start({ pubsub: cluster.createAdapter() }),
+      await start({ pubsub: cluster.createAdapter() }),
+    ];
     const token = tokenOf();
     const client = await first.connect(token);
 
@@ -215,24 +247,27 @@ describe("every entrance", () => {
     expect(await node.entrances.api(old)).toBe(401);
   });
 
-  it.each(["websocket", "api"] as const)("refuses a session that ends while the %s looks it up", async (entrance) => {
-    const [asked, answer] = [deferred(), deferred()];
-    const verifier: TokenVerifier = {
-      async verify() {
-        asked.resolve();
-        await answer.promise;
-        return { ok: true, token: { subject: "ada", issuedAtS: nowS(), claims: {} } };
-      },
-    };
-    const node = await start({ verifier });
+  it.each(["websocket", "api"] as const)(
+    "refuses a session that ends while the %s looks it up",
+    async (entrance) => {
+      const [asked, answer] = [deferred(), deferred()];
+      const verifier: TokenVerifier = {
+        async verify() {
+          asked.resolve();
+          await answer.promise;
+          return { ok: true, token: { subject: "ada", issuedAtS: nowS(), claims: {} } };
+        },
+      };
+      const node = await start({ verifier });
 
-    const status = node.entrances[entrance]("session");
-    await asked.promise;
-    await node.endpoint.revokeAndWait({ user: "ada" });
-    await lasting(1_005 - (Date.now() % 1_000));
-    answer.resolve();
-    expect(await status).toBe(401);
-  });
+      const status = node.entrances[entrance]("session");
+      await asked.promise;
+      await node.endpoint.revokeAndWait({ user: "ada" });
+      await lasting(1_005 - (Date.now() % 1_000));
+      answer.resolve();
+      expect(await status).toBe(401);
+    },
+  );
 });
 
 it("a misspelt name doesn't sign everyone out", async () => {
@@ -285,7 +320,12 @@ describe("a stored revocation", () => {
     const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
     const [ada, omar] = [tokenOf(), tokenOf({ sub: "omar" })];
 
-    const statuses = async (node: Node) => [await node.entrances.websocket(ada), await node.entrances.api(ada), await node.entrances.websocket(omar), await node.ready()];
+    const statuses = async (node: Node) => [
+      await node.entrances.websocket(ada),
+      await node.entrances.api(ada),
+      await node.entrances.websocket(omar),
+      await node.ready(),
+    ];
     async function revokeElsewhere() {
       const { endpoint } = await start({ store });
       await endpoint.revokeAndWait({ user: "ada" });
@@ -293,22 +333,28 @@ describe("a stored revocation", () => {
     }
     return { store, withFault, cluster, statuses, revokeElsewhere };
   }
-  const [waits, knows] = [[503, 503, 503, 503], [401, 401, 200, 200]];
+  const [waits, knows] = [
+    [503, 503, 503, 503],
+    [401, 401, 200, 200],
+  ];
   const untilStatuses = (read: () => Promise<unknown>, wanted: number[]) =>
     until(async () => String(await read()) === String(wanted), `the statuses are ${wanted}`, 60_000);
 
-  it.each(["unreachable", "silent"] as const)("keeps a node from being ready while its store is %s", async (fault) => {
-    const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
-    await revokeElsewhere();
+  it.each(["unreachable", "silent"] as const)(
+    "keeps a node from being ready while its store is %s",
+    async (fault) => {
+      const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
+      await revokeElsewhere();
 
-    const control = { fault: fault as Fault };
-    const startNode = () => start({ store: withFault(control), pubsub: cluster.createAdapter() });
-    const nodes = await Promise.all([startNode(), startNode()]);
-    for (const node of nodes) expect(await statuses(node)).toEqual(waits);
+      const control = { fault: fault as Fault };
+      const startNode = () => start({ store: withFault(control), pubsub: cluster.createAdapter() });
+      const nodes = await Promise.all([startNode(), startNode()]);
+      for (const node of nodes) expect(await statuses(node)).toEqual(waits);
 
-    control.fault = "none";
-    for (const node of nodes) await untilStatuses(() => statuses(node), knows);
-  });
+      control.fault = "none";
+      for (const node of nodes) await untilStatuses(() => statuses(node), knows);
+    },
+  );
 
   it.each([true, false])("comes only from a peer that has read the store: %s", async (hasRead) => {
     const { store, withFault, cluster, statuses, revokeElsewhere } = await setUp();
@@ -329,37 +375,46 @@ describe("a stored revocation", () => {
     await untilStatuses(() => statuses(next), knows);
   });
 
-  it.each(["refuses to open", "refuses to read"] as const)("stops the start if the store %s", async (fault) => {
-    const { withFault } = await faultyStore();
-    const endpoint = create({ store: withFault({ fault }) });
+  it.each(["refuses to open", "refuses to read"] as const)(
+    "stops the start if the store %s",
+    async (fault) => {
+      const { withFault } = await faultyStore();
+      const endpoint = create({ store: withFault({ fault }) });
 
-    await expect(endpoint.listen({ port: 0, host: "127.0.0.1" })).rejects.toMatchObject({
-      code: "store_unusable",
-      message: expect.stringMatching(/revocations.*permission denied/),
-    });
-  });
+      await expect(endpoint.listen({ port: 0, host: "127.0.0.1" })).rejects.toMatchObject({
+        code: "store_unusable",
+        message: expect.stringMatching(/revocations.*permission denied/),
+      });
+    },
+  );
 
-  it.each(["has lost its broker", "has lost another node", "is alone on the mesh"])("reaches a running node that %s", async (how) => {
-    const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
-    const control = { fault: "none" as Fault };
-    const pubsub = { ...cluster.createAdapter(), ...(how === "is alone on the mesh" && { engine: "mesh" }) };
-    const node = await start({ store: withFault(control), pubsub, readyNeedsEngine: false });
+  it.each(["has lost its broker", "has lost another node", "is alone on the mesh"])(
+    "reaches a running node that %s",
+    async (how) => {
+      const { withFault, cluster, statuses, revokeElsewhere } = await setUp();
+      const control = { fault: "none" as Fault };
+      const pubsub = {
+        ...cluster.createAdapter(),
+        ...(how === "is alone on the mesh" && { engine: "mesh" }),
+      };
+      const node = await start({ store: withFault(control), pubsub, readyNeedsEngine: false });
 
-    if (how === "has lost its broker") pubsub.healthy = false;
-    if (how === "has lost another node") {
-      await start({ name: "other", pubsub: cluster.createAdapter() });
-      cluster.cutOff(["other"]);
-    }
+      if (how === "has lost its broker") pubsub.healthy = false;
+      if (how === "has lost another node") {
+        await start({ name: "other", pubsub: cluster.createAdapter() });
+        cluster.cutOff(["other"]);
+      }
 
-    control.fault = "unreachable";
-    await lasting(2_000);
-    expect(await statuses(node)).toEqual([200, 200, 200, 200]);
-    control.fault = "none";
-    await lasting(2_000);
+      control.fault = "unreachable";
+      await lasting(2_000);
+      expect(await statuses(node)).toEqual([200, 200, 200, 200]);
+      control.fault = "none";
+      await lasting(2_000);
 
-    await revokeElsewhere();
-    await untilStatuses(() => statuses(node), knows);
-  });
+      await revokeElsewhere();
+      await untilStatuses(() => statuses(node), knows);
+    },
+  );
 });
 
 describe("a revocation survives", () => {
@@ -388,7 +443,8 @@ describe("a revocation survives", () => {
 
   const transfers: Record<string, (from: Node, to: Node) => Promise<unknown>> = {
     code: async (from, to) => to.endpoint.storedRooms.import(await exportOf(from)),
-    "the HTTP API": async (from, to) => to.request("rooms/import", JSON.parse((await from.request("rooms/export")).body).lines),
+    "the HTTP API": async (from, to) =>
+      to.request("rooms/import", JSON.parse((await from.request("rooms/export")).body).lines),
   };
 
   it.each([
@@ -397,13 +453,22 @@ describe("a revocation survives", () => {
     ["the HTTP API", "files"],
   ])("an export and import by %s, in %s", async (how, kind) => {
     const [source, target] = kind === "files" ? [newStore(), newStore()] : [memoryStore(), memoryStore()];
-    const [from, to] = [await start({ store: source, hasRooms: true }), await start({ store: target, hasRooms: true })];
+    const [from, to] = [
+      await start({ store: source, hasRooms: true }),
+      await start({ store: target, hasRooms: true }),
+    ];
     const issuedBefore = new Date(Date.now() - 60_000);
-    for (const revocation of [{ user: "ada" }, { tokenId: "lost" }, { issuedBefore }]) from.endpoint.revoke(revocation);
+    for (const revocation of [{ user: "ada" }, { tokenId: "lost" }, { issuedBefore }])
+      from.endpoint.revoke(revocation);
     to.endpoint.revoke({ user: "kim" });
 
     await transfers[how]?.(from, to);
-    const revoked = [{}, { sub: "omar", jti: "lost" }, { sub: "omar", iat: nowS() - 120 }, { sub: "kim" }].map(tokenOf);
+    const revoked = [
+      {},
+      { sub: "omar", jti: "lost" },
+      { sub: "omar", iat: nowS() - 120 },
+      { sub: "kim" },
+    ].map(tokenOf);
 
     for (const node of kind === "files" ? [to, await start({ store: target })] : [to]) {
       for (const token of revoked) expect(await node.statusOf(token), token).toBe(401);

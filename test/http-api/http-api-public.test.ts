@@ -27,7 +27,13 @@ describe("the HTTP API beside the sockets", () => {
     keys: [key],
     authorize: async (token: string) => {
       if (token === "crash") throw new Error("no database");
-      return token === "ada" ? { token: { subject: "ada", issuedAtS: undefined, claims: {} }, actions: ["broadcast"] as const, topics: ["room:ada"] } : undefined;
+      return token === "ada"
+        ? {
+            token: { subject: "ada", issuedAtS: undefined, claims: {} },
+            actions: ["broadcast"] as const,
+            topics: ["room:ada"],
+          }
+        : undefined;
     },
   };
   const call = async (port: number, token: string, body: string, path = "/realtime/api/broadcast") => {

@@ -1,12 +1,5 @@
 import { expect, it } from "vitest";
-import {
-  channel,
-  createEndpoint,
-  local,
-  mesh,
-  type NodeContext,
-  socket,
-} from "../../src/index.js";
+import { channel, createEndpoint, local, mesh, type NodeContext, socket } from "../../src/index.js";
 import { jwt } from "../../src/jwt.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { freePort } from "../support/http.js";

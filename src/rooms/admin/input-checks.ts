@@ -1,10 +1,10 @@
 /** Checks of what operators give. Each throws `room_input_invalid`. */
 
-import { InvalidState } from "../state/state-errors.js";
 import { patternFault } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { isRecord, type Json } from "../../shared/json.js";
 import { toState } from "../state/state.js";
+import { InvalidState } from "../state/state-errors.js";
 import { isSystemKey } from "../storage/system-keys.js";
 
 const QUOTED_LENGTH_MAX = 40;

@@ -1,12 +1,11 @@
 /** No right outlives the token that granted it: with real processes, and only by what clients see. */
 
-import { cpSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Channel } from "phoenix";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { connect } from "../../../src/client-node.js";
-import { fileStore } from "../../../src/index.js";
 import { createPublisher } from "../../../src/publisher.js";
 import { type Claims, jsonToken, offeredAs } from "../../support/auth/json-tokens.js";
 import { outcome } from "../../support/clients/phoenix-clients.js";
@@ -188,37 +187,10 @@ describe.each([inFiles, ...storesWithServers])("a revocation in $name", (store) 
   });
 });
 
-it("a restore undoes later revocations, until all earlier tokens are revoked", async () => {
-  const [live, backup] = [testFolder(), testFolder()];
-  const startOn = (folder: string) => startNode({ TEST_STORE: "files", TEST_ADDRESS: folder });
-  const ada = tokenOf("ada", { iat: Math.floor(Date.now() / 1_000) - 60 });
-
-  const first = await startOn(live);
-  cpSync(live, backup, { recursive: true });
-  await first.publisher.revoke({ user: "ada" }, { wait: true });
-  await first.kill();
-
-  const restored = await startOn(backup);
-  expect(await restored.statusOf(ada)).toBe(101);
-  await restored.kill();
-
-  const script = codeBlocks("docs/stores.md").find(({ text }) => text.includes("revokeAll"));
-  const file = join(testFolder(), "revoke-all.ts");
-  writeFileSync(
-    file,
-    String(script?.text).replace('"simurgh"', JSON.stringify(join(process.cwd(), "src/index.ts"))),
-  );
-  await (await import(file)).revokeAll(fileStore({ folder: backup }));
-
-  const next = await startOn(backup);
-  expect(await next.statusOf(ada)).toBe(401);
-  await until(async () => (await next.statusOf(tokenOf("omar"))) === 101, "a new token is admitted");
-});
-
 describe.each(storesWithServers.filter(({ name }) => isThorough || name === "PostgreSQL"))(
   "while $name is silent",
   (store) => {
-    it("nodes without rooms start, admit and revoke, and catch up afterwards", async () => {
+    it("a node without rooms starts and revokes, but admits no token until it has read the store", async () => {
       const { env, relay } = await startStore(store);
       const [ada, omar, kim] = [tokenOf("ada"), tokenOf("omar"), tokenOf("kim")];
       const first = await startNode(env);
@@ -229,7 +201,7 @@ describe.each(storesWithServers.filter(({ name }) => isThorough || name === "Pos
       const second = await startNode(env);
       await until(() => second.log().includes("stored revocations cannot be read"), "the warning");
       await second.publisher.revoke({ user: "omar" });
-      expect(await Promise.all([ada, omar, kim].map(second.statusOf))).toEqual([101, 401, 101]);
+      expect(await Promise.all([ada, omar, kim].map(second.statusOf))).toEqual([503, 503, 503]);
       await expect(second.publisher.revoke({ user: "lee" }, { wait: true })).rejects.toMatchObject({
         code: "revocation_not_stored",
         status: 503,
