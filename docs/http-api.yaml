@@ -56,7 +56,7 @@ paths:
         - {
             name: wait,
             in: query,
-            description: Answer when the revocation is stored,
+            description: Answer when the revocation is stored and a new token is valid,
             schema: { type: boolean },
           }
       requestBody:

@@ -156,8 +156,8 @@ describe("the start is refused", () => {
     ],
     ["sign().maxAge is not an option: use maxAgeSeconds", () => call(tokens.sign, "ada", { maxAge: 60 })],
     [
-      "verify().max_age is not an option: use maxAgeSeconds",
-      () => call(tokens.verify, "token", { max_age: 60 }),
+      "verify().maxAge is not an option: use maxAgeSeconds",
+      () => call(tokens.verify, "token", { maxAge: 60 }),
     ],
     ["mesh.peer is not an option: use peers", () => call(mesh, { secret, peer: [] })],
     [

@@ -367,7 +367,7 @@ describe("of an error, only the message and a string code leave the server", () 
 
     for (const one of wholeCases) {
       const client = await joined(endpoint, `room:${cases.indexOf(one)}`);
-      await expect(client.push("go", {}), one.name).rejects.toThrow(/state\.kept is a/);
+      await expect(client.push("go", {}), one.name).rejects.toThrow(/state\.\* is a/);
     }
   });
 

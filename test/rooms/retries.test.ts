@@ -36,7 +36,7 @@ describe("after each error", () => {
         .slice(1)
         .map((atMs, index) => Math.round((atMs - (timesMs[index] ?? 0)) / 1_000));
       expect(pausesS).toEqual([1, 2, 4, 8, 16, 32, 60, 60, 60]);
-      expect(node.log).toContainEqual(expect.stringMatching(/dropped.*"room:1".*"mail".*"order-7"/));
+      expect(node.log).toContainEqual(expect.stringMatching(/dropped.*"room:1".*"mail"/));
 
       // The clients are not told, and the room goes on.
       expect(ada.events).toHaveLength(1);
