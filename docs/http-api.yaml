@@ -463,6 +463,8 @@ components:
         failures:
           type: array
           items: { type: object, properties: { line: { type: integer }, reason: { type: string } } }
+        revocations: { type: integer, description: "How many users, sockets and tokens the export revokes" }
+        revokedBeforeMs: { type: integer, description: The export revokes all tokens issued before this time }
     Error:
       type: object
       required: [error, message]

@@ -24,6 +24,7 @@ import {
   bucketOf,
   fingerprintKey,
   type Revocable,
+  type RevocationEntry,
   type Revocations,
   RevocationTable,
   type SocketNames,
@@ -33,7 +34,8 @@ import { SessionAuth } from "./session-auth.js";
 
 export interface EndpointAuthContext {
   readonly pubsub: PubSub;
-  readonly clock: Clock;
+  /** The time of the cluster, and how far the clock of this node is ahead of it. */
+  readonly clock: Clock & { readonly aheadMs?: number };
   readonly random: Random;
   readonly logger: Logger;
   /** Thousands of tokens may expire or be revoked at once. */
@@ -75,6 +77,8 @@ const PULL_GAP_MS = 500;
 const SKEWED_PULL_GAP_MS = 60_000;
 /** Tolerated difference of clocks in seconds, including the time of a message on the network. */
 const SKEW_MAX_S = 10;
+/** Verifiers refuse the new tokens of a clock that is further ahead. */
+const SIGNER_AHEAD_MS_MAX = 5_000;
 /** Maximum entries in one message, because PubSub engines limit its size. */
 const ENTRIES_PER_MESSAGE = 200;
 
@@ -95,6 +99,7 @@ export class EndpointAuth implements Subscriber {
   #state: "idle" | "started" | "stopped" = "idle";
   /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
+  readonly #unshared: RevocationEntry[] = [];
   #lastPullMs = Number.NEGATIVE_INFINITY;
   /** Set while a starting node reads its store. An exchange of digests would then send the whole table to every node. */
   #loading: Promise<unknown> | undefined = undefined;
@@ -200,7 +205,13 @@ export class EndpointAuth implements Subscriber {
   }
 
   #read(revocation: Revocation): ReadRevocation {
-    const read = readRevocation(revocation, this.#context.clock.now());
+    // Tokens that this node has just signed have the time of its own clock.
+    const { clock } = this.#context;
+    const { aheadMs = 0 } = clock;
+    const read = readRevocation(
+      revocation,
+      clock.now() + (aheadMs > 0 && aheadMs <= SIGNER_AHEAD_MS_MAX ? aheadMs : 0),
+    );
     this.#context.onRevoked?.();
     return read;
   }
@@ -221,24 +232,42 @@ export class EndpointAuth implements Subscriber {
     const buckets = entries.length === 0 ? [0] : entries.map(({ key }) => bucketOf(key));
     const stored = this.#storage.save([...new Set(buckets)]);
     // A starting node may have subscribed after the first broadcast, and read the store before the write. The log has a failure.
-    stored.then(broadcast, () => {});
+    stored.then(broadcast, broadcast);
     return stored;
   }
 
-  /** Only a token's own socket knows its `names`. So if they revoke it, the token itself is revoked too, for the other entrances. */
+  /** Without `names`, as before `connect`, only what the token itself says counts. */
   readonly isRevoked = (token: Revocable, names?: SocketNames): boolean => {
     const { revocations } = this;
     if (revocations.revokes(token)) return true;
-    if (names === undefined || !revocations.revokesAt(names, token)) return false;
+    if (names === undefined) return false;
 
-    // A user can have any number of tokens.
-    if (revocations.hasSpace) {
-      const issuedMs = Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000);
-      const entry = { key: fingerprintKey(token), issuedBeforeS: (issuedMs + 1) / 1_000 };
-      void this.share({ everyoneBeforeS: 0, entries: [entry] });
+    if (revocations.revokesAt(names, token)) {
+      this.#revokeFingerprint(token);
+      return true;
     }
-    return true;
+
+    // Many users may share a token without a subject. A socket that tells them apart must not lose them all with one.
+    const mayBeShared = !token.subject && (names.id ?? names.userId) !== undefined;
+    return !mayBeShared && revocations.revokesFingerprint(token);
   };
+
+  /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
+  #revokeFingerprint(token: Revocable): void {
+    // A user can have any number of tokens.
+    if (!this.revocations.hasSpace || this.revocations.revokesFingerprint(token)) return;
+
+    const issuedMs = Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000);
+    const entry = { key: fingerprintKey(token), issuedBeforeS: (issuedMs + 1) / 1_000 };
+    this.add({ everyoneBeforeS: 0, entries: [entry] });
+
+    // One sweep can find thousands.
+    this.#unshared.push(entry);
+    this.#schedule(0, this.#shareFingerprints);
+  }
+
+  readonly #shareFingerprints = (): void =>
+    void this.share({ everyoneBeforeS: 0, entries: this.#unshared.splice(0) });
 
   receive(broadcast: Broadcast): void {
     const { logger, pubsub } = this.#context;

@@ -6,6 +6,9 @@ import { type Revocations, revocationEntry, revocationKinds } from "./revocation
 /** Maximum length of a subject, socket id or token id that can be revoked. */
 const NAME_LENGTH_MAX = 512;
 
+/** Far more than the error of a synchronized clock. */
+const ISSUER_BEHIND_MS = 200;
+
 const FIELDS = { user: true, socketId: true, tokenId: true, issuedBefore: true } as const;
 
 export interface ReadRevocation extends Revocations {
@@ -25,10 +28,15 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
 
   // Without `issuedBefore`, it includes the current millisecond.
   const timeS = (issuedBefore === undefined ? Math.floor(nowMs) + 1 : pastMs(issuedBefore, nowMs)) / 1_000;
-  const validFromMs = kind === "token" ? 0 : Math.ceil(timeS) * 1_000;
+  const validFromMs = kind === "token" ? 0 : validFromMsOf(timeS);
   if (kind === undefined) return { everyoneBeforeS: timeS, entries: [], validFromMs };
 
   return { everyoneBeforeS: 0, entries: [revocationEntry(kind, checkName(names[kind]), timeS)], validFromMs };
+}
+
+/** When an issuer that writes whole seconds has left a revoked time behind, even if its clock is a little slow. */
+export function validFromMsOf(revokedBeforeS: number): number {
+  return Math.ceil(revokedBeforeS) * 1_000 + ISSUER_BEHIND_MS;
 }
 
 function pastMs(date: Date, nowMs: number): number {

@@ -179,10 +179,12 @@ export class RevocationTable {
     // Without a comparison of times: the issue time in the token may be wrong.
     if (tokenId !== undefined && this.#entries.has(`token:${tokenId}`)) return true;
 
-    return (
-      (subject !== undefined && this.#covers(`user:${subject}`, token)) ||
-      this.#covers(fingerprintKey(token), token)
-    );
+    return subject !== undefined && this.#covers(`user:${subject}`, token);
+  }
+
+  /** Whether a socket has found a token revoked. */
+  revokesFingerprint(token: Revocable): boolean {
+    return this.size > 0 && this.#covers(fingerprintKey(token), token);
   }
 
   /** Whether a token is revoked under one of the names that its socket has given it. */

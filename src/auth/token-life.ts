@@ -9,6 +9,9 @@ const ISSUE_AHEAD_S = 10;
 /** No clock is this far ahead. The time is in milliseconds, for example. */
 const ISSUE_AHEAD_S_MAX = 100 * 365 * 86_400;
 
+/** Of a JSON Web Token. Whoever has one with an ECDSA signature can compute a second valid signature. */
+const SIGNED_PART = /^eyJ[\w-]+\.eyJ[\w-]+(?=\.[\w-]+$)/;
+
 export interface LiveToken extends Revocable {
   readonly expiresAtS: number;
 }
@@ -43,7 +46,13 @@ export function liveToken(
 
   const { subject, tokenId } = token;
   const issuedAtS = statedS === undefined ? undefined : issueTimeOf(statedS, verifying);
-  return { subject, tokenId, issuedAtS, expiresAtS, fingerprint: hashOf(verifying.text) };
+  return {
+    subject,
+    tokenId,
+    issuedAtS,
+    expiresAtS,
+    fingerprint: hashOf(SIGNED_PART.exec(verifying.text)?.[0] ?? verifying.text),
+  };
 }
 
 /**

@@ -264,7 +264,9 @@ export class EndpointCore {
 
     const { store } = options;
     const authContext = { ...context, clock: clusterClock, work: guards.closings };
-    const storageContext = store && store.name !== "memory" && { ...authContext, store, rooms };
+    const { acceptDataLoss } = roomOptions;
+    const storageContext = store &&
+      store.name !== "memory" && { ...authContext, store, rooms, acceptDataLoss };
     this.auth = new EndpointAuth(options.auth ?? {}, {
       ...authContext,
       hashAssigns: options.hashAssigns,

@@ -32,10 +32,14 @@ const SAVE_MS = 10_000;
 const START_MS = 3_000;
 const STOP_MS = 2_000;
 
+const ACCEPT_DATA_LOSS =
+  "change the store's settings, or accept the risk with rooms: { acceptDataLoss: true }";
+
 interface StorageContext {
   readonly store: Store;
   /** Undefined: no channel has state. */
   readonly rooms: NodeRooms | undefined;
+  readonly acceptDataLoss: boolean;
   readonly pubsub: PubSub;
   readonly clock: Clock;
   readonly random: Random;
@@ -65,6 +69,8 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
   readonly #cancels: Cancel[] = [];
   /** Undefined until it is needed, and on a node whose rooms have opened the store. */
   #ownStore: RoomStore | undefined = undefined;
+  /** Set if the store can lose what it has confirmed, and the application hasn't accepted that. */
+  #dataLossRisk: string | undefined = undefined;
   /** Whether the store may have records that this node has not read. */
   #mustLoad = true;
   /** Monotonic. */
@@ -198,7 +204,7 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
     await allSettled(buckets, async (bucket) => {
       await this.#records.save(store, bucket);
       for (const caller of callers)
-        if (caller.buckets.delete(bucket) && caller.buckets.size === 0) caller.settle();
+        if (caller.buckets.delete(bucket) && caller.buckets.size === 0) caller.settle(this.#notDurable());
     });
   }
 
@@ -219,7 +225,7 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
   }
 
   async #openOwnStore(): Promise<RoomStore> {
-    const { clock, logger } = this.#context;
+    const { acceptDataLoss, clock, logger } = this.#context;
     const opening = this.#connect();
 
     if (!(await settlesWithin(clock, OPEN_MS, opening)) || this.#state === "stopped") {
@@ -229,8 +235,12 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
     }
 
     const opened = await opening;
-    const { dataLossRisk } = opened;
-    if (dataLossRisk !== undefined) logger.warn("store can lose revocations", { reason: dataLossRisk });
+    this.#dataLossRisk = acceptDataLoss ? undefined : opened.dataLossRisk;
+    if (this.#dataLossRisk !== undefined)
+      logger.warn("store can lose revocations, so revokeAndWait rejects", {
+        reason: this.#dataLossRisk,
+        fix: ACCEPT_DATA_LOSS,
+      });
 
     this.#ownStore = withTimeouts(opened, clock, REQUEST_MS);
     return this.#ownStore;
@@ -276,6 +286,13 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
       ? "revocations are not in sync with the store"
       : "stored revocations cannot be read, so tokens get 503";
     logger.warn(message, { store: store.name, reason, fix: "check the store; the node keeps trying" });
+  }
+
+  #notDurable(): SimurghError | undefined {
+    if (this.#dataLossRisk === undefined) return undefined;
+
+    const message = `the revocation is in effect, but a restart of the store and all nodes can undo it: ${this.#dataLossRisk}`;
+    return new SimurghError("revocation_not_stored", `${message}. To fix this, ${ACCEPT_DATA_LOSS}`);
   }
 
   #notStored(): SimurghError {

@@ -1,6 +1,5 @@
 /** The requests of operators, below `/rooms`. */
 
-import type { NodeAuth } from "../rooms/admin/admin-host.js";
 import { requireExactJson } from "../rooms/admin/exact-json.js";
 import { exportPage } from "../rooms/admin/export.js";
 import { invalidInput, requireText, requireWhole } from "../rooms/admin/input-checks.js";
@@ -39,7 +38,7 @@ function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) =>
   async function handle(call: Call): Promise<HttpAnswer> {
     if (call.caller.kind === "user") throw new ApiFailure(403, "forbidden", "this request accepts only keys");
 
-    const rooms = storedRoomsOf(call.core.rooms, call.core.pubsub.history, authFor(call));
+    const rooms = storedRoomsOf(call.core.rooms, call.core.pubsub.history, call.core.auth);
     return run(call, rooms).catch((cause: unknown) => {
       if (cause instanceof ApiFailure) throw cause;
 
@@ -72,7 +71,7 @@ async function show(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
 
 async function exportLines(call: Call): Promise<HttpAnswer> {
   const page = await exportPage(
-    adminHostOf(call.core.rooms, authFor(call)),
+    adminHostOf(call.core.rooms, call.core.auth),
     patternOf(call),
     call.query.get("cursor") || undefined,
   );
@@ -114,11 +113,6 @@ async function retry(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
     key: key === undefined ? undefined : requireText("key", key),
   };
   return json(200, await rooms.retry(allowed(call, requireText("pattern", pattern)), options));
-}
-
-/** Revocations concern all topics. For a key that is limited to some, an import skips them, like the rooms of the others. */
-function authFor({ core: { auth }, caller }: Call): NodeAuth {
-  return caller.allowsTopic("*") ? auth : { revocations: auth.revocations, share: async () => {} };
 }
 
 function patternOf(call: Call): string {

@@ -49,6 +49,8 @@ const RIGHTS = {
   limitHistory: true,
 } as const;
 
+const NO_NAMES = { id: undefined, userId: undefined };
+
 const NAME_THE_USER =
   "add token: { subject, issuedAtS, claims } to the rights, so that revocations apply, or anonymous: true if there is no user";
 
@@ -68,7 +70,8 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
       core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
       return undefined;
     }
-    if (token !== undefined && !isValid(core, token, secret, sinceMs)) return undefined;
+    if (token !== undefined && !isValid(core, token, { text: secret, sinceMs, isAnonymous }))
+      return undefined;
 
     const user = token?.subject || secret;
 
@@ -109,18 +112,28 @@ function tokenInBearer(bearer: string, isAnonymous: boolean): TokenFacts | undef
   return isAnonymous && !token?.subject ? undefined : token;
 }
 
-/** Whether the revocation of its user would reach a token. If it has no subject, only the `user` of a socket knows whose it is. */
+/** Whether the revocation of its user would reach a token. If it has no subject, only the `user` or `id` of a socket knows whose it is. */
 function isRevocable({ mounts }: EndpointCore, token: TokenFacts | undefined): boolean {
   if (token === undefined) return false;
   return (
     Boolean(token.subject) ||
-    mounts.every(({ auth, socket }) => auth === undefined || socket.user === undefined)
+    mounts.every(({ auth, socket }) => auth === undefined || (socket.user ?? socket.id) === undefined)
   );
 }
 
-function isValid({ auth, logger }: EndpointCore, token: TokenFacts, text: string, sinceMs: number): boolean {
+function isValid(
+  { auth, logger }: EndpointCore,
+  token: TokenFacts,
+  {
+    text,
+    sinceMs,
+    isAnonymous,
+  }: { readonly text: string; readonly sinceMs: number; readonly isAnonymous: boolean },
+): boolean {
   const life = liveToken(token, { text, sinceMs, nowMs: auth.clock.now() }, auth.lifetimeMaxS);
-  if (!("reason" in life)) return !auth.isRevoked(life);
+  // The sign-out of one user of a public key must not revoke the key.
+  const isShared = isAnonymous && !token.subject;
+  if (!("reason" in life)) return !auth.isRevoked(life, isShared ? undefined : NO_NAMES);
 
   if (life.fix !== undefined) logger.warn("http api refused a token", life);
   return false;

@@ -130,7 +130,10 @@ export function socket<Assigns extends object = Readonly<Record<never, never>>>(
 ): Socket<Assigns>;
 export function socket<Assigns extends object>(
   options: SocketOptions<Assigns> | AuthenticatedSocketOptions<Assigns, boolean> = {},
+  misplaced?: unknown,
 ): Socket<Assigns> {
+  if (misplaced !== undefined) throw invalid("socket takes one argument: use socket({ auth, connect })");
+
   return withRoutes({
     options,
     auth: options.auth || undefined,

@@ -94,6 +94,16 @@ describe("a revocation by a node with a wrong clock", () => {
     },
   );
 
+  it("includes a token that the node has just signed, if it is a little ahead", async () => {
+    const { clock, skewed, healthy } = await start(900, { fleet }, ["b"]);
+    await clock.advance(5_000);
+    const signed = withToken(jsonToken({ sub: "ada", iat: (clock.now() + 900) / 1_000 }));
+
+    skewed.core.revoke({ user: "ada" });
+    await clock.advance(2_000);
+    for (const node of [skewed, ...healthy]) await expect(node.connect(signed)).rejects.toThrow("401");
+  });
+
   it("causes few messages between the nodes", async () => {
     const { cluster, clock, skewed } = await start(DAY_MS);
     for (let i = 0; i < 1_000; i++) skewed.core.revoke({ user: `user ${i}` });

@@ -103,6 +103,14 @@ describe("the start is refused", () => {
       "listen takes one argument: use await listen({ port, host })",
       () => start({}, { port: 0, host: "127.0.0.1" }, "127.0.0.1"),
     ],
+    [
+      "socket takes one argument: use socket({ auth, connect })",
+      () => call(socket, {}, { auth: { verifier } }),
+    ],
+    [
+      "createEndpoint takes one argument: put all options into it",
+      () => call(createEndpoint, { sockets: {} }, { auth: { verifier } }),
+    ],
 
     // Misspelt.
     ["socket().auth.permission is not an option: use permissions", () => startAuth({ permission: "may" })],

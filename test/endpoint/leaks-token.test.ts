@@ -34,7 +34,7 @@ describe("a renewed token", () => {
     onTestFinished(() => client.close());
 
     const messages = [
-      [null, "1", "phoenix", "heartbeat", isNamed ? { client: "a-name-of-the-client" } : {}],
+      [null, "1", "phoenix", "heartbeat", isNamed ? { client: "thenameoftheclient" } : {}],
       ["2", "2", topic, "phx_join", {}],
       [null, "3", topic, "access_token", { access_token: token }],
     ];

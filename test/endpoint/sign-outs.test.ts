@@ -107,6 +107,7 @@ async function start(options: NodeOptions = {}) {
   return {
     endpoint,
     entrances,
+    shake,
     /** The status, if all entrances agree on it. */
     async statusOf(token: string) {
       const statuses: Record<string, number> = {};
@@ -135,6 +136,7 @@ describe("a token that is signed right after a sign-out works, and the one befor
   const tokens = phoenixToken({ secret: "a secret of at least 20 bytes", salt: "user" });
   const inMs = { verifier: phoenixTokenVerifier({ tokens }), sign: () => tokens.sign("ada") };
   const inSeconds = { verifier: jsonVerifier, sign: () => tokenOf({ iat: Math.floor(nowS()) }) };
+  const fromSlowClock = { verifier: jsonVerifier, sign: () => tokenOf({ iat: Math.floor(nowS() - 0.1) }) };
   const ada = { user: "ada" };
 
   it.each<[string, typeof inMs, (node: Node) => unknown]>([
@@ -146,6 +148,11 @@ describe("a token that is signed right after a sign-out works, and the one befor
     ],
     ["the HTTP API, with milliseconds", inMs, ({ request }) => request("revoke", JSON.stringify(ada))],
     ["revokeAndWait of a user, with milliseconds", inMs, ({ endpoint }) => endpoint.revokeAndWait(ada)],
+    [
+      "revokeAndWait of a user, with a slow clock",
+      fromSlowClock,
+      ({ endpoint }) => endpoint.revokeAndWait(ada),
+    ],
     ["revokeAndWait of a user, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait(ada)],
     [
       "revokeAndWait of a socket, with seconds",
@@ -233,7 +240,23 @@ describe("every entrance", () => {
 
     second.endpoint.revoke({ socketId: "socket:ada" });
     await until(() => client.closing, "the connection is closed");
-    expect(await second.entrances.api(token)).toBe(401);
+    await until(async () => (await second.entrances.api(token)) === 401, "the other node refuses it");
+  });
+
+  it("refuses the token of a revoked socket with another signature", async () => {
+    const signed = [{ alg: "ES256" }, { sub: "ada" }]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+      .join(".");
+    const node = await start({
+      verifier: { verify: () => jsonVerifier.verify(jsonToken({ sub: "ada", iat: issuedAtS })) },
+    });
+    const issuedAtS = nowS() - 5;
+
+    node.endpoint.revoke({ socketId: "socket:ada" });
+    expect([
+      await node.entrances.websocket(`${signed}.one`),
+      await node.entrances.api(`${signed}.other`),
+    ]).toEqual([401, 401]);
   });
 
   it("refuses a token that a renewal has found revoked", async () => {
@@ -268,6 +291,38 @@ describe("every entrance", () => {
       expect(await status).toBe(401);
     },
   );
+});
+
+it("the sign-out of one device leaves a token to the others that share it", async () => {
+  const devices = socket({
+    auth: { verifier: jsonVerifier },
+    connect: ({ params }) => ({ device: String(params.device) }),
+    id: ({ assigns }) => assigns.device,
+  });
+  const token = { subject: undefined, issuedAtS: nowS() - 5, claims: {} };
+  const authorize = () => ({ token, anonymous: true, actions: ["nodes" as const], topics: [] });
+  const node = await start({ sockets: { "/socket": devices }, api: { authorize } });
+  const key = jsonToken({ iat: token.issuedAtS });
+  const statusOf = (device: string) =>
+    node.shake(`/socket/websocket?vsn=2.0.0&device=${device}`, { authorization: `Bearer ${key}` });
+
+  node.endpoint.revoke({ socketId: "lost" });
+  expect([await statusOf("lost"), await statusOf("other"), await node.entrances.api(key)]).toEqual([
+    401, 200, 200,
+  ]);
+});
+
+it("the tokens of a revoked socket reach other nodes in few messages", async () => {
+  const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+  const node = await start({ pubsub: cluster.createAdapter() });
+  const clients = [];
+  for (let n = 0; n < 50; n++) clients.push(await node.connect(tokenOf({ n })));
+
+  const { published } = cluster;
+  node.endpoint.revoke({ socketId: "socket:ada" });
+  for (const client of clients) await until(() => client.closing, "the connection is closed");
+  await lasting(50);
+  expect(cluster.published - published).toBeLessThan(25);
 });
 
 it("a misspelt name doesn't sign everyone out", async () => {
@@ -388,6 +443,24 @@ describe("a stored revocation", () => {
     },
   );
 
+  it.each([false, true])(
+    "is confirmed by a store that can lose it only with acceptDataLoss: %s",
+    async (acceptDataLoss) => {
+      const { store } = await faultyStore();
+      const rooms: Store["rooms"] = async (host) => ({
+        ...(await store.rooms(host)),
+        dataLossRisk: "it doesn't sync",
+      });
+      const node = await start({ store: { ...store, rooms }, rooms: { acceptDataLoss } });
+
+      const outcome = await node.endpoint.revokeAndWait({ user: "ada" }).then(() => "confirmed", String);
+      expect(outcome).toMatch(
+        acceptDataLoss ? "confirmed" : /revocation_not_stored.*it doesn't sync.*acceptDataLoss/,
+      );
+      for (const one of [node, await start({ store })]) expect(await one.statusOf(tokenOf())).toBe(401);
+    },
+  );
+
   it.each(["has lost its broker", "has lost another node", "is alone on the mesh"])(
     "reaches a running node that %s",
     async (how) => {
@@ -484,6 +557,11 @@ describe("a revocation survives", () => {
     expect(all).toContain("user:ada");
     expect(await exportOf(from, "game:*")).toBe("");
     expect((await to.request("rooms/import?pattern=game:1", all, `${KEY}-of-one-game`)).status).toBe(200);
+    expect(await to.endpoint.storedRooms.import(all, { pattern: "game:*" })).not.toHaveProperty(
+      "revocations",
+    );
     expect(await to.statusOf(tokenOf())).toBe(200);
+
+    expect(await to.endpoint.storedRooms.import(all)).toMatchObject({ imported: 0, revocations: 1 });
   });
 });

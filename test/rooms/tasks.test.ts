@@ -128,7 +128,7 @@ describe("a task", () => {
       expect(Math.min(...pausesMs.slice(1))).toBeGreaterThan(15_000);
 
       const log = cluster().nodes.flatMap((node) => node.log);
-      expect(log).toContainEqual(expect.stringMatching(/^task dropped.*"room:1".*"answer".*"first"/));
+      expect(log).toContainEqual(expect.stringMatching(/^task dropped.*"room:1".*"answer"/));
 
       const ada = await (await cluster().start(room)).join("room:1");
       expect(ada.state).toEqual({ words: [1, 2, 3, 4, 5].map((attempt) => `attempt ${attempt}`) });

@@ -137,7 +137,7 @@ export const endpoint = createEndpoint({
 
       const { token } = checked;
       return {
-        ...(token.subject === undefined ? { anonymous: true } : { token }), // the project's key has no user
+        ...(token.claims.role === "anon" ? { anonymous: true } : { token }), // the project's public key
         actions: ["broadcast"],
         topics: (topic) => topic.startsWith(PREFIX) && may(token.claims, topic.slice(PREFIX.length), "write"),
         events: ["broadcast"], // not `stored` or `system`, which clients take for messages of the server

@@ -1,3 +1,4 @@
+import { validFromMsOf } from "../../auth/read-revocation.js";
 import { nowMsOf } from "../../rooms/admin/admin-host.js";
 import { storeRevocations } from "../../rooms/admin/revocations.js";
 import { Ids } from "../../rooms/room-context.js";
@@ -30,8 +31,9 @@ async function revokeEarlierTokens(whole: Store): Promise<void> {
 
   try {
     const nowMs = await nowMsOf(host);
-    await storeRevocations(host, { everyoneBeforeS: (nowMs + 1) / 1_000, entries: [] });
-    await pause(clock, 1_000 - (nowMs % 1_000));
+    const everyoneBeforeS = (nowMs + 1) / 1_000;
+    await storeRevocations(host, { everyoneBeforeS, entries: [] });
+    await pause(clock, validFromMsOf(everyoneBeforeS) - nowMs);
   } finally {
     await host.store.close();
   }

@@ -53,6 +53,10 @@ export async function importFrom(
     );
   }
 
+  if (result.revocations !== undefined) writeErr(`revocations: ${result.revocations}\n`);
+  if (result.revokedBeforeMs !== undefined)
+    writeErr(`all tokens issued before ${new Date(result.revokedBeforeMs).toISOString()} are revoked\n`);
+
   const hasNoMatch = result.imported + result.skipped + result.failed === 0;
   if (hasNoMatch && options.pattern !== undefined) throw invalidInput(`no line matches ${options.pattern}`);
   return result;

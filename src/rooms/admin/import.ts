@@ -28,6 +28,7 @@ export class Import {
   readonly #options: ImportOptions;
   readonly #pattern: string;
   readonly #counts = { imported: 0, skipped: 0, failed: 0 };
+  readonly #revoked = { count: 0, allBeforeMs: 0 };
   readonly #failures: { line: number; reason: string }[] = [];
   readonly #skippedTopics: string[] = [];
   /** The rooms that are written next, by name. */
@@ -49,7 +50,8 @@ export class Import {
       line++;
       const room = await pacer.run(() => this.#parse(line, bytes, nowMs()));
       if (room !== undefined && "entries" in room) {
-        await this.#revoke(room);
+        // As in an export. Restoring one room from a copy must not sign anybody out.
+        if (this.#pattern === "*") await this.#revoke(room);
         continue;
       }
       if (room === undefined || !matches(this.#pattern, room.topic)) continue;
@@ -64,8 +66,12 @@ export class Import {
   }
 
   get #result(): ImportResult {
+    const { count, allBeforeMs } = this.#revoked;
+
     return {
       ...this.#counts,
+      ...(count > 0 && { revocations: count }),
+      ...(allBeforeMs > 0 && { revokedBeforeMs: allBeforeMs }),
       skippedTopics: [...this.#skippedTopics],
       failures: this.#failures.toSorted((a, b) => a.line - b.line),
     };
@@ -84,6 +90,12 @@ export class Import {
   async #revoke(revocations: Revocations): Promise<void> {
     const host = this.#host;
     await (host.auth === undefined ? storeRevocations(host, revocations) : host.auth.share(revocations));
+
+    this.#revoked.count += revocations.entries.length;
+    this.#revoked.allBeforeMs = Math.max(
+      this.#revoked.allBeforeMs,
+      Math.round(revocations.everyoneBeforeS * 1_000),
+    );
   }
 
   /** Throws unless only this line is at fault. */

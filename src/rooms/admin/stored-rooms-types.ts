@@ -102,7 +102,7 @@ export type ImportInput =
 
 /** Options of `storedRooms.import`. */
 export interface ImportOptions {
-  /** Ignores the rooms that do not match. Default: `*`. */
+  /** Ignores the rooms that do not match, and the revocations. Default: `*`. */
   readonly pattern?: string | undefined;
   /** Replaces the rooms that the store has already. Default: they are skipped. */
   readonly replace?: boolean | undefined;
@@ -121,6 +121,10 @@ export interface ImportResult {
   readonly failed: number;
   /** The first 100 of those lines. */
   readonly failures: readonly { readonly line: number; readonly reason: string }[];
+  /** How many users, sockets and tokens the export revokes, if any. */
+  readonly revocations?: number;
+  /** Set if the export revokes all tokens that were issued before this time, in milliseconds since 1970. */
+  readonly revokedBeforeMs?: number;
 }
 
 /** Options of `storedRooms.set`. */
