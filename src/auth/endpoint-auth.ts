@@ -47,6 +47,11 @@ export interface EndpointAuthContext {
   readonly createStorage?: ((auth: EndpointAuth) => RevocationStorage) | undefined;
 }
 
+/** A socket or the HTTP API, with the names that it gives a client. */
+interface Entrance extends SocketNames {
+  readonly path: string;
+}
+
 /** Keeps the revocations of a node in its store, and adds those that it finds there. */
 export interface RevocationStorage {
   /** Whether the node has read the store at some time. */
@@ -77,8 +82,8 @@ const PULL_GAP_MS = 500;
 const SKEWED_PULL_GAP_MS = 60_000;
 /** Tolerated difference of clocks in seconds, including the time of a message on the network. */
 const SKEW_MAX_S = 10;
-/** Verifiers refuse the new tokens of a clock that is further ahead. */
-const SIGNER_AHEAD_MS_MAX = 5_000;
+/** A clock that is further ahead is wrong, and must not revoke the tokens that other nodes sign next. */
+const SIGNER_AHEAD_MS_MAX = 1_000;
 /** Maximum entries in one message, because PubSub engines limit its size. */
 const ENTRIES_PER_MESSAGE = 200;
 
@@ -100,6 +105,7 @@ export class EndpointAuth implements Subscriber {
   /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
   readonly #unshared: RevocationEntry[] = [];
+  #hasTokensWithoutUser = false;
   #lastPullMs = Number.NEGATIVE_INFINITY;
   /** Set while a starting node reads its store. An exchange of digests would then send the whole table to every node. */
   #loading: Promise<unknown> | undefined = undefined;
@@ -213,6 +219,11 @@ export class EndpointAuth implements Subscriber {
       clock.now() + (aheadMs > 0 && aheadMs <= SIGNER_AHEAD_MS_MAX ? aheadMs : 0),
     );
     this.#context.onRevoked?.();
+
+    if (revocation.user !== undefined && this.#hasTokensWithoutUser) {
+      const fix = "sign tokens with sub, or name the user in the socket's user function";
+      this.#context.logger.warn("some tokens name no user, so revoking a user misses them", { fix });
+    }
     return read;
   }
 
@@ -236,33 +247,36 @@ export class EndpointAuth implements Subscriber {
     return stored;
   }
 
-  /** Without `names`, as before `connect`, only what the token itself says counts. */
-  readonly isRevoked = (token: Revocable, names?: SocketNames): boolean => {
+  /** Without `at`, as before `connect`, only what the token itself says counts. */
+  readonly isRevoked = (token: Revocable, at?: Entrance): boolean => {
     const { revocations } = this;
     if (revocations.revokes(token)) return true;
-    if (names === undefined) return false;
+    if (at === undefined) return false;
 
-    if (revocations.revokesAt(names, token)) {
-      this.#revokeFingerprint(token);
+    this.#hasTokensWithoutUser ||= !token.subject && at.userId === undefined;
+    if (revocations.revokesAt(at, token)) {
+      this.#revokeFingerprint(token, at.path);
       return true;
     }
 
-    // Many users may share a token without a subject. A socket that tells them apart must not lose them all with one.
-    const mayBeShared = !token.subject && (names.id ?? names.userId) !== undefined;
-    return !mayBeShared && revocations.revokesFingerprint(token);
+    // Clients may share a token. The socket that has told one of them from the others keeps admitting those.
+    return revocations.hasFingerprint(token) && !revocations.hasFingerprint(token, at.path);
   };
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
-  #revokeFingerprint(token: Revocable): void {
+  #revokeFingerprint(token: Revocable, path: string): void {
     // A user can have any number of tokens.
-    if (!this.revocations.hasSpace || this.revocations.revokesFingerprint(token)) return;
+    if (!this.revocations.hasSpace || this.revocations.hasFingerprint(token, path)) return;
 
-    const issuedMs = Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000);
-    const entry = { key: fingerprintKey(token), issuedBeforeS: (issuedMs + 1) / 1_000 };
-    this.add({ everyoneBeforeS: 0, entries: [entry] });
+    const issuedBeforeS = (Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000) + 1) / 1_000;
+    const entries = [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({
+      key,
+      issuedBeforeS,
+    }));
+    this.add({ everyoneBeforeS: 0, entries });
 
     // One sweep can find thousands.
-    this.#unshared.push(entry);
+    this.#unshared.push(...entries);
     this.#schedule(0, this.#shareFingerprints);
   }
 

@@ -5,7 +5,6 @@ import { readOptions } from "../options/read-options.js";
 import type { Clock } from "../shared/clock.js";
 import type { ReportError } from "../shared/error-hook.js";
 import { stackOf } from "../shared/errors.js";
-import { isRecord } from "../shared/json.js";
 import type { Logger } from "../shared/logger.js";
 import { meansNo, requireSync } from "../shared/result.js";
 import type { SocketAuth } from "./auth-options.js";
@@ -19,7 +18,7 @@ import {
 } from "./permissions.js";
 import type { Revocable, SocketNames } from "./revocation-table.js";
 import type { TokenRefusal, Verification, VerifiedToken } from "./token.js";
-import { type LiveToken, liveToken } from "./token-life.js";
+import { isToken, type LiveToken, liveToken } from "./token-life.js";
 
 /** The part of a token that a connection keeps. Without the claims, to save memory. */
 export interface Credential extends Revocable {
@@ -99,7 +98,8 @@ export function mountAuth(
 
   const revokes = (credential: Credential, names: SocketNames | undefined): boolean =>
     // Without an expiry, the client has no token.
-    credential.expiresAtS !== undefined && isRevoked(credential, names);
+    credential.expiresAtS !== undefined &&
+    isRevoked(credential, names && { path, id: names.id, userId: names.userId });
 
   /** Checks the permissions and the revocation of a verified token, or of a client without one. */
   const check = async (
@@ -184,15 +184,16 @@ function readVerification(result: unknown): Verification {
   const fields = Object(result);
   const { ok, token, reason, fix } = fields;
 
-  // Without `token`, the connection could neither expire nor be revoked.
-  const isAccepted = isRecord(token) && ("ok" in fields ? ok : !meansNo(result));
-  if (isAccepted) return { ok: true, token: fields.token };
+  const isAccepted = isToken(token) && ("ok" in fields ? ok : !meansNo(result));
+  if (isAccepted) return { ok: true, token };
   if (ok === false && typeof reason === "string") return fields;
 
   return {
     ok: false,
     reason: "invalid",
-    fix: fix ?? "verify must return { ok: true, token } or { ok: false, reason }",
+    fix:
+      fix ??
+      "verify must return { ok: true, token: { subject, issuedAtS, claims } } or { ok: false, reason }",
   };
 }
 

@@ -24,7 +24,10 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   const names = { user, socket: socketId, token: tokenId };
   const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
   if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
-  if (kind === undefined && issuedBefore === undefined) throw cannotRevoke("name what to revoke");
+
+  // A user whose id is undefined must not become everyone.
+  const isForEveryone = issuedBefore !== undefined && Object.keys(revocation).length === 1;
+  if (kind === undefined && !isForEveryone) throw cannotRevoke("name what to revoke");
 
   // Without `issuedBefore`, it includes the current millisecond.
   const timeS = (issuedBefore === undefined ? Math.floor(nowMs) + 1 : pastMs(issuedBefore, nowMs)) / 1_000;

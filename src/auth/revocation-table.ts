@@ -72,9 +72,12 @@ export function revocationEntry(
   };
 }
 
-/** The key of one token without an id. No socket has such an id, and nodes on 0.7 pass the key on, but refuse one of a new kind. */
-export function fingerprintKey({ fingerprint }: Revocable): string {
-  return `socket:phx_token:${fingerprint}`;
+/**
+ * The key of one token, everywhere or at the socket with this path. No socket has such an id. Nodes on 0.7 pass the key on, but would refuse
+ * one of a new kind.
+ */
+export function fingerprintKey({ fingerprint }: Revocable, path = ""): string {
+  return `socket:phx_token:${fingerprint}${path}`;
 }
 
 export function isRevocationKey(key: unknown): key is string {
@@ -182,9 +185,9 @@ export class RevocationTable {
     return subject !== undefined && this.#covers(`user:${subject}`, token);
   }
 
-  /** Whether a socket has found a token revoked. */
-  revokesFingerprint(token: Revocable): boolean {
-    return this.size > 0 && this.#covers(fingerprintKey(token), token);
+  /** Whether the socket at `path` has found a token revoked. Default: any socket. */
+  hasFingerprint(token: Revocable, path?: string): boolean {
+    return this.size > 0 && this.#covers(fingerprintKey(token, path), token);
   }
 
   /** Whether a token is revoked under one of the names that its socket has given it. */

@@ -1,5 +1,6 @@
 /** When a token counts as issued and as expired. Every entrance asks here. */
 
+import { isRecord } from "../shared/json.js";
 import { hashOf } from "./claims-hash.js";
 import type { Revocable } from "./revocation-table.js";
 import type { TokenRefusal, VerifiedToken } from "./token.js";
@@ -24,6 +25,11 @@ export interface Verifying {
   readonly nowMs: number;
 }
 
+/** Plain JavaScript can pass something else for a verified token, such as its text or its claims. That would neither expire nor be revoked. */
+export function isToken(value: unknown): value is VerifiedToken {
+  return isRecord(value) && ["subject", "tokenId", "issuedAtS", "expiresAtS"].some((field) => field in value);
+}
+
 export function liveToken(
   token: Omit<VerifiedToken, "claims">,
   verifying: Verifying,
@@ -38,6 +44,8 @@ export function liveToken(
   // Without an issue time, the maximum age begins now.
   const tooOldAtS = (statedS ?? nowS) + lifetimeMaxS;
   const expiresAtS = Math.min(token.expiresAtS ?? Number.POSITIVE_INFINITY, tooOldAtS);
+  if (Number.isNaN(expiresAtS))
+    return { reason: "invalid", fix: "the expiry must be a number of seconds since 1970" };
   if (expiresAtS <= nowS) {
     const isTooOld = expiresAtS !== token.expiresAtS;
     const fix = isTooOld ? "it was issued too long ago: increase auth.lifetimeMaxS" : undefined;

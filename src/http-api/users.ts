@@ -1,5 +1,5 @@
 import type { VerifiedToken } from "../auth/token.js";
-import { liveToken } from "../auth/token-life.js";
+import { isToken, liveToken, type Verifying } from "../auth/token-life.js";
 import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
@@ -49,7 +49,8 @@ const RIGHTS = {
   limitHistory: true,
 } as const;
 
-const NO_NAMES = { id: undefined, userId: undefined };
+/** As an entrance, the API has no names for a client. Its `path` is that of no socket. */
+const API = { path: "api", id: undefined, userId: undefined };
 
 const NAME_THE_USER =
   "add token: { subject, issuedAtS, claims } to the rights, so that revocations apply, or anonymous: true if there is no user";
@@ -65,13 +66,18 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     if (!core.serving || !core.auth.admitsTokens()) throw notReady();
 
     const isAnonymous = rights.anonymous === true;
-    const token = givenToken(rights) ?? tokenInBearer(secret, isAnonymous);
+    const token = isToken(rights.token) ? rights.token : tokenInBearer(secret, isAnonymous);
     if (!isAnonymous && !isRevocable(core, token)) {
       core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
       return undefined;
     }
-    if (token !== undefined && !isValid(core, token, { text: secret, sinceMs, isAnonymous }))
+
+    const verifying = { text: secret, sinceMs, nowMs: core.auth.clock.now() };
+    const refusal = token && refusalOf(core, token, verifying, isAnonymous && !token.subject);
+    if (refusal !== undefined) {
+      core.logger.warn("http api refused a token", refusal);
       return undefined;
+    }
 
     const user = token?.subject || secret;
 
@@ -100,12 +106,6 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
 
 type TokenFacts = Omit<VerifiedToken, "claims">;
 
-/** Plain JavaScript can pass something else as `token`, such as the bearer or its claims. */
-function givenToken({ token }: ApiRights): TokenFacts | undefined {
-  const { subject, tokenId, issuedAtS, expiresAtS } = Object(token);
-  return (subject ?? tokenId ?? issuedAtS ?? expiresAtS ?? undefined) === undefined ? undefined : token;
-}
-
 /** A project's public key can be a JSON Web Token that is years old. It has no subject. */
 function tokenInBearer(bearer: string, isAnonymous: boolean): TokenFacts | undefined {
   const token = guessToken(bearer);
@@ -121,22 +121,12 @@ function isRevocable({ mounts }: EndpointCore, token: TokenFacts | undefined): b
   );
 }
 
-function isValid(
-  { auth, logger }: EndpointCore,
-  token: TokenFacts,
-  {
-    text,
-    sinceMs,
-    isAnonymous,
-  }: { readonly text: string; readonly sinceMs: number; readonly isAnonymous: boolean },
-): boolean {
-  const life = liveToken(token, { text, sinceMs, nowMs: auth.clock.now() }, auth.lifetimeMaxS);
-  // The sign-out of one user of a public key must not revoke the key.
-  const isShared = isAnonymous && !token.subject;
-  if (!("reason" in life)) return !auth.isRevoked(life, isShared ? undefined : NO_NAMES);
+/** The sign-out of one user of a public key must not revoke the key, so it isn't checked as a token that a socket has seen. */
+function refusalOf({ auth }: EndpointCore, token: TokenFacts, verifying: Verifying, isPublic: boolean) {
+  const life = liveToken(token, verifying, auth.lifetimeMaxS);
+  if ("reason" in life) return life;
 
-  if (life.fix !== undefined) logger.warn("http api refused a token", life);
-  return false;
+  return auth.isRevoked(life, isPublic ? undefined : API) ? { reason: "revoked" } : undefined;
 }
 
 function compileRule<Args extends readonly [name: string, ...more: string[]]>(

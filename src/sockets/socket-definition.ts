@@ -149,6 +149,11 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   return {
     ...parts,
     channel: (pattern, channel, assigns) => {
+      if (typeof assigns === "function")
+        throw invalid(
+          `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
+        );
+
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
     },

@@ -68,7 +68,7 @@ describe("a callback that admits", () => {
 
   const join = { callback: "join", admitting: ["nothing", ...values] } as const;
   const load = { callback: "load", admitting: ["null", "nothing"], crashing: values } as const;
-  const loader = { callback: "state", admitting: ["false", ...values] } as const;
+  const loader = { callback: "state", admitting: values } as const;
 
   const places: Record<string, Place> = {
     join: { ...join, define: (say) => channel().join(say) },
@@ -99,7 +99,7 @@ describe("a callback that admits", () => {
     },
     initializer: {
       callback: "state",
-      admitting: ["null", ...loader.admitting],
+      admitting: ["null", "false", ...loader.admitting],
       crashing: ["nothing"],
       define: (say) => channel().state(say).join(),
     },

@@ -111,6 +111,10 @@ describe("the start is refused", () => {
       "createEndpoint takes one argument: put all options into it",
       () => call(createEndpoint, { sockets: {} }, { auth: { verifier } }),
     ],
+    [
+      'the third argument for the topic "a" must be assigns: check clients in .join(…)',
+      () => call(app.channel, "a", channel().join(), () => false),
+    ],
 
     // Misspelt.
     ["socket().auth.permission is not an option: use permissions", () => startAuth({ permission: "may" })],
@@ -286,11 +290,13 @@ describe("the rights of authorize", () => {
   });
 });
 
-it.each([{ ok: true }, { ok: true, subject: "ada" }])(
-  "a verifier that returns %j refuses the client",
-  async (result) => {
-    const { port } = await startAuth({ verifier: { verify: () => result } });
-    const headers = { "sec-websocket-protocol": offeredAs("token") };
-    expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status).toBe(401);
-  },
-);
+it.each([
+  { ok: true },
+  { ok: true, subject: "ada" },
+  { ok: true, token: { sub: "ada", exp: 1 } },
+  { ok: true, token: { subject: "ada", expiresAtS: "tomorrow" } },
+])("a verifier that returns %j refuses the client", async (result) => {
+  const { port } = await startAuth({ verifier: { verify: () => result } });
+  const headers = { "sec-websocket-protocol": offeredAs("token") };
+  expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status).toBe(401);
+});

@@ -23,6 +23,7 @@ import {
 import { SimurghError, StoreUnreachableError } from "../../src/shared/errors.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { type Claims, jsonToken, jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { askPoll, nextJson, openWire, sendJson } from "../support/clients/wire-client.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
@@ -293,23 +294,35 @@ describe("every entrance", () => {
   );
 });
 
-it("the sign-out of one device leaves a token to the others that share it", async () => {
-  const devices = socket({
-    auth: { verifier: jsonVerifier },
-    connect: ({ params }) => ({ device: String(params.device) }),
-    id: ({ assigns }) => assigns.device,
-  });
-  const token = { subject: undefined, issuedAtS: nowS() - 5, claims: {} };
-  const authorize = () => ({ token, anonymous: true, actions: ["nodes" as const], topics: [] });
-  const node = await start({ sockets: { "/socket": devices }, api: { authorize } });
-  const key = jsonToken({ iat: token.issuedAtS });
-  const statusOf = (device: string) =>
-    node.shake(`/socket/websocket?vsn=2.0.0&device=${device}`, { authorization: `Bearer ${key}` });
+it.each([undefined, "kiosk"])(
+  "the sign-out of one device leaves a token with the subject %s to the others",
+  async (sub) => {
+    const devices = socket({
+      auth: { verifier: jsonVerifier },
+      connect: ({ params }) => ({ device: String(params.device) }),
+      id: ({ assigns }) => assigns.device,
+    });
+    const token = { subject: sub, issuedAtS: nowS() - 5, claims: {} };
+    const authorize = () => ({ token, anonymous: true, actions: ["nodes" as const], topics: [] });
+    const node = await start({ sockets: { "/socket": devices }, api: { authorize } });
+    const key = jsonToken({ ...(sub && { sub }), iat: token.issuedAtS });
+    const statusOf = (device: string) =>
+      node.shake(`/socket/websocket?vsn=2.0.0&device=${device}`, { authorization: `Bearer ${key}` });
 
-  node.endpoint.revoke({ socketId: "lost" });
-  expect([await statusOf("lost"), await statusOf("other"), await node.entrances.api(key)]).toEqual([
-    401, 200, 200,
-  ]);
+    node.endpoint.revoke({ socketId: "lost" });
+    expect([await statusOf("lost"), await statusOf("other")]).toEqual([401, 200]);
+    // The API cannot tell the devices apart, so only a public key stays valid there.
+    expect(await node.entrances.api(key)).toBe(sub === undefined ? 200 : 401);
+  },
+);
+
+it("the log says that a user's sign-out misses tokens that name no user", async () => {
+  const logger = new MemoryLogger();
+  const node = await start({ logger });
+  await node.entrances.cookieOfAnotherSocket(jsonToken({ user_id: 42 }));
+
+  node.endpoint.revoke({ user: "42" });
+  expect(logger.at("warn")).toEqual(["some tokens name no user, so revoking a user misses them"]);
 });
 
 it("the tokens of a revoked socket reach other nodes in few messages", async () => {
@@ -325,11 +338,13 @@ it("the tokens of a revoked socket reach other nodes in few messages", async () 
   expect(cluster.published - published).toBeLessThan(25);
 });
 
-it("a misspelt name doesn't sign everyone out", async () => {
+it.each([
+  [{ userId: "omar" }, "revoke().userId is not an option: use user"],
+  [{ user: undefined }, "name what to revoke"],
+])("a time with %j doesn't sign everyone out", async (name, message) => {
   const node = await start();
-  const revocation = { userId: "omar", issuedBefore: new Date() } as Revocation;
 
-  expect(() => node.endpoint.revoke(revocation)).toThrow("revoke().userId is not an option: use user");
+  expect(() => node.endpoint.revoke({ ...name, issuedBefore: new Date() } as Revocation)).toThrow(message);
   expect(await node.statusOf(tokenOf())).toBe(200);
 });
 

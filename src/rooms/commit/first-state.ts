@@ -77,8 +77,8 @@ export class FirstState {
     this.#load = load;
 
     Promise.resolve(loading)
-      // A query that finds nothing must not create the room. Only a synchronous `null` is a state.
-      .then((loaded) => this.#toResult(loaded ?? new Denial("state", loaded)))
+      // A query that finds nothing must not create the room. Only a synchronous `null` or `false` is a state.
+      .then((loaded) => this.#toResult((loaded ?? false) === false ? new Denial("state", loaded) : loaded))
       .then(finish, fail);
   }
 
