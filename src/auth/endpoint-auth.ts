@@ -60,7 +60,10 @@ export interface RevocationStorage {
   readonly refusal: SimurghError | undefined;
   /** Resolves when the node has the stored revocations, or has waited long enough for them. Never rejects. */
   start(): Promise<void>;
-  /** Resolves when the store has the cutoff and these buckets as they are now. Rejects with `revocation_not_stored`. */
+  /**
+   * Resolves when the store has the cutoff and these buckets as they are now. Rejects with `revocation_not_stored`, or with `store_unusable`
+   * if the store can lose them.
+   */
   save(buckets: readonly number[]): Promise<void>;
   /** Saves what is left, and releases the store. Never rejects. */
   stop(): Promise<void>;
@@ -82,8 +85,8 @@ const PULL_GAP_MS = 500;
 const SKEWED_PULL_GAP_MS = 60_000;
 /** Tolerated difference of clocks in seconds, including the time of a message on the network. */
 const SKEW_MAX_S = 10;
-/** A clock that is further ahead is wrong, and must not revoke the tokens that other nodes sign next. */
-const SIGNER_AHEAD_MS_MAX = 1_000;
+/** A clock that differs by more must not revoke the tokens that other nodes sign next. */
+const SMALL_LEAD_MS_MAX = 1_000;
 /** Maximum entries in one message, because PubSub engines limit its size. */
 const ENTRIES_PER_MESSAGE = 200;
 
@@ -201,9 +204,16 @@ export class EndpointAuth implements Subscriber {
     const { clock } = this.#context;
     const read = this.#read(revocation);
 
-    const done = this.share(read).then(async () => {
-      const leftMs = read.validFromMs - clock.now();
+    const untilValid = async (): Promise<void> => {
+      // This node signs by its own clock.
+      const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
       if (leftMs > 0) await pause(clock, leftMs);
+    };
+
+    const done = this.share(read).then(untilValid, async (cause: unknown) => {
+      // The revocation is in effect, so the caller may go on to sign a token.
+      if (this.#state !== "stopped") await untilValid();
+      throw cause;
     });
     // The log has the failure.
     done.catch(() => {});
@@ -212,12 +222,7 @@ export class EndpointAuth implements Subscriber {
 
   #read(revocation: Revocation): ReadRevocation {
     // Tokens that this node has just signed have the time of its own clock.
-    const { clock } = this.#context;
-    const { aheadMs = 0 } = clock;
-    const read = readRevocation(
-      revocation,
-      clock.now() + (aheadMs > 0 && aheadMs <= SIGNER_AHEAD_MS_MAX ? aheadMs : 0),
-    );
+    const read = readRevocation(revocation, this.clock.now() + Math.max(this.#smallLeadMs, 0));
     this.#context.onRevoked?.();
 
     if (revocation.user !== undefined && this.#hasTokensWithoutUser) {
@@ -225,6 +230,12 @@ export class EndpointAuth implements Subscriber {
       this.#context.logger.warn("some tokens name no user, so revoking a user misses them", { fix });
     }
     return read;
+  }
+
+  /** How far this node's clock is ahead of the cluster's. Negative: behind. 0 if it is too wrong to be followed. */
+  get #smallLeadMs(): number {
+    const { aheadMs = 0 } = this.#context.clock;
+    return Math.abs(aheadMs) <= SMALL_LEAD_MS_MAX ? aheadMs : 0;
   }
 
   /** Adds revocations to all nodes. Resolves when they are stored, and is never an unhandled rejection. */

@@ -33,7 +33,7 @@ const START_MS = 3_000;
 const STOP_MS = 2_000;
 
 const ACCEPT_DATA_LOSS =
-  "change the store's settings, or accept the risk with rooms: { acceptDataLoss: true }";
+  "change the store's settings and restart the nodes, or accept the risk with rooms: { acceptDataLoss: true }";
 
 interface StorageContext {
   readonly store: Store;
@@ -292,7 +292,7 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
     if (this.#dataLossRisk === undefined) return undefined;
 
     const message = `the revocation is in effect, but a restart of the store and all nodes can undo it: ${this.#dataLossRisk}`;
-    return new SimurghError("revocation_not_stored", `${message}. To fix this, ${ACCEPT_DATA_LOSS}`);
+    return new SimurghError("store_unusable", `${message}. To fix this, ${ACCEPT_DATA_LOSS}`);
   }
 
   #notStored(): SimurghError {

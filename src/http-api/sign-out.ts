@@ -30,6 +30,9 @@ export async function revoke(call: Call): Promise<HttpAnswer> {
   }
 
   await call.core.revokeAndWait(revocation).catch((cause: unknown) => {
+    // Not 5xx, which callers retry: each attempt would revoke the user's newest tokens.
+    if (Object(cause).code === "store_unusable")
+      throw new ApiFailure(409, "store_unusable", plainMessageOf(cause));
     throw new ApiFailure(503, "revocation_not_stored", plainMessageOf(cause));
   });
   return json(200, { stored: call.core.auth.isDurable });

@@ -195,7 +195,7 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
 
     async revoke(revocation, { signal, wait } = {}) {
       const route = wait ? { path: "revoke?wait=true", resultField: "stored" } : { path: "revoke" };
-      await request({ ...route, body: revocation, signal });
+      await request({ ...route, body: withAllNames(revocation), signal });
     },
   };
 }
@@ -231,4 +231,10 @@ function toSendable(payload: unknown): unknown {
 function randomKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** JSON would drop a user whose id is undefined, and the time alone would revoke everyone. The API refuses null. */
+function withAllNames(revocation: Revocation): object {
+  if ((revocation.user ?? revocation.socketId ?? revocation.tokenId) !== undefined) return revocation;
+  return Object.fromEntries(Object.entries(revocation).map(([name, value]) => [name, value ?? null]));
 }

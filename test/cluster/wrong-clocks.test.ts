@@ -6,7 +6,7 @@ import { ClusterClock } from "../../src/cluster/cluster-clock.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import { jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
 import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
-import { startNode, startNodeOn } from "../support/channels/node.js";
+import { startNode, startNodeOn, turn } from "../support/channels/node.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
 
@@ -102,6 +102,18 @@ describe("a revocation by a node with a wrong clock", () => {
     skewed.core.revoke({ user: "ada" });
     await clock.advance(2_000);
     for (const node of [skewed, ...healthy]) await expect(node.connect(signed)).rejects.toThrow("401");
+  });
+
+  it("is awaited until a node that is a little behind can sign a valid token", async () => {
+    const { clock, skewed } = await start(-700, { fleet });
+    await clock.advance(5_000);
+
+    const signed = skewed.core
+      .revokeAndWait({ user: "ada" })
+      .then(() => Math.floor((clock.now() - 700) / 1_000));
+    for (let step = 0; step < 30; step++) await clock.advance(100, turn);
+    await skewed.connect(withToken(jsonToken({ sub: "ada", iat: await signed })));
+    expect(skewed.core.counters.connections).toBe(1);
   });
 
   it("causes few messages between the nodes", async () => {

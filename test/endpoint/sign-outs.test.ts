@@ -20,6 +20,7 @@ import {
   socket,
   type TokenVerifier,
 } from "../../src/index.js";
+import { createPublisher } from "../../src/publisher.js";
 import { SimurghError, StoreUnreachableError } from "../../src/shared/errors.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { type Claims, jsonToken, jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
@@ -107,6 +108,7 @@ async function start(options: NodeOptions = {}) {
 
   return {
     endpoint,
+    port,
     entrances,
     shake,
     /** The status, if all entrances agree on it. */
@@ -343,8 +345,11 @@ it.each([
   [{ user: undefined }, "name what to revoke"],
 ])("a time with %j doesn't sign everyone out", async (name, message) => {
   const node = await start();
+  const revocation = { ...name, issuedBefore: new Date() } as Revocation;
 
-  expect(() => node.endpoint.revoke({ ...name, issuedBefore: new Date() } as Revocation)).toThrow(message);
+  expect(() => node.endpoint.revoke(revocation)).toThrow(message);
+  const publisher = createPublisher({ url: `http://127.0.0.1:${node.port}/api`, key: KEY });
+  await expect(publisher.revoke(revocation)).rejects.toMatchObject({ code: "revocation_invalid" });
   expect(await node.statusOf(tokenOf())).toBe(200);
 });
 
@@ -470,7 +475,11 @@ describe("a stored revocation", () => {
 
       const outcome = await node.endpoint.revokeAndWait({ user: "ada" }).then(() => "confirmed", String);
       expect(outcome).toMatch(
-        acceptDataLoss ? "confirmed" : /revocation_not_stored.*it doesn't sync.*acceptDataLoss/,
+        acceptDataLoss ? "confirmed" : /store_unusable.*it doesn't sync.*acceptDataLoss/,
+      );
+      expect(await node.statusOf(tokenOf({ iat: Math.floor(nowS()) }))).toBe(200);
+      expect((await node.request("revoke?wait=true", '{"user":"omar"}')).status).toBe(
+        acceptDataLoss ? 200 : 409,
       );
       for (const one of [node, await start({ store })]) expect(await one.statusOf(tokenOf())).toBe(401);
     },

@@ -135,9 +135,11 @@ export const endpoint = createEndpoint({
       const checked = await verifier.verify(bearer);
       if (!checked.ok) return undefined;
 
+      // The project's keys are years old, and belong to no user.
       const { token } = checked;
+      const isProjectKey = token.subject === undefined && token.tokenId === undefined;
       return {
-        ...(token.claims.role === "anon" ? { anonymous: true } : { token }), // the project's public key
+        ...(isProjectKey ? { anonymous: true } : { token }),
         actions: ["broadcast"],
         topics: (topic) => topic.startsWith(PREFIX) && may(token.claims, topic.slice(PREFIX.length), "write"),
         events: ["broadcast"], // not `stored` or `system`, which clients take for messages of the server

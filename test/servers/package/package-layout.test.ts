@@ -148,7 +148,7 @@ describe("the built package in a project", () => {
     const stack = await print(script, "--enable-source-maps");
     const [, file = "", line] = /at createEndpoint \(.*simurgh\/(src\/.*\.ts):(\d+)/.exec(stack) ?? [];
     expect(file, stack).toBe("src/endpoint/create-endpoint.ts");
-    expect(read(file).split("\n")[Number(line) - 1]).toContain("options");
+    expect(read(file).split("\n")[Number(line) - 1]).toContain("checkGroups(given)");
   });
 
   test.each([[[]], [["--enable-source-maps"]]])(
