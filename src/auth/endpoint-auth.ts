@@ -7,49 +7,28 @@ import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { SimurghError } from "../shared/errors.js";
-import type { Logger } from "../shared/logger.js";
-import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
 import { settlesWithin } from "../shared/settles-within.js";
 import type { AssignsHasher } from "./assigns-hash.js";
-import type { Revocation } from "./auth-options.js";
-import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
   decodeMessage,
   encodeRevocations,
   REVOCATION_TOPIC,
   type RevocationMessage,
 } from "./revocation-codec.js";
-import {
-  bucketOf,
-  fingerprintKey,
-  type Revocable,
-  type RevocationEntry,
-  type Revocations,
-  RevocationTable,
-  type SocketNames,
-  withoutFuture,
-} from "./revocation-table.js";
+import { bucketOf, type Revocations, RevocationTable, withoutFuture } from "./revocation-table.js";
 import { SessionAuth } from "./session-auth.js";
+import { type SignOutContext, SignOuts } from "./sign-outs.js";
 
-export interface EndpointAuthContext {
+export interface EndpointAuthContext extends SignOutContext {
   readonly pubsub: PubSub;
-  /** The time of the cluster, and how far the clock of this node is ahead of it. */
-  readonly clock: Clock & { readonly aheadMs?: number };
   readonly random: Random;
-  readonly logger: Logger;
   /** Thousands of tokens may expire or be revoked at once. */
   readonly work: WorkQueue;
   readonly connections: () => Iterable<AttachedSession>;
   readonly hashAssigns?: AssignsHasher | undefined;
-  readonly onRevoked?: (() => void) | undefined;
   /** Undefined: the node has no store that outlives it. */
   readonly createStorage?: ((auth: EndpointAuth) => RevocationStorage) | undefined;
-}
-
-/** A socket or the HTTP API, with the names that it gives a client. */
-interface Entrance extends SocketNames {
-  readonly path: string;
 }
 
 /** Keeps the revocations of a node in its store, and adds those that it finds there. */
@@ -85,8 +64,6 @@ const PULL_GAP_MS = 500;
 const SKEWED_PULL_GAP_MS = 60_000;
 /** Tolerated difference of clocks in seconds, including the time of a message on the network. */
 const SKEW_MAX_S = 10;
-/** A clock that differs by more must not revoke the tokens that other nodes sign next. */
-const SMALL_LEAD_MS_MAX = 1_000;
 /** Maximum entries in one message, because PubSub engines limit its size. */
 const ENTRIES_PER_MESSAGE = 200;
 
@@ -97,6 +74,7 @@ const ENTRIES_PER_MESSAGE = 200;
  */
 export class EndpointAuth implements Subscriber {
   readonly revocations: RevocationTable;
+  readonly signOuts: SignOuts;
   readonly lifetimeMaxS: number;
   /** The time of the cluster. */
   readonly clock: Clock;
@@ -107,8 +85,6 @@ export class EndpointAuth implements Subscriber {
   #state: "idle" | "started" | "stopped" = "idle";
   /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
-  readonly #unshared: RevocationEntry[] = [];
-  #hasTokensWithoutUser = false;
   #lastPullMs = Number.NEGATIVE_INFINITY;
   /** Set while a starting node reads its store. An exchange of digests would then send the whole table to every node. */
   #loading: Promise<unknown> | undefined = undefined;
@@ -122,12 +98,17 @@ export class EndpointAuth implements Subscriber {
     this.clock = context.clock;
     this.hashAssigns = context.hashAssigns;
     this.revocations = new RevocationTable({ lifetimeMaxS, entriesMax: revocationsMax });
+    this.signOuts = new SignOuts(this, context);
     this.#storage = context.createStorage?.(this);
   }
 
   /** Whether revocations outlive the nodes. */
   get isDurable(): boolean {
     return this.#storage !== undefined;
+  }
+
+  get isStopped(): boolean {
+    return this.#state === "stopped";
   }
 
   /** False until the node has the stored revocations, from the store or from another node. */
@@ -194,50 +175,6 @@ export class EndpointAuth implements Subscriber {
     }
   }
 
-  /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. */
-  revoke(revocation: Revocation): void {
-    void this.share(this.#read(revocation));
-  }
-
-  /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
-  revokeAndWait(revocation: Revocation): Promise<void> {
-    const { clock } = this.#context;
-    const read = this.#read(revocation);
-
-    const untilValid = async (): Promise<void> => {
-      // This node signs by its own clock.
-      const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
-      if (leftMs > 0) await pause(clock, leftMs);
-    };
-
-    const done = this.share(read).then(untilValid, async (cause: unknown) => {
-      // The revocation is in effect, so the caller may go on to sign a token.
-      if (this.#state !== "stopped") await untilValid();
-      throw cause;
-    });
-    // The log has the failure.
-    done.catch(() => {});
-    return done;
-  }
-
-  #read(revocation: Revocation): ReadRevocation {
-    // Tokens that this node has just signed have the time of its own clock.
-    const read = readRevocation(revocation, this.clock.now() + Math.max(this.#smallLeadMs, 0));
-    this.#context.onRevoked?.();
-
-    if (revocation.user !== undefined && this.#hasTokensWithoutUser) {
-      const fix = "sign tokens with sub, or name the user in the socket's user function";
-      this.#context.logger.warn("some tokens name no user, so revoking a user misses them", { fix });
-    }
-    return read;
-  }
-
-  /** How far this node's clock is ahead of the cluster's. Negative: behind. 0 if it is too wrong to be followed. */
-  get #smallLeadMs(): number {
-    const { aheadMs = 0 } = this.#context.clock;
-    return Math.abs(aheadMs) <= SMALL_LEAD_MS_MAX ? aheadMs : 0;
-  }
-
   /** Adds revocations to all nodes. Resolves when they are stored, and is never an unhandled rejection. */
   share(revocations: Revocations): Promise<void> {
     const { entries } = revocations;
@@ -257,42 +194,6 @@ export class EndpointAuth implements Subscriber {
     stored.then(broadcast, broadcast);
     return stored;
   }
-
-  /** Without `at`, as before `connect`, only what the token itself says counts. */
-  readonly isRevoked = (token: Revocable, at?: Entrance): boolean => {
-    const { revocations } = this;
-    if (revocations.revokes(token)) return true;
-    if (at === undefined) return false;
-
-    this.#hasTokensWithoutUser ||= !token.subject && at.userId === undefined;
-    if (revocations.revokesAt(at, token)) {
-      this.#revokeFingerprint(token, at.path);
-      return true;
-    }
-
-    // Clients may share a token. The socket that has told one of them from the others keeps admitting those.
-    return revocations.hasFingerprint(token) && !revocations.hasFingerprint(token, at.path);
-  };
-
-  /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
-  #revokeFingerprint(token: Revocable, path: string): void {
-    // A user can have any number of tokens.
-    if (!this.revocations.hasSpace || this.revocations.hasFingerprint(token, path)) return;
-
-    const issuedBeforeS = (Math.ceil((token.issuedAtS ?? this.#nowS) * 1_000) + 1) / 1_000;
-    const entries = [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({
-      key,
-      issuedBeforeS,
-    }));
-    this.add({ everyoneBeforeS: 0, entries });
-
-    // One sweep can find thousands.
-    this.#unshared.push(...entries);
-    this.#schedule(0, this.#shareFingerprints);
-  }
-
-  readonly #shareFingerprints = (): void =>
-    void this.share({ everyoneBeforeS: 0, entries: this.#unshared.splice(0) });
 
   receive(broadcast: Broadcast): void {
     const { logger, pubsub } = this.#context;

@@ -56,7 +56,7 @@ export type MountAuth = ReturnType<typeof mountAuth>;
 export function mountAuth(
   path: string,
   settings: SocketAuth,
-  { isRevoked, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
+  { signOuts, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
   { clock, counters, logger, reportError }: AuthContext,
 ) {
   const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings);
@@ -99,7 +99,7 @@ export function mountAuth(
   const revokes = (credential: Credential, names: SocketNames | undefined): boolean =>
     // Without an expiry, the client has no token.
     credential.expiresAtS !== undefined &&
-    isRevoked(credential, names && { path, id: names.id, userId: names.userId });
+    signOuts.isRevoked(credential, names && { path, id: names.id, userId: names.userId });
 
   /** Checks the permissions and the revocation of a verified token, or of a client without one. */
   const check = async (

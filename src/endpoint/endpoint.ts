@@ -615,12 +615,12 @@ export class EndpointCore {
   /** Returns nothing, because an async function that returns this call must not wait through an outage of the store. */
   revoke(revocation: Revocation): void {
     if (!this.serving) throw this.#wrongState("revoke");
-    this.auth.revoke(revocation);
+    this.auth.signOuts.revoke(revocation);
   }
 
   revokeAndWait(revocation: Revocation): Promise<void> {
     if (!this.serving) throw this.#wrongState("revoke");
-    return this.auth.revokeAndWait(revocation);
+    return this.auth.signOuts.revokeAndWait(revocation);
   }
 
   subscribe(topic: string, listener: (event: BroadcastEvent) => void): () => void {

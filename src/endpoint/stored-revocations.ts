@@ -132,6 +132,9 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
   }
 
   save(buckets: readonly number[]): Promise<void> {
+    // No round would ever settle this caller.
+    if (this.#state === "stopped") return Promise.reject(this.#notStored());
+
     const saved = new Promise<void>((resolve, reject) => {
       const caller = {
         buckets: new Set(buckets),

@@ -126,7 +126,7 @@ function refusalOf({ auth }: EndpointCore, token: TokenFacts, verifying: Verifyi
   const life = liveToken(token, verifying, auth.lifetimeMaxS);
   if ("reason" in life) return life;
 
-  return auth.isRevoked(life, isPublic ? undefined : API) ? { reason: "revoked" } : undefined;
+  return auth.signOuts.isRevoked(life, isPublic ? undefined : API) ? { reason: "revoked" } : undefined;
 }
 
 function compileRule<Args extends readonly [name: string, ...more: string[]]>(

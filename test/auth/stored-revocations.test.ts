@@ -376,6 +376,16 @@ describe("while the store is down", () => {
     expect(clock.pending).toBe(0);
   });
 
+  it("a revocation that comes after the stop is rejected", async () => {
+    const { start } = await setUp();
+    const node = await start();
+    await node.core.stop();
+
+    await expect(node.revokeAndStore({ user: "ada" })).rejects.toMatchObject({
+      code: "revocation_not_stored",
+    });
+  });
+
   it("a caller waits through a short outage", async () => {
     const { pass, control, start, stored } = await setUp();
     const { core } = await start();
