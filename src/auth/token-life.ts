@@ -1,7 +1,7 @@
 /** When a token counts as issued and as expired. Every entrance asks here. */
 
+import { hash } from "../shared/hash.js";
 import { isRecord } from "../shared/json.js";
-import { hashOf } from "./claims-hash.js";
 import type { Revocable } from "./revocation-table.js";
 import type { TokenRefusal, VerifiedToken } from "./token.js";
 
@@ -59,7 +59,7 @@ export function liveToken(
     tokenId,
     issuedAtS,
     expiresAtS,
-    fingerprint: hashOf(SIGNED_PART.exec(verifying.text)?.[0] ?? verifying.text),
+    fingerprint: fingerprintOf(verifying.text),
   };
 }
 
@@ -72,4 +72,8 @@ function issueTimeOf(statedS: number, { sinceMs, nowMs }: Verifying): number {
 
   const isFromVerifier = statedS > sinceS && statedS <= nowS;
   return isFromVerifier || statedS > Math.floor(nowS) + ISSUE_AHEAD_S ? sinceS : statedS;
+}
+
+function fingerprintOf(text: string): string {
+  return hash("sha256", SIGNED_PART.exec(text)?.[0] ?? text, "base64url");
 }
