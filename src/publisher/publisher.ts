@@ -235,6 +235,8 @@ function randomKey(): string {
 
 /** JSON would drop a user whose id is undefined, and the time alone would revoke everyone. The API refuses null. */
 function withAllNames(revocation: Revocation): object {
-  if ((revocation.user ?? revocation.socketId ?? revocation.tokenId) !== undefined) return revocation;
-  return Object.fromEntries(Object.entries(revocation).map(([name, value]) => [name, value ?? null]));
+  const sent = JSON.parse(JSON.stringify(revocation));
+  if ((sent.user ?? sent.socketId ?? sent.tokenId) !== undefined) return sent;
+
+  return Object.fromEntries(Object.keys(revocation).map((name) => [name, sent[name] ?? null]));
 }

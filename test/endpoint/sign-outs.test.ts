@@ -343,6 +343,7 @@ it("the tokens of a revoked socket reach other nodes in few messages", async () 
 it.each([
   [{ userId: "omar" }, "revoke().userId is not an option: use user"],
   [{ user: undefined }, "name what to revoke"],
+  [{ user: () => "omar" }, "a name must be a string"],
 ])("a time with %j doesn't sign everyone out", async (name, message) => {
   const node = await start();
   const revocation = { ...name, issuedBefore: new Date() } as Revocation;
