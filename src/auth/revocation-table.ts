@@ -72,10 +72,7 @@ export function revocationEntry(
   };
 }
 
-/**
- * The key of one token, everywhere or at the socket with this path. No socket has such an id. Nodes on 0.7 pass the key on, but would refuse
- * one of a new kind.
- */
+/** The key of one token, everywhere or at the socket with this path. The stored format has three kinds of keys, and no socket has such an id. */
 export function fingerprintKey({ fingerprint }: Revocable, path = ""): string {
   return `socket:phx_token:${fingerprint}${path}`;
 }
