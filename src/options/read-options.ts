@@ -43,7 +43,6 @@ export function checkNames(table: OptionTable<object>, given: unknown, reading: 
     const names = Object.keys(table.defaults).join(", ");
     throw error(`${groupOf(table, path)} takes an object of options, not ${kindOf(given)}: ${names}`);
   }
-  if (table.bindsCallbacks && (given.constructor ?? Object) !== Object) return;
 
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined || Object.hasOwn(table.defaults, name)) continue;

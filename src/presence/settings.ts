@@ -33,7 +33,6 @@ const presenceTable: OptionTable<Options> = {
     handleMetas: undefined,
   },
   ranges: { downPeriodMs: [2 * trackerDefaults.tickMs], leaveDelayMs: [0, 300_000] },
-  bindsCallbacks: true,
 };
 
 /** The options of a presence after validation, with defaults. */

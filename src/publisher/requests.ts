@@ -38,6 +38,14 @@ type Outcome =
   | { readonly kind: "refused"; readonly error: PublishError }
   | { readonly kind: "temporary"; readonly error: PublishError; readonly retryAfterMs: number };
 
+const NAMES: readonly string[] = [
+  "url",
+  "key",
+  "retries",
+  "timeoutMs",
+  "fetch",
+] satisfies (keyof PublisherOptions)[];
+
 const FIRST_PAUSE_MS = 250;
 /** No pause is longer. If `Retry-After` asks for more, the request is not retried. */
 const PAUSE_MS_MAX = 30_000;
@@ -51,6 +59,11 @@ const VISIBLE_ASCII = /^[\x21-\x7e]+$/;
  * request must be safe to retry.
  */
 export function requester(options: PublisherOptions): <Result>(request: ApiRequest) => Promise<Result> {
+  const [unknown] =
+    Object.entries(options).find(([name, value]) => value !== undefined && !NAMES.includes(name)) ?? [];
+  if (unknown !== undefined)
+    throw new TypeError(`${unknown} is not an option: use one of ${NAMES.join(", ")}`);
+
   const { retries = 5, timeoutMs = 15_000 } = options;
   if (!Number.isInteger(retries) || retries < 0) throw new TypeError("retries must be a whole number from 0");
   if (!(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX)) {

@@ -5,7 +5,8 @@ import { phx } from "../channels/protocol/message.js";
 import { patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
-import { type MaybePromise, Refuse } from "../shared/result.js";
+import { isRecord } from "../shared/json.js";
+import { isPromise, type MaybePromise, Refuse } from "../shared/result.js";
 import type { AuthenticatedRequest, ConnectRequest } from "./connect-request.js";
 
 /** Options of `refuse`: the HTTP response, and what the page learns. */
@@ -133,16 +134,31 @@ export function socket<Assigns extends object>(
   misplaced?: unknown,
 ): Socket<Assigns> {
   if (misplaced !== undefined) throw invalid("socket takes one argument: use socket({ auth, connect })");
+  if (!options) throw invalid(`socket got ${JSON.stringify(options)}: to admit anyone, use socket()`);
+
+  for (const name of ["auth", "connect"] as const) {
+    if (options[name] === undefined || options[name]) continue;
+    throw invalid(`socket().${name} is ${JSON.stringify(options[name])}: to admit anyone, leave it out`);
+  }
 
   return withRoutes({
-    options,
-    auth: options.auth || undefined,
+    options: withInherited(options),
+    auth: options.auth,
     // The callbacks get the request and the assigns that their types promise.
     connect: options.connect?.bind(options) as AnySocket["connect"],
     id: options.id?.bind(options) as AnySocket["id"],
     user: options.user?.bind(options) as AnySocket["user"],
     routes: [],
   });
+}
+
+/** A misspelt method of a class would leave the socket open, too. */
+function withInherited(options: object): object {
+  const parent = isRecord(options) && !isPromise(options) && Object.getPrototypeOf(options);
+  if (!parent || Object.getPrototypeOf(parent) === null) return options;
+
+  const methods = Object.getOwnPropertyNames(parent).filter((name) => name !== "constructor");
+  return { ...withInherited(parent), ...Object.fromEntries(methods.map((name) => [name, true])), ...options };
 }
 
 function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<Assigns, Channels> {
@@ -153,6 +169,8 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
         throw invalid(
           `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
         );
+      if (Object(assigns).auth?.verifier !== undefined)
+        throw invalid(`auth is not an option of the topic "${pattern}": use socket({ auth })`);
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });

@@ -19,6 +19,7 @@ import {
 import { jwt } from "../../src/jwt.js";
 import { nats } from "../../src/nats.js";
 import { postgresEngine } from "../../src/postgres.js";
+import { createPublisher } from "../../src/publisher.js";
 import { redis } from "../../src/redis.js";
 import { withDocument } from "../../src/yjs.js";
 import { jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
@@ -53,6 +54,14 @@ const startAuth = (auth: object) => startSocket({ auth: { verifier, ...auth } })
 class AuthSettings {
   readonly verifier = verifier;
   readonly permission = "may";
+}
+
+class Callbacks {
+  conect() {}
+}
+
+class WithVerifier {
+  readonly verifier = verifier;
 }
 
 describe("the start is refused", () => {
@@ -115,8 +124,18 @@ describe("the start is refused", () => {
       'the third argument for the topic "a" must be assigns: check clients in .join(…)',
       () => call(app.channel, "a", channel().join(), () => false),
     ],
+    [
+      'auth is not an option of the topic "a": use socket({ auth })',
+      () => call(app.channel, "a", channel().join(), { auth: { verifier } }),
+    ],
+    ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.
+    ["socket().conect is not an option: use connect", () => startSocket(new (class extends Callbacks {})())],
+    [
+      "retry is not an option: use one of url, key, retries, timeoutMs, fetch",
+      () => call(createPublisher, { url: "http://127.0.0.1", key: secret, retry: 1 }),
+    ],
     ["socket().auth.permission is not an option: use permissions", () => startAuth({ permission: "may" })],
     [
       "socket().auth.permission is not an option: use permissions",
@@ -206,6 +225,11 @@ describe("the start is refused", () => {
     ],
 
     // Not options at all.
+    ["socket().auth is null: to admit anyone, leave it out", () => startSocket({ auth: null })],
+    ["socket().auth is false: to admit anyone, leave it out", () => startSocket({ auth: false })],
+    ['socket().auth is "": to admit anyone, leave it out', () => startSocket({ auth: "" })],
+    ["socket().connect is null: to admit anyone, leave it out", () => startSocket({ connect: null })],
+    ["socket got false: to admit anyone, use socket()", () => startSocket(false)],
     [
       "auth takes an object of options, not a boolean: lifetimeMaxS, revocationsMax",
       () => start({ auth: true }),

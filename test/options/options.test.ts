@@ -17,11 +17,11 @@ function create(options: object): string[] {
 
 const mounted = (settings: object) => ({ sockets: { "/socket": { socket: app, ...settings } } });
 
-it("an object with a class can have fields that its callbacks use", () => {
+it("an object with a class can have private fields that its callbacks use", () => {
   class Users {
-    readonly names = new Map([["1", "Ada"]]);
+    readonly #names = new Map([["1", "Ada"]]);
     connect() {
-      return { name: this.names.get("1") };
+      return { name: this.#names.get("1") };
     }
   }
   expect(create(mounted({ socket: socket(new Users()) }))).toEqual([]);
