@@ -374,7 +374,7 @@ components:
   responses:
     Accepted: { description: The request was accepted. Delivery is at most once. }
     Error:
-      description: Nothing was done, except with the codes `failed`, `not_kept`, `revocation_not_stored` and `room_unavailable`, and `store_unusable` from /revoke.
+      description: Nothing was done, except with the codes `failed`, `not_kept`, `revocation_not_stored` and `room_unavailable`, and a 409 from /revoke.
       headers:
         Retry-After: { description: "With 429: the seconds to wait", schema: { type: integer } }
       content: { application/json: { schema: { $ref: "#/components/schemas/Error" } } }

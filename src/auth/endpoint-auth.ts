@@ -16,7 +16,13 @@ import {
   REVOCATION_TOPIC,
   type RevocationMessage,
 } from "./revocation-codec.js";
-import { bucketOf, type Revocations, RevocationTable, withoutFuture } from "./revocation-table.js";
+import {
+  bucketOf,
+  isApplicationKey,
+  type Revocations,
+  RevocationTable,
+  withoutFuture,
+} from "./revocation-table.js";
 import { SessionAuth } from "./session-auth.js";
 import { type SignOutContext, SignOuts } from "./sign-outs.js";
 
@@ -218,7 +224,7 @@ export class EndpointAuth implements Subscriber {
     }
 
     if (isSkewed) this.#addSkewed(message, aheadS);
-    else this.add(message);
+    else if (this.add(message)) this.#reportMissedUsers(message);
     if (message.kind !== "digest") {
       // These may have been the entries that this node lacked.
       if (!this.admitsTokens()) this.#scheduleDigest();
@@ -227,6 +233,11 @@ export class EndpointAuth implements Subscriber {
 
     if (this.#loading === undefined) this.#compare(message, isSkewed);
     else void this.#loading.then(() => this.#compare(message, isSkewed));
+  }
+
+  /** The node that has revoked a user may not have seen the tokens of this one. */
+  #reportMissedUsers({ entries }: Revocations): void {
+    this.signOuts.reportMissed({ entries: entries.filter(({ key }) => isApplicationKey("user", key)) });
   }
 
   /** Adds the revocations of a node whose clock is `aheadS` ahead of this one. */
@@ -246,8 +257,8 @@ export class EndpointAuth implements Subscriber {
     return Math.floor(this.#context.clock.now() / 1_000);
   }
 
-  /** Adds revocations to this node, and closes the connections that they revoke. */
-  add(revocations: Revocations): void {
+  /** Adds revocations to this node, and closes the connections that they revoke. Returns false if it had them all. */
+  add(revocations: Revocations): boolean {
     const nowS = this.#nowS;
     const { everyoneBeforeS, entries } = withoutFuture(revocations, nowS);
 
@@ -261,6 +272,7 @@ export class EndpointAuth implements Subscriber {
       });
     }
     if (changed) this.#schedule(SWEEP_GAP_MS, this.#sweep);
+    return changed;
   }
 
   /** Runs a callback once, however often it is scheduled until then. */

@@ -10,6 +10,7 @@ import { meansNo, requireSync } from "../shared/result.js";
 import type { SocketAuth } from "./auth-options.js";
 import { claimsHasher } from "./claims-hash.js";
 import type { EndpointAuth } from "./endpoint-auth.js";
+import type { Entrance } from "./entrances.js";
 import {
   type Permissions,
   type PermissionsOfTopic,
@@ -49,6 +50,9 @@ interface AuthContext {
   readonly reportError: ReportError;
 }
 
+const NAME_THE_USER =
+  "only another socket knows this token's user: sign it with sub, or give this socket a user function, which returns null for a guest";
+
 /** Checks the tokens of one socket: expiry, revocation and permissions. */
 export type MountAuth = ReturnType<typeof mountAuth>;
 
@@ -56,6 +60,7 @@ export type MountAuth = ReturnType<typeof mountAuth>;
 export function mountAuth(
   path: string,
   settings: SocketAuth,
+  naming: Omit<Entrance, "name">,
   { signOuts, lifetimeMaxS, admitsTokens, hashAssigns }: EndpointAuth,
   { clock, counters, logger, reportError }: AuthContext,
 ) {
@@ -63,6 +68,7 @@ export function mountAuth(
   const { verifier, permissions } = settings;
   requireValidSettings(path, settings);
   const hashClaims = claimsHasher(settings);
+  const entrance = signOuts.entrances.add({ name: path, ...naming });
 
   /** Undefined: everything is allowed. The result may be invalid. */
   const permissionsOf = async (token: VerifiedToken | undefined): Promise<Credential["permissions"]> => {
@@ -143,6 +149,9 @@ export function mountAuth(
       if (!verified.ok) return verified;
 
       const { token } = verified;
+      if (!token.subject && !signOuts.entrances.admitsWithoutSubject(entrance))
+        return { ok: false, reason: "wrong_claim", fix: NAME_THE_USER };
+
       user = token.subject ?? user;
       const life = liveToken(token, { text, sinceMs, nowMs: clock.now() }, lifetimeMaxS);
       return "reason" in life ? { ok: false, ...life } : await check(token, life, names);

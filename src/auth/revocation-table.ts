@@ -72,9 +72,16 @@ export function revocationEntry(
   };
 }
 
-/** The key of one token, everywhere or at the socket with this path. The stored format has three kinds of keys, and no socket has such an id. */
+/** The stored format has three kinds of keys, and no socket has such an id. */
+const FINGERPRINT = "socket:phx_token:";
+
+/** The key of one token, everywhere or at the socket with this path. */
 export function fingerprintKey({ fingerprint }: Revocable, path = ""): string {
-  return `socket:phx_token:${fingerprint}${path}`;
+  return FINGERPRINT + fingerprint + path;
+}
+
+export function isApplicationKey(kind: (typeof revocationKinds)[number], key: string): boolean {
+  return key.startsWith(`${kind}:`) && !key.startsWith(FINGERPRINT);
 }
 
 export function isRevocationKey(key: unknown): key is string {

@@ -1,7 +1,10 @@
 import type { Clock } from "../shared/clock.js";
+import type { ReportError } from "../shared/error-hook.js";
+import { SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Revocation } from "./auth-options.js";
+import { Entrances } from "./entrances.js";
 import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
   fingerprintKey,
@@ -9,6 +12,7 @@ import {
   type RevocationEntry,
   type Revocations,
   type RevocationTable,
+  revocationEntry,
   type SocketNames,
 } from "./revocation-table.js";
 
@@ -19,6 +23,7 @@ export interface SignOutContext {
   /** The time of the cluster, and how far the clock of this node is ahead of it. */
   readonly clock: Clock & { readonly aheadMs?: number };
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly onRevoked?: (() => void) | undefined;
 }
 
@@ -26,64 +31,77 @@ export interface SignOutContext {
 interface NodeRevocations {
   readonly revocations: RevocationTable;
   readonly isStopped: boolean;
-  add(revocations: Revocations): void;
+  add(revocations: Revocations): boolean;
   share(revocations: Revocations): Promise<void>;
 }
 
-/** A socket or the HTTP API, with the names that it gives a client. */
-interface Entrance extends SocketNames {
+/** The names that a socket or the HTTP API gives a client. */
+interface NamesAt extends SocketNames {
   readonly path: string;
 }
 
 /** Turns the application's sign-outs into revocations, and applies them to a token at an entrance. */
 export class SignOuts {
+  readonly entrances = new Entrances();
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
-  /** Fingerprints that the other nodes don't have yet. */
+  /** What `#passOn` has added, and the other nodes don't have yet. */
   readonly #unshared: RevocationEntry[] = [];
-  #hasTokensWithoutUser = false;
 
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
     this.#context = context;
   }
 
-  /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. */
-  revoke(revocation: Revocation): void {
-    void this.#auth.share(this.#read(revocation));
+  /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. Returns the error that it has reported, if it misses tokens. */
+  revoke(revocation: Revocation): SimurghError | undefined {
+    const read = this.#read(revocation);
+    void this.#auth.share(read);
+    return this.reportMissed(read);
   }
 
   /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
   revokeAndWait(revocation: Revocation): Promise<void> {
-    const { clock } = this.#context;
     const read = this.#read(revocation);
 
-    const untilValid = async (): Promise<void> => {
-      // This node signs by its own clock.
-      const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
-      if (leftMs > 0) await pause(clock, leftMs);
-    };
-
-    const done = this.#auth.share(read).then(untilValid, async (cause: unknown) => {
-      // The revocation is in effect, so the caller may go on to sign a token.
-      if (!this.#auth.isStopped) await untilValid();
-      throw cause;
-    });
+    const done = this.#confirm(read, this.#auth.share(read), this.reportMissed(read));
     // The log has the failure.
     done.catch(() => {});
     return done;
+  }
+
+  async #confirm(
+    read: ReadRevocation,
+    stored: Promise<void>,
+    missed: SimurghError | undefined,
+  ): Promise<void> {
+    const { clock } = this.#context;
+    try {
+      await stored;
+    } finally {
+      // The revocation is in effect either way, so the caller may go on to sign a token. This node signs by its own clock.
+      const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
+      if (leftMs > 0 && !this.#auth.isStopped) await pause(clock, leftMs);
+    }
+    if (missed !== undefined) throw missed;
   }
 
   #read(revocation: Revocation): ReadRevocation {
     // Tokens that this node has just signed have the time of its own clock.
     const read = readRevocation(revocation, this.#context.clock.now() + Math.max(this.#smallLeadMs, 0));
     this.#context.onRevoked?.();
-
-    if (revocation.user !== undefined && this.#hasTokensWithoutUser) {
-      const fix = "sign tokens with sub, or name the user in the socket's user function";
-      this.#context.logger.warn("some tokens name no user, so revoking a user misses them", { fix });
-    }
     return read;
+  }
+
+  /** Tells the log and `onError` if an entrance cannot apply these revocations. */
+  reportMissed({ entries }: Pick<Revocations, "entries">): SimurghError | undefined {
+    const reason = this.entrances.whyMissed(entries);
+    if (reason === undefined) return undefined;
+
+    const error = new SimurghError("revocation_incomplete", reason);
+    this.#context.logger.error("a revocation misses tokens", { reason });
+    this.#context.reportError(error, { kind: "auth" });
+    return error;
   }
 
   /** How far this node's clock is ahead of the cluster's. Negative: behind. 0 if it is too wrong to be followed. */
@@ -93,39 +111,39 @@ export class SignOuts {
   }
 
   /** Without `at`, as before `connect`, only what the token itself says counts. */
-  isRevoked(token: Revocable, at?: Entrance): boolean {
+  isRevoked(token: Revocable, at?: NamesAt): boolean {
     const { revocations } = this.#auth;
     if (revocations.revokes(token)) return true;
     if (at === undefined) return false;
 
-    this.#hasTokensWithoutUser ||= !token.subject && at.userId === undefined;
     if (revocations.revokesAt(at, token)) {
-      this.#revokeFingerprint(token, at.path);
+      this.#passOn(token, at);
       return true;
     }
 
-    // Clients may share a token. The socket that has told one of them from the others keeps admitting those.
+    // Clients may share a token. The first socket that has told one of them from the others keeps admitting those.
     return revocations.hasFingerprint(token) && !revocations.hasFingerprint(token, at.path);
   }
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
-  #revokeFingerprint(token: Revocable, path: string): void {
-    // A user can have any number of tokens.
-    if (!this.#auth.revocations.hasSpace || this.#auth.revocations.hasFingerprint(token, path)) return;
+  #passOn(token: Revocable, { path, userId }: NamesAt): void {
+    const { revocations } = this.#auth;
+    if (revocations.hasFingerprint(token)) return;
 
     const issuedBeforeS =
       (Math.ceil((token.issuedAtS ?? this.#context.clock.now() / 1_000) * 1_000) + 1) / 1_000;
-    const entries = [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({
-      key,
-      issuedBeforeS,
-    }));
-    this.#auth.add({ everyoneBeforeS: 0, entries });
+    // A user can have any number of tokens, so in a crowded table one entry stands for this one and all earlier ones.
+    const entries =
+      revocations.hasSpace || userId === undefined
+        ? [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({ key, issuedBeforeS }))
+        : [revocationEntry("user", userId, issuedBeforeS)];
+    if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return;
 
     // One sweep can find thousands.
-    if (this.#unshared.length === 0) this.#context.clock.after(0, this.#shareFingerprints);
+    if (this.#unshared.length === 0) this.#context.clock.after(0, this.#shareUnshared);
     this.#unshared.push(...entries);
   }
 
-  readonly #shareFingerprints = (): void =>
+  readonly #shareUnshared = (): void =>
     void this.#auth.share({ everyoneBeforeS: 0, entries: this.#unshared.splice(0) });
 }

@@ -25,15 +25,22 @@ export async function revoke(call: Call): Promise<HttpAnswer> {
   // The endpoint checks each field.
   const revocation = { ...names, ...time } as Revocation;
   if (call.query.get("wait") !== "true") {
-    call.core.revoke(revocation);
+    const missed = call.core.auth.signOuts.revoke(revocation);
+    if (missed !== undefined) throw failureOf(missed);
     return ACCEPTED;
   }
 
   await call.core.revokeAndWait(revocation).catch((cause: unknown) => {
-    // Not 5xx, which callers retry: each attempt would revoke the user's newest tokens.
-    if (Object(cause).code === "store_unusable")
-      throw new ApiFailure(409, "store_unusable", plainMessageOf(cause));
-    throw new ApiFailure(503, "revocation_not_stored", plainMessageOf(cause));
+    throw failureOf(cause);
   });
   return json(200, { stored: call.core.auth.isDurable });
+}
+
+function failureOf(cause: unknown): ApiFailure {
+  const { code } = Object(cause);
+  // Not 5xx, which callers retry: each attempt would revoke the user's newest tokens.
+  if (code === "store_unusable" || code === "revocation_incomplete")
+    return new ApiFailure(409, code, plainMessageOf(cause));
+
+  return new ApiFailure(503, "revocation_not_stored", plainMessageOf(cause));
 }

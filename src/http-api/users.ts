@@ -58,6 +58,11 @@ const NAME_THE_USER =
 export function userFinder(core: EndpointCore, authorize: Authorize, limiters: UserLimiters): UserFinder {
   const isUserEvent = (event: string, topic: string) => !isServerEvent(core.pubsub, topic, event);
 
+  const { entrances } = core.auth.signOuts;
+  const entrance = entrances.add({ name: "the HTTP API", hasId: false, namesUsers: false });
+  const isRevocable = (token: TokenFacts | undefined): boolean =>
+    token !== undefined && (Boolean(token.subject) || entrances.admitsWithoutSubject(entrance));
+
   return async (secret) => {
     const sinceMs = core.auth.clock.now();
     const rights = await callAndReport(core.reportError, { kind: "api" }, () => authorize(secret));
@@ -67,7 +72,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
 
     const isAnonymous = rights.anonymous === true;
     const token = isToken(rights.token) ? rights.token : tokenInBearer(secret, isAnonymous);
-    if (!isAnonymous && !isRevocable(core, token)) {
+    if (!isAnonymous && !isRevocable(token)) {
       core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
       return undefined;
     }
@@ -110,15 +115,6 @@ type TokenFacts = Omit<VerifiedToken, "claims">;
 function tokenInBearer(bearer: string, isAnonymous: boolean): TokenFacts | undefined {
   const token = guessToken(bearer);
   return isAnonymous && !token?.subject ? undefined : token;
-}
-
-/** Whether the revocation of its user would reach a token. If it has no subject, only the `user` or `id` of a socket knows whose it is. */
-function isRevocable({ mounts }: EndpointCore, token: TokenFacts | undefined): boolean {
-  if (token === undefined) return false;
-  return (
-    Boolean(token.subject) ||
-    mounts.every(({ auth, socket }) => auth === undefined || (socket.user ?? socket.id) === undefined)
-  );
 }
 
 /** The sign-out of one user of a public key must not revoke the key, so it isn't checked as a token that a socket has seen. */

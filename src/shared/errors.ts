@@ -34,6 +34,7 @@ export const errorCodes = [
   "token_data_invalid",
   "revocation_invalid",
   "revocation_not_stored",
+  "revocation_incomplete",
   "balancer_bind_failed",
   "balancer_start_failed",
   "balancer_update_failed",

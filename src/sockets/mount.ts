@@ -81,6 +81,7 @@ export function mountSocket(
     socket.routes.map(([pattern, target]) => [pattern, routeOf(node, pattern, target)]),
   );
   node.pubsub.names.addSocket(routes);
+  const naming = { hasId: socket.id !== undefined, namesUsers: (socket.user ?? socket.id) !== undefined };
 
   return {
     ...node,
@@ -92,7 +93,7 @@ export function mountSocket(
     longpoll: matched(path, longPollSettings),
     origin: compileOrigin(reportingErrors(checkOrigin, node), host),
     /** Undefined: the socket verifies no tokens. */
-    auth: socket.auth && mountAuth(path, socket.auth, endpointAuth, node),
+    auth: socket.auth && mountAuth(path, socket.auth, naming, endpointAuth, node),
     subprotocols: subprotocols && requireList(`subprotocols of ${path}`, subprotocols),
     session,
     connectTimeoutMs,

@@ -158,9 +158,9 @@ describe("a token that is signed right after a sign-out works, and the one befor
     ],
     ["revokeAndWait of a user, with seconds", inSeconds, ({ endpoint }) => endpoint.revokeAndWait(ada)],
     [
-      "revokeAndWait of a socket, with seconds",
+      "revokeAndWait of a socket, which the API cannot apply, with seconds",
       inSeconds,
-      ({ endpoint }) => endpoint.revokeAndWait({ socketId: "socket:ada" }),
+      ({ endpoint }) => expect(endpoint.revokeAndWait({ socketId: "socket:ada" })).rejects.toThrow("tokenId"),
     ],
     [
       "revokeAndWait of everyone, with seconds",
@@ -318,13 +318,106 @@ it.each([undefined, "kiosk"])(
   },
 );
 
-it("the log says that a user's sign-out misses tokens that name no user", async () => {
-  const logger = new MemoryLogger();
-  const node = await start({ logger });
-  await node.entrances.cookieOfAnotherSocket(jsonToken({ user_id: 42 }));
+describe("a sign-out that an entrance cannot apply takes effect where it can, and fails", () => {
+  const auth = { verifier: jsonVerifier };
+  const plain = socket({ auth });
+  const withId = socket({ auth, id: () => "socket:ada" });
+  const withGuests = socket({ auth, user: () => null });
+  const keys = [{ key: KEY }];
+  const authorize = () => ({ token: { issuedAtS: nowS(), claims: {} }, actions: ["nodes"], topics: [] });
+  const [user, socketId] = [{ user: "ada" }, { socketId: "socket:ada" }];
 
-  node.endpoint.revoke({ user: "42" });
-  expect(logger.at("warn")).toEqual(["some tokens name no user, so revoking a user misses them"]);
+  const ways: Record<string, (node: Node, revocation: Revocation) => Promise<unknown>> = {
+    revokeAndWait: ({ endpoint }, revocation) => endpoint.revokeAndWait(revocation).catch(({ code }) => code),
+    ...Object.fromEntries(
+      ["revoke", "revoke?wait=true"].map((path) => [
+        `POST /api/${path}`,
+        async ({ request }: Node, revocation: Revocation) => {
+          const { status, body } = await request(path, JSON.stringify(revocation));
+          return status === 409 ? JSON.parse(body).error : undefined;
+        },
+      ]),
+    ),
+  };
+
+  it.each<[string, Revocation, object, object, string?]>([
+    ["a user, and a socket with tokens of nobody", user, { "/socket": plain }, { keys }, "/socket accepts"],
+    ["a user, and an API with tokens of nobody", user, {}, { keys, authorize }, "the HTTP API accepts"],
+    ["a user, and a socket with guests", user, { "/socket": withGuests }, { keys }],
+    ["an id, and a socket without ids", socketId, { "/socket": withId, "/b": plain }, { keys }, "/b has no"],
+    ["an id, and the API", socketId, { "/socket": withId }, { keys, authorize }, "the HTTP API has no"],
+    ["an id, and sockets with ids", socketId, { "/socket": withId, "/b": withId, "/c": socket() }, { keys }],
+  ])("%s", async (_what, revocation, sockets, api, cause) => {
+    const [logger, reported] = [new MemoryLogger(), [] as unknown[]];
+    const onError = (error: unknown) => reported.push(String(error));
+    const options = { sockets: { "/socket": socket({ auth }), ...sockets }, api, logger, onError };
+    const node = await start(options as NodeOptions);
+
+    const ofNobody = jsonToken({ user_id: 42 });
+    await ("authorize" in api ? node.entrances.api(ofNobody) : node.entrances.websocket(ofNobody));
+    const before = tokenOf();
+
+    node.endpoint.revoke(revocation);
+    expect(await node.entrances.websocket(before)).toBe(401);
+    expect(reported).toEqual(cause ? [expect.stringContaining(cause)] : []);
+    expect(logger.at("error").includes("a revocation misses tokens")).toBe(cause !== undefined);
+
+    const results = await Promise.all(Object.values(ways).map((revoke) => revoke(node, revocation)));
+    expect(results).toEqual(results.map(() => cause && "revocation_incomplete"));
+  });
+
+  it("and a node that has such tokens reports the sign-outs of other nodes", async () => {
+    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+    const reported: unknown[] = [];
+    const options = { sockets: { "/socket": plain }, onError: (error: unknown) => reported.push(error) };
+    const [worker, node] = [
+      await start({ ...options, pubsub: cluster.createAdapter() }),
+      await start({ ...options, pubsub: cluster.createAdapter() }),
+    ];
+    await node.entrances.websocket(jsonToken({ user_id: 42 }));
+
+    worker.endpoint.revoke({ user: "42" });
+    await until(() => reported.length > 0, "the error is reported");
+    expect(reported).toMatchObject([{ code: "revocation_incomplete" }]);
+  });
+});
+
+it("a token whose user only another socket knows is refused before any sign-out", async () => {
+  const node = await start({ namesUser: true });
+  const token = jsonToken({ name: "ada", iat: nowS() - 5 });
+
+  expect(await node.statusOf(token)).toEqual({
+    ...{ websocket: 200, header: 200, longPoll: 200 },
+    ...{ cookieOfAnotherSocket: 401, paramOfAnotherSocket: 401, api: 401 },
+  });
+});
+
+it("a crowded table still passes the tokens of a revoked socket on", async () => {
+  const node = await start({ auth: { revocationsMax: 10 } });
+  for (let n = 0; n < 5; n++) node.endpoint.revoke({ tokenId: `lost-${n}` });
+  node.endpoint.revoke({ socketId: "socket:ada" });
+
+  for (let n = 20; n > 0; n--) expect(await node.statusOf(tokenOf({ iat: nowS() - n }))).toBe(401);
+  expect(await node.statusOf(tokenOf({ sub: "omar", iat: nowS() - 60 }))).toBe(200);
+  expect(await node.statusOf(tokenOf({ iat: nowS() }))).toBe(200);
+});
+
+it("a socket that refuses a shared token doesn't accept it again", async () => {
+  const devices = socket({
+    auth: { verifier: jsonVerifier },
+    connect: ({ params }) => ({ device: String(params.device) }),
+    id: ({ assigns }) => assigns.device,
+  });
+  const node = await start({ sockets: { "/a": devices, "/b": devices } });
+  const authorization = `Bearer ${tokenOf()}`;
+  node.endpoint.revoke({ socketId: "lost" });
+
+  const statuses = [];
+  for (const at of ["a lost", "b other", "b lost", "b other", "a other"]) {
+    const [path, device] = at.split(" ");
+    statuses.push(await node.shake(`/${path}/websocket?vsn=2.0.0&device=${device}`, { authorization }));
+  }
+  expect(statuses).toEqual([401, 401, 401, 401, 200]);
 });
 
 it("the tokens of a revoked socket reach other nodes in few messages", async () => {
