@@ -1,8 +1,8 @@
 import type { Logger } from "../shared/logger.js";
 import type { PubSubAdapter } from "./pubsub-adapter.js";
 
-/** The secret that each built-in engine was given. It is no property of the engine, which an application may log. */
-export const engineSecrets = new WeakMap<PubSubAdapter, string | undefined>();
+/** The secrets that each built-in engine was given, its own first. They are no property of the engine, which an application may log. */
+export const engineSecrets = new WeakMap<PubSubAdapter, readonly string[]>();
 
 /** A pasted line break is the usual cause. The secret isn't trimmed, because running nodes may use it as it is. */
 export function warnAboutPaddedSecret(engine: string, secrets: readonly string[], logger: Logger): void {

@@ -59,6 +59,7 @@ import type { PublicApi } from "../sockets/connect-request.js";
 import { type Mount, mountSocket } from "../sockets/mount.js";
 import type { MountOptions } from "../sockets/mount-options.js";
 import type { AnySocket } from "../sockets/socket-definition.js";
+import type { ClusterIdentity } from "../system/cluster-id.js";
 import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
@@ -126,8 +127,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly onRevoked?: (() => void) | undefined;
   /** Whether tokens depend on a key that only this node has. Undefined: no command has made up a key for it. */
   readonly usesMadeUpKey?: (() => boolean) | undefined;
-  /** See `RoomContext`. */
-  readonly clusterId?: ((store: string) => string) | undefined;
+  /** Undefined: no other cluster can reach the store. */
+  readonly cluster?: ClusterIdentity | undefined;
   /** The results of `presence(…)`. */
   readonly presence?: readonly object[] | undefined;
   /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
@@ -241,7 +242,7 @@ export class EndpointCore {
         options.rooms?.stateBytesMax === undefined ? undefined : roomOptions.stateBytesMax,
       ),
       restMs: clock.restMs,
-      clusterId: options.store?.name === "memory" ? undefined : options.clusterId,
+      clusterId: options.store?.name === "memory" ? undefined : options.cluster?.leaseId,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;

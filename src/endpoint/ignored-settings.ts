@@ -92,7 +92,7 @@ interface Secret {
 function secretsOf({ pubsub, secretKeyBase }: UsedSettings): Secret[] {
   const secrets = [
     { option: "secretKeyBase", values: [secretKeyBase ?? []].flat() },
-    { option: "the secret of pubsub", values: [engineSecrets.get(pubsub) ?? []].flat() },
+    { option: "the secret of pubsub", values: engineSecrets.get(pubsub)?.slice(0, 1) ?? [] },
   ];
   return secrets.filter(({ values }) => values.length > 0);
 }

@@ -50,7 +50,7 @@ export class BrokerEngine implements PubSubAdapter {
     this.engine = driver.engine;
     this.#driver = driver;
     this.#settings = settings;
-    engineSecrets.set(this, settings.secret);
+    engineSecrets.set(this, [settings.secret ?? []].flat());
     this.#nameOf = topicNames(prefix, driver.separator);
     this.#membershipName = `${prefix}${driver.separator}n`;
     this.#interest = new BrokerInterest(settings.timing.interestTimeoutMs);

@@ -72,7 +72,7 @@ class Mesh implements MeshAdapter {
 
   constructor(options: MeshOptions) {
     this.#settings = resolveOptions(options);
-    engineSecrets.set(this, this.#settings.secrets[0]);
+    engineSecrets.set(this, this.#settings.secrets);
     const { network, certificates, timing, peers } = this.#settings;
     const onFault = (host: string, reason: string) => this.#onNetworkFault(host, reason);
     this.#network = network ?? tcpNetwork({ certificates, tlsTimeoutMs: timing.handshakeTimeoutMs, onFault });

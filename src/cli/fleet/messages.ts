@@ -1,4 +1,3 @@
-import { secretBytesMin } from "../../adapters/mesh/options.js";
 import type { Signals } from "../../cluster/autoscale/policy.js";
 import type { NodeStage, SignalValues } from "../../cluster/node-report.js";
 import { ENGINE_VARIABLE, STORE_VARIABLE } from "../../endpoint/ignored-settings.js";
@@ -6,12 +5,12 @@ import type { ApiKey } from "../../http-api/keys.js";
 import { invalid } from "../../options/option-checks.js";
 import { isRecord } from "../../shared/json.js";
 import type { Logger } from "../../shared/logger.js";
-import { SECRET_VARIABLE } from "../../system/cluster-id.js";
+import { ACCEPTED_SECRETS_VARIABLE, SECRET_VARIABLE } from "../../system/cluster-id.js";
 
 /** Environment variables of the nodes. `settings.ts` says which of them a deploy can change. */
 export const variables = {
-  /** Secrets that a node of the mesh accepts besides its own: one secret, or a JSON list. */
-  acceptedSecrets: "SIMURGH_ACCEPTED_SECRETS",
+  /** Secrets that a node accepts besides its own: one secret, or a JSON list. */
+  acceptedSecrets: ACCEPTED_SECRETS_VARIABLE,
   /** Keys of the HTTP API: one key, or a JSON list. */
   apiKeys: "SIMURGH_API_KEYS",
   balancer: "SIMURGH_BALANCER",
@@ -68,27 +67,6 @@ export function readApiKeys(
   } catch {
     throw invalid(`${variables.apiKeys} begins with [ but is not JSON`);
   }
-}
-
-/**
- * Reads one secret, or a JSON list. White space belongs to a secret, as in `SIMURGH_SECRET`. Throws `endpoint_config_invalid`; the
- * message does not contain the secrets.
- */
-export function readAcceptedSecrets(text = ""): readonly string[] {
-  if (text.trim() === "") return [];
-
-  let secrets: readonly unknown[];
-  try {
-    secrets = text.trim().startsWith("[") ? JSON.parse(text) : [text];
-  } catch {
-    // The error of the parser quotes the text.
-    throw invalid(`${variables.acceptedSecrets} begins with [ but is not JSON`);
-  }
-
-  const isSecret = (one: unknown): one is string =>
-    typeof one === "string" && Buffer.byteLength(one) >= secretBytesMin;
-  if (secrets.every(isSecret)) return secrets;
-  throw invalid(`each secret in ${variables.acceptedSecrets} must have at least ${secretBytesMin} bytes`);
 }
 
 /** Messages from a node to `simurgh up`, over the IPC channel. */
