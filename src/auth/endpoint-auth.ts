@@ -16,13 +16,7 @@ import {
   REVOCATION_TOPIC,
   type RevocationMessage,
 } from "./revocation-codec.js";
-import {
-  bucketOf,
-  isApplicationKey,
-  type Revocations,
-  RevocationTable,
-  withoutFuture,
-} from "./revocation-table.js";
+import { bucketOf, type Revocations, RevocationTable, withoutFuture } from "./revocation-table.js";
 import { SessionAuth } from "./session-auth.js";
 import { type SignOutContext, SignOuts } from "./sign-outs.js";
 
@@ -223,8 +217,9 @@ export class EndpointAuth implements Subscriber {
       return;
     }
 
+    // The sender may have other entrances and tokens than this node.
     if (isSkewed) this.#addSkewed(message, aheadS);
-    else if (this.add(message)) this.#reportMissedUsers(message);
+    else if (this.add(message)) this.signOuts.reportMissed(message);
     if (message.kind !== "digest") {
       // These may have been the entries that this node lacked.
       if (!this.admitsTokens()) this.#scheduleDigest();
@@ -233,11 +228,6 @@ export class EndpointAuth implements Subscriber {
 
     if (this.#loading === undefined) this.#compare(message, isSkewed);
     else void this.#loading.then(() => this.#compare(message, isSkewed));
-  }
-
-  /** The node that has revoked a user may not have seen the tokens of this one. */
-  #reportMissedUsers({ entries }: Revocations): void {
-    this.signOuts.reportMissed({ entries: entries.filter(({ key }) => isApplicationKey("user", key)) });
   }
 
   /** Adds the revocations of a node whose clock is `aheadS` ahead of this one. */

@@ -5,7 +5,7 @@ export interface Entrance {
   /** For messages. */
   readonly name: string;
   readonly hasId: boolean;
-  /** Whether the application says whose a token is, or that it is nobody's. */
+  /** Whether a `user` function says whose a token is, or that it is nobody's. */
   readonly namesUsers: boolean;
 }
 
@@ -14,6 +14,15 @@ export class Entrances {
   readonly #all: Entrance[] = [];
   /** One that has admitted a token without knowing its user. */
   #withUnknownUser: Entrance | undefined = undefined;
+  readonly #onFirstUnknownUser: () => void;
+
+  constructor(onFirstUnknownUser: () => void) {
+    this.#onFirstUnknownUser = onFirstUnknownUser;
+  }
+
+  get count(): number {
+    return this.#all.length;
+  }
 
   add(entrance: Entrance): Entrance {
     this.#all.push(entrance);
@@ -25,7 +34,10 @@ export class Entrances {
     if (entrance.namesUsers) return true;
     if (this.#all.some(({ namesUsers }) => namesUsers)) return false;
 
-    this.#withUnknownUser = entrance;
+    if (this.#withUnknownUser === undefined) {
+      this.#withUnknownUser = entrance;
+      this.#onFirstUnknownUser();
+    }
     return true;
   }
 
@@ -39,10 +51,10 @@ export class Entrances {
       return `${this.#withUnknownUser.name} accepts tokens that name no user, so this user's may still work: ${fix}`;
     }
 
-    const withoutId = this.#all.some(({ hasId }) => hasId) && this.#all.find(({ hasId }) => !hasId);
-    if (withoutId && names("socket")) {
+    const withoutId = this.#all.find(({ hasId }) => !hasId);
+    if (withoutId !== undefined && names("socket")) {
       const fix = "revoke the user or the tokenId instead";
-      return `${withoutId.name} has no socket ids, so tokens that aren't connected now still work there: ${fix}`;
+      return `${withoutId.name} has no socket ids, so this socket's tokens may still work there: ${fix}`;
     }
     return undefined;
   }

@@ -1,7 +1,7 @@
 import type { Counters } from "../metrics/counters.js";
 import { invalid, requireList, requireMethod } from "../options/option-checks.js";
 import { optionTables } from "../options/option-tables.js";
-import { readOptions } from "../options/read-options.js";
+import { checkNames, readOptions, withInherited } from "../options/read-options.js";
 import type { Clock } from "../shared/clock.js";
 import type { ReportError } from "../shared/error-hook.js";
 import { stackOf } from "../shared/errors.js";
@@ -66,6 +66,7 @@ export function mountAuth(
 ) {
   const { warningLeadMs, tokenBytesMax } = readOptions(optionTables.socketAuth, settings);
   const { verifier, permissions } = settings;
+  checkNames(optionTables.socketAuth, withInherited(settings));
   requireValidSettings(path, settings);
   const hashClaims = claimsHasher(settings);
   const entrance = signOuts.entrances.add({ name: path, ...naming });
@@ -149,12 +150,13 @@ export function mountAuth(
       if (!verified.ok) return verified;
 
       const { token } = verified;
+      user = token.subject ?? user;
+      const life = liveToken(token, { text, sinceMs, nowMs: clock.now() }, lifetimeMaxS);
+      if ("reason" in life) return { ok: false, ...life };
       if (!token.subject && !signOuts.entrances.admitsWithoutSubject(entrance))
         return { ok: false, reason: "wrong_claim", fix: NAME_THE_USER };
 
-      user = token.subject ?? user;
-      const life = liveToken(token, { text, sinceMs, nowMs: clock.now() }, lifetimeMaxS);
-      return "reason" in life ? { ok: false, ...life } : await check(token, life, names);
+      return await check(token, life, names);
     } catch (cause) {
       reportError(cause, { kind: "auth", user });
       return { ok: false, reason: "unavailable", cause };

@@ -26,8 +26,10 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
 
   // A user whose id is undefined must not become everyone.
-  const isForEveryone = issuedBefore !== undefined && Object.keys(revocation).length === 1;
-  if (kind === undefined && !isForEveryone) throw cannotRevoke("name what to revoke");
+  const isForEveryone =
+    issuedBefore !== undefined && !["user", "socketId", "tokenId"].some((name) => name in revocation);
+  if (kind === undefined && !isForEveryone)
+    throw cannotRevoke("name what to revoke: user, socketId and tokenId are all undefined");
 
   // Without `issuedBefore`, it includes the current millisecond.
   const timeS = (issuedBefore === undefined ? Math.floor(nowMs) + 1 : pastMs(issuedBefore, nowMs)) / 1_000;

@@ -7,12 +7,12 @@ import type { Revocation } from "./auth-options.js";
 import { Entrances } from "./entrances.js";
 import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
+  allBuckets,
   fingerprintKey,
   type Revocable,
   type RevocationEntry,
   type Revocations,
   type RevocationTable,
-  revocationEntry,
   type SocketNames,
 } from "./revocation-table.js";
 
@@ -42,7 +42,10 @@ interface NamesAt extends SocketNames {
 
 /** Turns the application's sign-outs into revocations, and applies them to a token at an entrance. */
 export class SignOuts {
-  readonly entrances = new Entrances();
+  /** Users may have been revoked before the first token without one arrives. */
+  readonly entrances = new Entrances(() =>
+    this.reportMissed({ entries: this.#auth.revocations.entriesOf(allBuckets) }),
+  );
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
   /** What `#passOn` has added, and the other nodes don't have yet. */
@@ -117,7 +120,7 @@ export class SignOuts {
     if (at === undefined) return false;
 
     if (revocations.revokesAt(at, token)) {
-      this.#passOn(token, at);
+      this.#passOn(token, at.path);
       return true;
     }
 
@@ -126,17 +129,24 @@ export class SignOuts {
   }
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
-  #passOn(token: Revocable, { path, userId }: NamesAt): void {
+  #passOn(token: Revocable, path: string): void {
     const { revocations } = this.#auth;
     if (revocations.hasFingerprint(token)) return;
 
+    // A user can have any number of tokens, and a full table would sign others out.
+    if (!revocations.hasSpace) {
+      const fix = "revoke the user or the tokenId instead of a socket id, or raise auth.revocationsMax";
+      if (this.entrances.count > 1)
+        this.#context.logger.error("no space to tell other entrances of a revoked token", { path, fix });
+      return;
+    }
+
     const issuedBeforeS =
       (Math.ceil((token.issuedAtS ?? this.#context.clock.now() / 1_000) * 1_000) + 1) / 1_000;
-    // A user can have any number of tokens, so in a crowded table one entry stands for this one and all earlier ones.
-    const entries =
-      revocations.hasSpace || userId === undefined
-        ? [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({ key, issuedBeforeS }))
-        : [revocationEntry("user", userId, issuedBeforeS)];
+    const entries = [fingerprintKey(token, path), fingerprintKey(token)].map((key) => ({
+      key,
+      issuedBeforeS,
+    }));
     if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return;
 
     // One sweep can find thousands.

@@ -48,7 +48,9 @@ export function liveToken(
     return { reason: "invalid", fix: "the expiry must be a number of seconds since 1970" };
   if (expiresAtS <= nowS) {
     const isTooOld = expiresAtS !== token.expiresAtS;
-    const fix = isTooOld ? "it was issued too long ago: increase auth.lifetimeMaxS" : undefined;
+    const fix = isTooOld
+      ? "it was issued too long ago: increase auth.lifetimeMaxS of createEndpoint"
+      : undefined;
     return { reason: "expired", fix };
   }
 

@@ -50,6 +50,6 @@ export function logDenial(result: unknown, topic: string, logger: Logger): void 
     topic,
     callback,
     returned,
-    fix: "if you meant to refuse, return error(…): see docs/reference/channels.md#how-to-refuse",
+    fix: `to refuse, return error(…); to admit, return ${callback === "state" ? "a state" : "nothing"}: see docs/reference/channels.md#how-to-refuse`,
   });
 }

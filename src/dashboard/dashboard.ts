@@ -277,7 +277,8 @@ export class Dashboard {
         const user = nameOf(fields.user);
         // First, so that the nodes count the connections that the revocation closes.
         this.#askNodes(action, { request });
-        this.#core.revoke({ user });
+        const missed = this.#core.auth.signOuts.revoke({ user });
+        if (missed !== undefined) throw missed;
         break;
       }
       case "drain":

@@ -72,15 +72,15 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
 
     const isAnonymous = rights.anonymous === true;
     const token = isToken(rights.token) ? rights.token : tokenInBearer(secret, isAnonymous);
-    if (!isAnonymous && !isRevocable(token)) {
-      core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
-      return undefined;
-    }
-
     const verifying = { text: secret, sinceMs, nowMs: core.auth.clock.now() };
     const refusal = token && refusalOf(core, token, verifying, isAnonymous && !token.subject);
     if (refusal !== undefined) {
       core.logger.warn("http api refused a token", refusal);
+      return undefined;
+    }
+
+    if (!isAnonymous && !isRevocable(token)) {
+      core.logger.error("authorize names no user, so the request is refused", { fix: NAME_THE_USER });
       return undefined;
     }
 

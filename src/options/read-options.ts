@@ -60,6 +60,15 @@ export function checkOptionsOf<Options extends object>(
   checkNames({ group, defaults: names }, given, { error });
 }
 
+/** Adds the methods of a class for `checkNames`, where a misspelt one would leave a socket open. */
+export function withInherited(options: object): object {
+  const parent = isRecord(options) && !isPromise(options) && Object.getPrototypeOf(options);
+  if (!parent || Object.getPrototypeOf(parent) === null) return options;
+
+  const methods = Object.getOwnPropertyNames(parent).filter((name) => name !== "constructor");
+  return { ...withInherited(parent), ...Object.fromEntries(methods.map((name) => [name, true])), ...options };
+}
+
 function kindOf(value: unknown): string {
   if (isPromise(value)) return "a promise";
   return Array.isArray(value) ? "a list" : `a ${typeof value}`;
@@ -87,7 +96,7 @@ function suggestionFor(table: OptionTable<object>, name: string, path: string | 
     const ofSocket = isOfSocket(table) ? homes.filter(isOfSocket) : [];
 
     return (ofSocket.length > 0 ? ofSocket : homes)
-      .map((home) => (home.group === "" ? `${known} of createEndpoint` : placeOf(home, known, path)))
+      .map((home) => placeOf(home, known, path) + (isAmbiguous(home) ? " of createEndpoint" : ""))
       .join(" or ");
   };
   const otherNames = others.flatMap(({ defaults }) => Object.keys(defaults));
@@ -99,6 +108,9 @@ function suggestionFor(table: OptionTable<object>, name: string, path: string | 
     `one of ${names.join(", ")}`
   );
 }
+
+/** A socket has an `auth`, too. */
+const isAmbiguous = ({ group }: OptionTable<object>): boolean => group === "" || group === "auth";
 
 const isOfSocket = ({ group }: OptionTable<object>): boolean => group.startsWith("socket");
 

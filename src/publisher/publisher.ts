@@ -235,8 +235,14 @@ function randomKey(): string {
 
 /** JSON would drop a user whose id is undefined, and the time alone would revoke everyone. The API refuses null. */
 function withAllNames(revocation: Revocation): object {
-  const sent = JSON.parse(JSON.stringify(revocation));
+  // They can be getters of a class.
+  const { user, socketId, tokenId, issuedBefore } = revocation;
+  const sent = JSON.parse(JSON.stringify({ ...revocation, user, socketId, tokenId, issuedBefore }));
   if ((sent.user ?? sent.socketId ?? sent.tokenId) !== undefined) return sent;
 
-  return Object.fromEntries(Object.keys(revocation).map((name) => [name, sent[name] ?? null]));
+  const names = [
+    ...Object.keys(revocation),
+    ...["user", "socketId", "tokenId"].filter((name) => name in revocation),
+  ];
+  return Object.fromEntries(names.map((name) => [name, sent[name] ?? null]));
 }

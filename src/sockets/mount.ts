@@ -81,7 +81,7 @@ export function mountSocket(
     socket.routes.map(([pattern, target]) => [pattern, routeOf(node, pattern, target)]),
   );
   node.pubsub.names.addSocket(routes);
-  const naming = { hasId: socket.id !== undefined, namesUsers: (socket.user ?? socket.id) !== undefined };
+  const naming = { hasId: socket.id !== undefined, namesUsers: socket.user !== undefined };
 
   return {
     ...node,

@@ -4,9 +4,10 @@ import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js"
 import { phx } from "../channels/protocol/message.js";
 import { patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
+import { optionTables } from "../options/option-tables.js";
+import { withInherited } from "../options/read-options.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
-import { isRecord } from "../shared/json.js";
-import { isPromise, type MaybePromise, Refuse } from "../shared/result.js";
+import { type MaybePromise, Refuse } from "../shared/result.js";
 import type { AuthenticatedRequest, ConnectRequest } from "./connect-request.js";
 
 /** Options of `refuse`: the HTTP response, and what the page learns. */
@@ -152,15 +153,6 @@ export function socket<Assigns extends object>(
   });
 }
 
-/** A misspelt method of a class would leave the socket open, too. */
-function withInherited(options: object): object {
-  const parent = isRecord(options) && !isPromise(options) && Object.getPrototypeOf(options);
-  if (!parent || Object.getPrototypeOf(parent) === null) return options;
-
-  const methods = Object.getOwnPropertyNames(parent).filter((name) => name !== "constructor");
-  return { ...withInherited(parent), ...Object.fromEntries(methods.map((name) => [name, true])), ...options };
-}
-
 function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<Assigns, Channels> {
   return {
     ...parts,
@@ -169,13 +161,19 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
         throw invalid(
           `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
         );
-      if (Object(assigns).auth?.verifier !== undefined)
+      if (isSocketAuth(Object(assigns).auth))
         throw invalid(`auth is not an option of the topic "${pattern}": use socket({ auth })`);
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
     },
   };
+}
+
+/** The application may have an assign of its own with that name. */
+function isSocketAuth(value: unknown): boolean {
+  const names = Object.keys(Object(value));
+  return names.includes("verifier") && names.every((name) => name in optionTables.socketAuth.defaults);
 }
 
 function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {

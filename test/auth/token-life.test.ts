@@ -113,7 +113,7 @@ describe("a connection with auth", () => {
     const token = node.token({ iat: node.nowS - 15 * DAY_S, exp: node.nowS + DAY_S });
     const old = await tryConnect(node, handshake(withToken(token)));
     expect(old).toMatchObject({ kind: "refused", token: "expired", answer: { status: 401 } });
-    const fix = "it was issued too long ago: increase auth.lifetimeMaxS";
+    const fix = "it was issued too long ago: increase auth.lifetimeMaxS of createEndpoint";
     expect(node.logger.lines.at(-1)?.fields).toMatchObject({ reason: "token expired", fix });
     const client = await node.connectWith({ exp: undefined as never });
     node.clock.skip(14 * DAY_S * 1_000);

@@ -93,7 +93,7 @@ describe("the start is refused", () => {
     ],
     ["socket().auth.audience is not an option: use jwt().audience", () => startAuth({ audience: "chat" })],
     [
-      "socket().auth.lifetimeMaxS is not an option: use auth.lifetimeMaxS",
+      "socket().auth.lifetimeMaxS is not an option: use auth.lifetimeMaxS of createEndpoint",
       () => startAuth({ lifetimeMaxS: 60 }),
     ],
     [
@@ -131,6 +131,15 @@ describe("the start is refused", () => {
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.
+    [
+      "socket().auth.permission is not an option: use permissions",
+      () =>
+        startSocket({
+          auth: new (class extends WithVerifier {
+            permission() {}
+          })(),
+        }),
+    ],
     ["socket().conect is not an option: use connect", () => startSocket(new (class extends Callbacks {})())],
     [
       "retry is not an option: use one of url, key, retries, timeoutMs, fetch",

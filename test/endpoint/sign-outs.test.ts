@@ -343,6 +343,13 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
   it.each<[string, Revocation, object, object, string?]>([
     ["a user, and a socket with tokens of nobody", user, { "/socket": plain }, { keys }, "/socket accepts"],
     ["a user, and an API with tokens of nobody", user, {}, { keys, authorize }, "the HTTP API accepts"],
+    [
+      "a user, and a socket with only ids",
+      { user: "socket:ada" },
+      { "/socket": withId },
+      { keys },
+      "/socket accepts",
+    ],
     ["a user, and a socket with guests", user, { "/socket": withGuests }, { keys }],
     ["an id, and a socket without ids", socketId, { "/socket": withId, "/b": plain }, { keys }, "/b has no"],
     ["an id, and the API", socketId, { "/socket": withId }, { keys, authorize }, "the HTTP API has no"],
@@ -355,7 +362,7 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
 
     const ofNobody = jsonToken({ user_id: 42 });
     await ("authorize" in api ? node.entrances.api(ofNobody) : node.entrances.websocket(ofNobody));
-    const before = tokenOf();
+    const before = tokenOf({ sub: revocation.user ?? "ada" });
 
     node.endpoint.revoke(revocation);
     expect(await node.entrances.websocket(before)).toBe(401);
@@ -366,19 +373,27 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     expect(results).toEqual(results.map(() => cause && "revocation_incomplete"));
   });
 
-  it("and a node that has such tokens reports the sign-outs of other nodes", async () => {
-    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
-    const reported: unknown[] = [];
-    const options = { sockets: { "/socket": plain }, onError: (error: unknown) => reported.push(error) };
-    const [worker, node] = [
-      await start({ ...options, pubsub: cluster.createAdapter() }),
-      await start({ ...options, pubsub: cluster.createAdapter() }),
-    ];
-    await node.entrances.websocket(jsonToken({ user_id: 42 }));
+  it.each([user, socketId])(
+    "and a node reports %j of a worker, also before its first token",
+    async (revocation) => {
+      const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+      const reported: unknown[] = [];
+      const onError = (error: unknown) => reported.push(error);
+      const worker = await start({ sockets: {}, api: { keys }, pubsub: cluster.createAdapter() });
+      const node = await start({ sockets: { "/socket": plain }, onError, pubsub: cluster.createAdapter() });
 
-    worker.endpoint.revoke({ user: "42" });
-    await until(() => reported.length > 0, "the error is reported");
-    expect(reported).toMatchObject([{ code: "revocation_incomplete" }]);
+      await worker.endpoint.revokeAndWait(revocation);
+      await node.entrances.websocket(jsonToken({ user_id: 42 }));
+      await until(() => reported.length > 0, "the error is reported");
+      expect(reported[0]).toMatchObject({ code: "revocation_incomplete" });
+    },
+  );
+
+  it("but not because of an expired token", async () => {
+    const node = await start({ sockets: { "/socket": plain } });
+    const expired = jsonToken({ iat: 1_000 });
+    expect([await node.entrances.websocket(expired), await node.entrances.api(expired)]).toEqual([401, 401]);
+    await node.endpoint.revokeAndWait(user);
   });
 });
 
@@ -392,14 +407,15 @@ it("a token whose user only another socket knows is refused before any sign-out"
   });
 });
 
-it("a crowded table still passes the tokens of a revoked socket on", async () => {
-  const node = await start({ auth: { revocationsMax: 10 } });
-  for (let n = 0; n < 5; n++) node.endpoint.revoke({ tokenId: `lost-${n}` });
-  node.endpoint.revoke({ socketId: "socket:ada" });
+it("the tokens of a revoked socket never crowd other users out, and the log says if they can't be passed on", async () => {
+  const logger = new MemoryLogger();
+  const node = await start({ auth: { revocationsMax: 10 }, logger });
+  node.endpoint.revoke({ socketId: "socket:phone" });
 
-  for (let n = 20; n > 0; n--) expect(await node.statusOf(tokenOf({ iat: nowS() - n }))).toBe(401);
-  expect(await node.statusOf(tokenOf({ sub: "omar", iat: nowS() - 60 }))).toBe(200);
-  expect(await node.statusOf(tokenOf({ iat: nowS() }))).toBe(200);
+  for (let n = 20; n > 0; n--)
+    expect(await node.entrances.websocket(tokenOf({ name: "phone", iat: nowS() - n }))).toBe(401);
+  expect(await node.statusOf(tokenOf({ name: "laptop", iat: nowS() - 60 }))).toBe(200);
+  expect(logger.at("error")).toContain("no space to tell other entrances of a revoked token");
 });
 
 it("a socket that refuses a shared token doesn't accept it again", async () => {
@@ -432,6 +448,26 @@ it("the tokens of a revoked socket reach other nodes in few messages", async () 
   await lasting(50);
   expect(cluster.published - published).toBeLessThan(25);
 });
+
+it.each(["omar", undefined])(
+  "a time with a getter for the user %s doesn't sign everyone out",
+  async (name) => {
+    const node = await start();
+    const revocation = Object.create(Object.defineProperty({}, "user", { get: () => name }));
+    revocation.issuedBefore = new Date();
+
+    const publisher = createPublisher({ url: `http://127.0.0.1:${node.port}/api`, key: KEY });
+    const results = await Promise.allSettled([
+      publisher.revoke(revocation),
+      (async () => node.endpoint.revoke(revocation))(),
+    ]);
+    expect(results.map(({ status }) => status === "fulfilled")).toEqual([
+      name !== undefined,
+      name !== undefined,
+    ]);
+    expect(await node.statusOf(tokenOf())).toBe(200);
+  },
+);
 
 it.each([
   [{ userId: "omar" }, "revoke().userId is not an option: use user"],

@@ -52,13 +52,12 @@ for (const store of lastingStores) {
         await (await startNode(store, address, false)).endpoint.stop();
         const before = tokenOf({ sub: "ada" });
 
-        expect(await runOn(store, address, ["restored"])).toContain(
-          "all tokens issued until now are revoked",
-        );
+        const output = await runOn(store, address, ["restored"]);
         const after = tokenOf({ sub: "ada" });
 
         const { statusOf } = await startNode(store, address, false);
         expect([await statusOf(before), await statusOf(after)]).toEqual([401, 101]);
+        expect(output).toContain("all tokens issued until now are revoked");
       });
 
       it("an import adds the revocations of its export, also to a running node", async () => {
@@ -70,6 +69,13 @@ for (const store of lastingStores) {
           running.endpoint.revokeAndWait({ user: "omar" }),
         ]);
 
+        await runOn(store, target, ["rooms", "import", "-"], await runOn(store, source, ["rooms", "export"]));
+        await until(async () => (await running.statusOf(ada)) === 401, "the running node has the revocation");
+        await running.endpoint.stop();
+
+        const { statusOf } = await startNode(store, target);
+        expect(await Promise.all([ada, omar, kim].map(statusOf))).toEqual([401, 401, 101]);
+
         const some = await runSimurgh(["rooms", "export", "game:*", "--store", store.name], {
           [store.variable]: source,
         });
@@ -77,13 +83,6 @@ for (const store of lastingStores) {
           stdout: "",
           stderr: expect.stringContaining("revocations are not included"),
         });
-
-        await runOn(store, target, ["rooms", "import", "-"], await runOn(store, source, ["rooms", "export"]));
-        await until(async () => (await running.statusOf(ada)) === 401, "the running node has the revocation");
-        await running.endpoint.stop();
-
-        const { statusOf } = await startNode(store, target);
-        expect(await Promise.all([ada, omar, kim].map(statusOf))).toEqual([401, 401, 101]);
       });
     },
   );
