@@ -1,6 +1,6 @@
 import type { Clock } from "../shared/clock.js";
 import type { ReportError } from "../shared/error-hook.js";
-import { SimurghError } from "../shared/errors.js";
+import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Revocation } from "./auth-options.js";
@@ -24,6 +24,8 @@ export interface SignOutContext {
   readonly clock: Clock & { readonly aheadMs?: number };
   readonly logger: Logger;
   readonly reportError: ReportError;
+  /** The cause and the fix, if a restart would undo a revocation and nobody has accepted that. */
+  readonly whyStoreIsUnfit?: (() => string | undefined) | undefined;
   readonly onRevoked?: (() => void) | undefined;
 }
 
@@ -60,6 +62,7 @@ export class SignOuts {
   revoke(revocation: Revocation): SimurghError | undefined {
     const read = this.#read(revocation);
     void this.#auth.share(read);
+    this.#reportUnfitStore();
     return this.reportMissed(read);
   }
 
@@ -67,7 +70,10 @@ export class SignOuts {
   revokeAndWait(revocation: Revocation): Promise<void> {
     const read = this.#read(revocation);
 
-    const done = this.#confirm(read, this.#auth.share(read), this.reportMissed(read));
+    const stored = this.#auth.share(read);
+    const [unfit, missed] = [this.#reportUnfitStore(), this.reportMissed(read)];
+
+    const done = this.#confirm(read, stored, missed ?? unfit);
     // The log has the failure.
     done.catch(() => {});
     return done;
@@ -76,7 +82,7 @@ export class SignOuts {
   async #confirm(
     read: ReadRevocation,
     stored: Promise<void>,
-    missed: SimurghError | undefined,
+    fault: SimurghError | undefined,
   ): Promise<void> {
     const { clock } = this.#context;
     try {
@@ -86,7 +92,7 @@ export class SignOuts {
       const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
       if (leftMs > 0 && !this.#auth.isStopped) await pause(clock, leftMs);
     }
-    if (missed !== undefined) throw missed;
+    if (fault !== undefined) throw fault;
   }
 
   #read(revocation: Revocation): ReadRevocation {
@@ -101,8 +107,19 @@ export class SignOuts {
     const reason = this.entrances.whyMissed(entries);
     if (reason === undefined) return undefined;
 
-    const error = new SimurghError("revocation_incomplete", reason);
-    this.#context.logger.error("a revocation misses tokens", { reason });
+    return this.#report("a revocation misses tokens", new SimurghError("revocation_incomplete", reason));
+  }
+
+  #reportUnfitStore(): SimurghError | undefined {
+    const reason = this.#context.whyStoreIsUnfit?.();
+    if (reason === undefined) return undefined;
+
+    const message = `the revocation is in effect, but a restart can undo it: ${reason}`;
+    return this.#report("a revocation has no store", new SimurghError("store_unusable", message));
+  }
+
+  #report(message: string, error: SimurghError): SimurghError {
+    this.#context.logger.error(message, { reason: plainMessageOf(error) });
     this.#context.reportError(error, { kind: "auth" });
     return error;
   }

@@ -22,6 +22,7 @@ const commands: ReadonlyMap<string, () => Promise<AddCommand>> = new Map([
   ["schema", async () => (await import("./commands/schema.js")).addSchema],
   ["postgres", async () => (await import("./commands/postgres.js")).addPostgres],
   ["restored", async () => (await import("./commands/restored.js")).addRestored],
+  ["release-store", async () => (await import("./commands/release-store.js")).addReleaseStore],
   ["rooms", async () => (await import("./commands/rooms.js")).addRooms],
   ["drain", async () => (await import("./commands/fleet.js")).addDrain],
   ["deploy", async () => (await import("./commands/fleet.js")).addDeploy],

@@ -45,6 +45,8 @@ import { presenceFor } from "../presence/published-presence.js";
 import { createRooms } from "../rooms/create-rooms.js";
 import { sizeLimitsOf } from "../rooms/limits/size-limits.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
+import { Ids } from "../rooms/room-context.js";
+import { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import { callAndReport, guardHook, type OnError, type ReportError } from "../shared/error-hook.js";
@@ -63,7 +65,7 @@ import type { ClusterIdentity } from "../system/cluster-id.js";
 import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
-import { openStores, type StoreWait } from "./open-stores.js";
+import { claimCheck, openStores, type StoreWait } from "./open-stores.js";
 import { outboxHost } from "./outbox-host.js";
 import type { OutboxHost, OutboxRelay } from "./outbox-relay.js";
 import { StoredRevocations } from "./stored-revocations.js";
@@ -129,6 +131,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly usesMadeUpKey?: (() => boolean) | undefined;
   /** Undefined: no other cluster can reach the store. */
   readonly cluster?: ClusterIdentity | undefined;
+  /** False: the node only respects the claims of others. */
+  readonly claimsStore?: boolean;
   /** The results of `presence(…)`. */
   readonly presence?: readonly object[] | undefined;
   /** The memory of the process, which the defaults of some limits follow. Undefined: the full defaults. */
@@ -164,6 +168,8 @@ export class EndpointCore {
   readonly clock: RestingClock;
   /** A test may set it. Each call of `stop` runs it last, and rejects if it throws. */
   onStopped: (() => void) | undefined = undefined;
+  /** Set by `simurgh/testing`, which is never production, and ignores the variables of the environment. */
+  isTested = false;
   readonly #polls: PollRouter;
   readonly #drainOptions: Required<DrainOptions>;
   /** Statuses of the nodes in the fleet; undefined for a single node. */
@@ -227,6 +233,15 @@ export class EndpointCore {
     // Deadlines that nodes share, such as the expiry of a token, use the time of the cluster.
     const clusterClock = new ClusterClock(clock);
 
+    const { store } = options;
+    const cluster = store?.name === "memory" ? undefined : options.cluster;
+    const claimIds = cluster && {
+      ...cluster.claimIds,
+      ...(options.claimsStore === false && { own: undefined }),
+    };
+    const claim =
+      store && claimIds && new StoreClaim({ storeName: store.name, claimIds, ids: new Ids(random), logger });
+
     const pacer = new Pacer(clock);
     const roomLimits = readOptions(optionTables.rooms, options.rooms);
     const roomOptions = fitToMemory(roomLimits, options.rooms, fullDefaultsNeed.rooms, options.memoryBytes);
@@ -242,13 +257,17 @@ export class EndpointCore {
         options.rooms?.stateBytesMax === undefined ? undefined : roomOptions.stateBytesMax,
       ),
       restMs: clock.restMs,
-      clusterId: options.store?.name === "memory" ? undefined : options.cluster?.leaseId,
+      clusterId: cluster?.leaseId,
+      claim,
     };
     const rooms = options.store && createRooms(sockets, options.store, pubsub, roomContext);
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
 
-    const storeUsers = [pubsub.history, rooms].filter((user) => user !== undefined);
+    // First, so that a node of another cluster touches nothing.
+    const checksClaim =
+      rooms ?? (pubsub.history && store?.history && claim && claimCheck(store, claim, context));
+    const storeUsers = [checksClaim, pubsub.history].filter((user) => user !== undefined);
     const isStarting = () => this.#state === "starting";
     // Not the throttled logger, because each reason is logged once.
     const storeContext = { clock, random, logger: options.logger, wait: options.storeWait, isStarting };
@@ -263,15 +282,15 @@ export class EndpointCore {
     this.guards = guards;
     this.presences = presencesOf([...(options.presence ?? []), ...new Set(ofChannels)], context, guards);
 
-    const { store } = options;
     const authContext = { ...context, clock: clusterClock, work: guards.closings };
     const { acceptDataLoss } = roomOptions;
     const storageContext = store &&
-      store.name !== "memory" && { ...authContext, store, rooms, acceptDataLoss };
+      store.name !== "memory" && { ...authContext, store, rooms, claim, acceptDataLoss };
     this.auth = new EndpointAuth(options.auth ?? {}, {
       ...authContext,
       hashAssigns: options.hashAssigns,
       onRevoked: options.onRevoked,
+      whyStoreIsUnfit: () => this.whyStoreIsUnfit(),
       createStorage: storageContext ? (auth) => new StoredRevocations(auth, storageContext) : undefined,
     });
 
@@ -324,6 +343,11 @@ export class EndpointCore {
     this.sizing = sizingPolicy(fleet?.signals ?? defaultSignals(guards.limits.socketsPerNodeMax));
 
     this.longPolls = this.mounts.flatMap((mount) => this.#longPollOf(mount, options) ?? []);
+  }
+
+  /** Set if a restart would lose what is stored, and nobody has accepted that. */
+  protected whyStoreIsUnfit(): string | undefined {
+    return undefined;
   }
 
   #reporterFor(onError: OnError | undefined): ReportError {

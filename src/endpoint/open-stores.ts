@@ -1,9 +1,15 @@
+import { LOG_MS } from "../rooms/record.js";
+import { withTimeouts } from "../rooms/storage/open-store.js";
+import type { StoreClaim } from "../rooms/storage/store-claim.js";
+import type { Store } from "../rooms/store.js";
 import { reconnectPauseMs } from "../shared/backoff.js";
 import type { Clock } from "../shared/clock.js";
 import { isStoreUnreachable, plainMessageOf } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
+
+const CLAIM_REQUEST_MS = 5_000;
 
 /** Rooms or history. */
 export interface StoreUser {
@@ -26,6 +32,21 @@ interface StoreContext {
   readonly wait: StoreWait | undefined;
   /** False once the node was told to stop. */
   isStarting(): boolean;
+}
+
+/** For a node that has history but no rooms. The claim is a record among the rooms, which it opens only for that. */
+export function claimCheck(
+  store: Store,
+  claim: StoreClaim,
+  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+): StoreUser {
+  return {
+    async openStore() {
+      const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
+      await claim.join(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());
+    },
+    async closeStore() {},
+  };
 }
 
 /** Opens the store for all its users, or for none. So it can be called again after it has rejected. */

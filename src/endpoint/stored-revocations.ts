@@ -5,6 +5,7 @@ import { commitsTopic } from "../rooms/cluster/wire.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import { LOG_MS } from "../rooms/record.js";
 import { withTimeouts } from "../rooms/storage/open-store.js";
+import type { StoreClaim } from "../rooms/storage/store-claim.js";
 import { REVOCATIONS } from "../rooms/storage/system-keys.js";
 import type { RoomStore, Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
@@ -39,6 +40,7 @@ interface StorageContext {
   readonly store: Store;
   /** Undefined: no channel has state. */
   readonly rooms: NodeRooms | undefined;
+  readonly claim: StoreClaim | undefined;
   readonly acceptDataLoss: boolean;
   readonly pubsub: PubSub;
   readonly clock: Clock;
@@ -250,11 +252,15 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
   }
 
   async #connect(): Promise<RoomStore> {
-    const { store, clock, logger } = this.#context;
+    const { store, claim, clock, logger } = this.#context;
 
+    let opened: RoomStore | undefined;
     try {
-      return await store.rooms({ clock, logger, logMs: LOG_MS });
+      opened = await store.rooms({ clock, logger, logMs: LOG_MS });
+      await claim?.join(withTimeouts(opened, clock, REQUEST_MS));
+      return opened;
     } catch (cause) {
+      await this.#close(opened);
       throw isStoreUnreachable(cause) ? cause : this.#refused(cause);
     }
   }

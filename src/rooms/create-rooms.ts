@@ -21,6 +21,7 @@ type NodeParts = Pick<
   | "sizeLimits"
   | "restMs"
   | "clusterId"
+  | "claim"
 >;
 
 /** The rooms of a node, if one of its channels has state. */

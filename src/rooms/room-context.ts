@@ -8,6 +8,7 @@ import { type Random, randomText } from "../shared/random.js";
 import type { RoomMemory } from "./limits/memory.js";
 import type { SizeLimits } from "./limits/size-limits.js";
 import type { TaskBudget } from "./limits/task-budget.js";
+import type { StoreClaim } from "./storage/store-claim.js";
 import type { StoreClock } from "./storage/store-clock.js";
 
 /** What the rooms of one node have done since its start. */
@@ -46,6 +47,8 @@ export interface RoomContext {
   readonly restMs: () => number;
   /** The id that tells this cluster from others in a store. Undefined: no other cluster can reach the store. */
   readonly clusterId?: ((store: string) => string) | undefined;
+  /** Undefined in the same case. */
+  readonly claim?: StoreClaim | undefined;
   /** What callbacks have thrown. Only a test sets it. */
   crashes: unknown[] | undefined;
 }

@@ -5,14 +5,14 @@ const fix =
   'connect them with pubsub: mesh({ secret, listen: { host: "127.0.0.1" }, discover: [gossip()] }), or run simurgh up';
 
 /**
- * Logs a warning in the workers of `node:cluster`, which pm2 also uses. They share a port, but without an engine each has rooms
- * of its own.
+ * Logs a warning in the workers of `node:cluster`, which pm2 also uses. They share a port, but without an engine a broadcast
+ * stays on its worker.
  */
 export function warnSeparateWorkers(logger: Logger): void {
   const { worker } = cluster;
   // The first worker can be the only one.
   if (worker !== undefined && worker.id > 1)
-    logger.warn("the workers of node:cluster have separate rooms", { worker: worker.id, fix });
+    logger.warn("the workers of node:cluster are not connected", { worker: worker.id, fix });
 }
 
 /** Undefined unless this process is such a worker. */

@@ -106,7 +106,9 @@ describe("the age of overdue work", () => {
     cluster().storeName = "shared";
     await cluster().start(bare(), { secretKeyBase: "the secret of the first cluster" });
     cluster().side++;
-    const secondary = await cluster().start(app(), { secretKeyBase: "the secret of the later cluster" });
+    const secondary = await cluster().start(app(), {
+      secretKeyBase: ["the secret of the later cluster", "the secret of the first cluster"],
+    });
     await call(secondary, "set");
     await pass(25_000);
 

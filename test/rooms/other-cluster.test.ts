@@ -3,7 +3,8 @@ import { channel, socket } from "../../src/index.js";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
-const secretOf = (name: string) => `the secret of the cluster ${name}`;
+/** As during a change of the secret, each cluster accepts the others, or the store would refuse it. */
+const secretsOf = (own: string) => [own, "first", "later"].map((name) => `the secret of the cluster ${name}`);
 
 /** Such as "task by first". */
 let runs: string[] = [];
@@ -33,7 +34,7 @@ function app(name: string, version = 1) {
 /** A node without a link to the earlier ones. */
 function startApart(name: string, version = 1): Promise<RoomNode> {
   cluster().side++;
-  return cluster().start(app(name, version), { secretKeyBase: secretOf(name) });
+  return cluster().start(app(name, version), { secretKeyBase: secretsOf(name) });
 }
 
 async function startBoth(laterVersion = 1) {
@@ -65,7 +66,7 @@ describe("a secondary cluster in the same store", () => {
     expect(await workOf(later)).toEqual(allBy("first"));
     expect(first.log.join()).toContain("another cluster uses this store");
     expect(later.log.join()).toMatch(/was in this store first.*SilenceS":30/);
-    expect(await stored("phx_cluster")).not.toContain(secretOf("first"));
+    expect(await stored("phx_cluster")).not.toContain("the secret");
   });
 
   it("lets an action wait until the primary has fired a due timer", async () => {
@@ -159,7 +160,7 @@ describe("a secondary cluster in the same store", () => {
       function startWith(name: string, pattern: string): Promise<RoomNode> {
         const sockets = { "/socket": socket().channel(pattern, app(name)) };
         cluster().side++;
-        return cluster().start(app(name), { sockets, secretKeyBase: secretOf(name) });
+        return cluster().start(app(name), { sockets, secretKeyBase: secretsOf(name) });
       }
       await startWith("first", ofFirst);
       const later = await startWith("later", ofLater);
@@ -175,7 +176,7 @@ describe("a secondary cluster in the same store", () => {
 
   it("does not take over when only one node of the primary stops", async () => {
     const stopping = await startApart("first");
-    await cluster().start(app("first"), { secretKeyBase: secretOf("first") });
+    await cluster().start(app("first"), { secretKeyBase: secretsOf("first") });
     const later = await startApart("later");
 
     await settled(stopping.endpoint.stop());
@@ -197,14 +198,14 @@ describe("a secondary cluster in the same store", () => {
 
   it("runs the channels that the primary does not have", async () => {
     const sockets = { "/socket": socket().channel("other:*", app("first")) };
-    await cluster().start(app("first"), { sockets, secretKeyBase: secretOf("first") });
+    await cluster().start(app("first"), { sockets, secretKeyBase: secretsOf("first") });
 
     expect(await workOf(await startApart("later"))).toEqual(allBy("later"));
   });
 });
 
 describe("one cluster", () => {
-  it.each([{}, { secretKeyBase: secretOf("first") }])(
+  it.each([{}, { secretKeyBase: secretsOf("first") }])(
     "goes on at once after a crash, with %j",
     async (options) => {
       (await cluster().start(app("crashed"), options)).kill();
@@ -215,7 +216,7 @@ describe("one cluster", () => {
 
   it("includes a node with another key that was linked to it", async () => {
     const first = await startApart("first");
-    const linked = await cluster().start(app("linked"), { secretKeyBase: secretOf("linked") });
+    const linked = await cluster().start(app("linked"), { secretKeyBase: secretsOf("linked") });
     first.kill();
 
     expect(await workOf(linked)).toEqual(allBy("linked"));

@@ -21,9 +21,12 @@ beforeEach(() => {
   cluster().storeName = "shared";
 });
 
+/** The store refuses a cluster that doesn't accept the secret of its own. */
+const secretsOf = (own: string) => [own, "production"].map((name) => `the secret of the cluster ${name}`);
+
 function startApart(secret = "production"): Promise<RoomNode> {
   cluster().side++;
-  return cluster().start(counter, { secretKeyBase: `the secret of the cluster ${secret}` });
+  return cluster().start(counter, { secretKeyBase: secretsOf(secret) });
 }
 
 const stored = async () => readFormat(await cluster().open());
@@ -102,7 +105,7 @@ describe("the format setting, which the last release follows", () => {
 
     cluster().side++;
     const sockets = { "/socket": socket().channel("other:*", counter) };
-    await cluster().start(counter, { sockets, secretKeyBase: "the secret of another application" });
+    await cluster().start(counter, { sockets, secretKeyBase: secretsOf("of another application") });
 
     expect(await format()).toBe(2);
   });

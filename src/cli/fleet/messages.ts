@@ -15,7 +15,7 @@ export const variables = {
   apiKeys: "SIMURGH_API_KEYS",
   balancer: "SIMURGH_BALANCER",
   dashboard: "SIMURGH_DASHBOARD_TOKEN",
-  /** Which of `store`, `engine` and `secret` the command that has started the node has filled in itself, with commas between. */
+  /** Which of `store`, `engine`, `secret` and `folder` the command that has started the node has filled in itself, with commas between. */
   defaults: "SIMURGH_COMMAND_DEFAULTS",
   /** The default of `--engine`. */
   engine: ENGINE_VARIABLE,

@@ -39,12 +39,6 @@ export function warnAboutSettings(options: NodeOptions, clientHost: string, logg
       fix: "remove these flags, which only apply to the mesh",
     });
 
-  if (hasBroker && process.env[variables.acceptedSecrets]?.trim())
-    logger.warn(`${variables.acceptedSecrets} has no effect`, {
-      engine: options.engine,
-      fix: "unset the variable, which only applies to the mesh",
-    });
-
   if (!hasBroker && options.idlePeriod !== undefined)
     logger.warn("--idle-period has no effect", {
       engine: options.engine,

@@ -61,7 +61,8 @@ export async function startNode(
     limitMs: STORE_WAIT_MS,
     onWaiting: () => supervisor?.send({ type: "simurgh:waiting", limitMs: STORE_WAIT_MS }),
   };
-  const storeSource = { store: context.store, isChosen: chosen?.store !== undefined, folder: storeFolder() };
+  const folder = { path: storeFolder(), isNamed: chosen?.hasFolder === true };
+  const storeSource = { store: context.store, isChosen: chosen?.store !== undefined, folder };
   const acceptedKeyBases = acceptedSecretsOf(options).map(deriveKeyBase);
   const policySignals = env[variables.signals];
   // `simurgh up` has checked them.

@@ -20,6 +20,11 @@ export class ClusterIds {
     return [this.own, this.ofLease ?? this.own];
   }
 
+  /** Whether a linked node has had another id. */
+  get hasOthers(): boolean {
+    return this.#heard.size > (this.#heard.has(this.own) ? 1 : 0);
+  }
+
   has(id: string): boolean {
     return id === this.own || this.#heard.has(id);
   }

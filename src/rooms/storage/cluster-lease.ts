@@ -60,7 +60,12 @@ export interface LeaseUser {
   readonly patterns: readonly string[];
   /** Undefined if no other cluster can reach the store. */
   readonly clusterIds:
-    | { readonly own: string; has(clusterId: string): boolean; ofLease: string | undefined }
+    | {
+        readonly own: string;
+        readonly hasOthers: boolean;
+        has(clusterId: string): boolean;
+        ofLease: string | undefined;
+      }
     | undefined;
   idlePeriodMs(): number;
 }
@@ -106,7 +111,7 @@ export class ClusterLease {
     if (clusterIds === undefined || this.#looking.current !== undefined || !isTime) return;
 
     try {
-      await this.#looking.run(() => this.#look(clusterIds).then(() => this.#migrateStore()));
+      await this.#looking.run(() => this.#keepOnce(clusterIds));
     } catch (cause) {
       // The primary cluster may be unable to write, too.
       if (this.#role.kind === "secondary") this.#role.silentMs = 0;
@@ -127,6 +132,21 @@ export class ClusterLease {
       if (stored === undefined || !clusterIds.has(stored.value.mark) || !isLastNode()) return;
       if (await this.#write(stored, { ...stored.value, isReleased: true })) return;
     }
+  }
+
+  async #keepOnce(clusterIds: NonNullable<LeaseUser["clusterIds"]>): Promise<void> {
+    const { claim, clock } = this.#context;
+
+    await claim?.look(this.#store, clusterIds.hasOthers);
+    if (claim?.isExcluded) {
+      this.#role = { kind: "unknown" };
+      this.#nextLookAtMs = clock.monotonic() + PERIOD_MS;
+      return;
+    }
+
+    await this.#look(clusterIds);
+    await claim?.keep(this.#store, this.#role.kind === "primary");
+    await this.#migrateStore();
   }
 
   async #look(clusterIds: NonNullable<LeaseUser["clusterIds"]>): Promise<void> {

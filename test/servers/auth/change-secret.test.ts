@@ -177,15 +177,15 @@ describe.each(storesWithServers)("the step for $name", ({ name, start }) => {
   underUp("changes the secret under simurgh up, and back again", async () => {
     const fleet = await startSecretFleet(["--nodes", "2"], { ...(await startBroker()), SIMURGH_SECRET: OLD });
     const game = await beginGame(fleet.port);
-    expect(await fleet.refusal(meshSteps[0])).toContain("one deploy with the new SIMURGH_SECRET");
+    expect(await fleet.refusal({ SIMURGH_SECRET: NEW })).toContain("SIMURGH_ACCEPTED_SECRETS=OLD");
 
-    expect(await fleet.deploy({ SIMURGH_SECRET: NEW })).toContain("live messages between them are lost");
+    expect(await fleet.deploy(meshSteps[1])).toContain("live messages between them are lost");
     expect(await fleet.secrets()).toEqual([NEW, NEW]);
     await expectGameGoesOn(game, fleet.log);
     const [first, second] = await fleet.nodes();
     await expectLiveMessage(first?.port ?? 0, second?.port ?? 0);
 
-    expect(await fleet.deploy({ SIMURGH_SECRET: OLD })).toContain("goes back to an earlier value");
+    expect(await fleet.deploy(meshSteps[0])).toContain("goes back to an earlier value");
     expect(await fleet.secrets()).toEqual([OLD, OLD]);
     await expectGameGoesOn(game, fleet.log);
   });
@@ -194,14 +194,14 @@ describe.each(storesWithServers)("the step for $name", ({ name, start }) => {
     const { ports, restart, log } = await startTwoNodes(() => [], await startBroker());
     const game = await beginGame(ports[1]);
 
-    await restart(0, { SIMURGH_SECRET: NEW });
+    await restart(0, meshSteps[1]);
     await expectGameGoesOn(game, log);
 
     const [ofNew, ofOld] = [await join(ports[0], "live"), await join(ports[1], "live")];
     await ofOld.channel.push("say", { text: "with the old secret" });
     await until(() => ofOld.heard.length > 0, "the old cluster has its message");
 
-    await restart(1, { SIMURGH_SECRET: NEW });
+    await restart(1, meshSteps[1]);
     await expectGameGoesOn(game, log);
     await expectLiveMessage(ports[1], ports[0]);
     expect(ofNew.heard).not.toContain("with the old secret");

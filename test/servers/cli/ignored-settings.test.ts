@@ -24,7 +24,7 @@ async function warningsOf(args: readonly string[], env: NodeJS.ProcessEnv): Prom
 
   const output = program.stdout + program.stderr;
   expect(output).not.toMatch(/the secret of the (operator|code)|password/);
-  return output.split("\n").filter((line) => /overrides|has no effect/.test(line));
+  return output.split("\n").filter((line) => /overrides/.test(line));
 }
 
 const all = { OVERRIDES: "store pubsub secretKeyBase" };
@@ -78,8 +78,8 @@ describe("a program without a command", () => {
     };
 
     expect(await warningsOf([app], env)).toEqual([
-      expect.stringMatching(/SIMURGH_STORE has no effect.* ignored=postgres used=memory/),
-      expect.stringMatching(/SIMURGH_ENGINE has no effect.* used=local/),
+      expect.stringMatching(/option store .*SIMURGH_STORE.* ignored=postgres used=memory/),
+      expect.stringMatching(/option pubsub .*SIMURGH_ENGINE.* used=local/),
       allWarnings[2],
     ]);
   });

@@ -13,9 +13,9 @@ describe("the workers of node:cluster", () => {
     program = startProgram(process.execPath, [fixture("workers-app.mjs"), String(await freePort()), ...args]);
     return program;
   };
-  const warning = "the workers of node:cluster have separate rooms";
+  const warning = "the workers of node:cluster are not connected";
 
-  test("log once with the fix that their rooms are separate", async () => {
+  test("log once with the fix that they are not connected", async () => {
     const running = await start("local");
     await until(() => running.stderr.split(" listening ").length > 2, "both workers listen");
     expect(running.stderr.split(warning)).toHaveLength(2);

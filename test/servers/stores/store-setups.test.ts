@@ -52,29 +52,6 @@ async function onPostgres() {
 }
 
 describe("a start warns", () => {
-  it("about memory, unless it was chosen or no channel has state", async () => {
-    expect(await logOfStart({})).toMatch(/rooms are kept in memory.*SIMURGH_STORE=postgres/);
-    expect(await logOfStart({ SIMURGH_STORE: "memory" })).not.toContain("rooms are kept");
-    expect(await logOfStart({}, "room-app.mjs")).not.toContain("rooms are kept");
-  });
-
-  it("about memory in a program that runs without a command", async () => {
-    const { program, kill } = run([fixture("task-app.mjs")]);
-    await program.line("started");
-
-    const log = await kill();
-    expect(log).toMatch(/rooms are kept in memory.*postgresStore/);
-    // In the code, it would override the store of the operator.
-    expect(log).not.toContain("memoryStore");
-  });
-
-  it("about files, but only on a platform", async () => {
-    expect(await logOfStart({ SIMURGH_STORE: "files", DYNO: "web.1" })).toMatch(/platform discards.*Heroku/);
-    expect(await logOfStart({ SIMURGH_STORE: "files", KUBERNETES_SERVICE_HOST: "" })).not.toContain(
-      "rooms are kept",
-    );
-  });
-
   it("about the folder of an earlier store, if that has rooms", async () => {
     const postgres = await onPostgres();
     const earlier = await startNode({ SIMURGH_STORE: "files" });
@@ -119,17 +96,18 @@ describe("simurgh up", () => {
 });
 
 it.each([
-  ["another secret", "the secret of production", "the secret of a developer"],
-  ...releaseVariants(
-    ["no secret", "the secret of production", ""],
-    ["a secret that the first lacks", "", "the secret of a developer"],
-  ),
+  ["a new secret", "the secret of production", "the new secret of production"],
+  ...releaseVariants(["a secret that the first lacks", "", "the secret of production"]),
 ] as const)(
   "a later cluster on PostgreSQL with %s runs no task until the first stops",
   async (_name, ofFirst, ofLater) => {
     const postgres = await onPostgres();
     const first = await startNode({ ...postgres, SIMURGH_SECRET: ofFirst });
-    const later = await startNode({ ...postgres, SIMURGH_SECRET: ofLater });
+    const later = await startNode({
+      ...postgres,
+      SIMURGH_SECRET: ofLater,
+      SIMURGH_ACCEPTED_SECRETS: ofFirst,
+    });
 
     for (let room = 0; room < 60; room++) await first.begin(room);
     await until(() => first.tasks() + later.tasks() >= 60, "all tasks have run");

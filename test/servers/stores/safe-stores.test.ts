@@ -1,0 +1,155 @@
+/** A seat is never sold twice because nobody named a store, or because another cluster uses the same one. */
+
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { createDatabase, dumpDatabase, psql } from "../../support/postgres/postgres.js";
+import { descendants, fixture, main, runSimurgh, startProgram } from "../../support/program.js";
+import { requireServer } from "../../support/servers.js";
+import { lastingStores, runOn } from "../../support/stores/lasting-stores.js";
+import { until } from "../../support/wait.js";
+
+const app = fixture("seat-app.mjs");
+const node = [main, "node", app, "--port", "0"];
+const up = [main, "up", app, "--nodes", "1", "--balancer", "embedded", "--port", "0"];
+const [PRODUCTION, OTHER] = ["the secret of production", "the secret of a developer"];
+
+let folder = "";
+
+beforeEach(() => {
+  const made = mkdtempSync(join(tmpdir(), "simurgh-seats-"));
+  folder = made;
+  onTestFinished(() => rmSync(made, { recursive: true, force: true }));
+});
+
+/** `result` is "started", or the refusal. */
+async function start(args: readonly string[], env: NodeJS.ProcessEnv) {
+  const program = startProgram(process.execPath, args, env, folder);
+  const output = () => program.stdout + program.stderr;
+  const stop = async () => {
+    if (program.child.exitCode === null && program.child.signalCode === null)
+      for (const pid of [program.pid, ...descendants(program.pid)]) process.kill(pid, "SIGKILL");
+    await program.ended;
+  };
+  onTestFinished(stop);
+
+  const outcome = /selling at (\S+)|((?:endpoint_config_invalid|store_unusable): .*)/;
+  await until(() => outcome.test(output()), "the program starts, or is refused", 20_000).catch((cause) => {
+    throw new Error(output(), { cause });
+  });
+  const [, url, refusal] = outcome.exec(output()) ?? [];
+
+  return {
+    result: refusal ?? "started",
+    stop,
+    ask: async (path: string) => (await fetch(url + path)).text(),
+  };
+}
+
+describe("a store that nobody has named", () => {
+  const production = { NODE_ENV: "production", SIMURGH_SECRET: PRODUCTION };
+  const DATABASE_URL = "postgresql://127.0.0.1:1/none";
+  const fourVariables = { DATABASE_URL, SIMURGH_STORE: "postgres", SIMURGH_ENGINE: "postgres" };
+
+  it.each<[string, readonly string[], NodeJS.ProcessEnv, RegExp]>([
+    ["simurgh node with only DATABASE_URL", node, { ...production, DATABASE_URL }, /SIMURGH_STORE=postgres/],
+    ["node with the four variables", [app], { ...production, ...fourVariables }, /only the commands read it/],
+    [
+      "simurgh up in a release's folder",
+      up,
+      production,
+      /SIMURGH_STORE_FOLDER=\/.*seats-.*\/.simurgh\/store/,
+    ],
+    ["the workers of node:cluster", [app], { WORKERS: "1" }, /node:cluster.*postgresStore/],
+    [
+      "a folder on Heroku",
+      node,
+      { DYNO: "1", SIMURGH_STORE: "files", SIMURGH_STORE_FOLDER: "a" },
+      /discards/,
+    ],
+  ])("stops the start of %s", async (_what, args, env, refusal) => {
+    expect((await start(args, env)).result).toMatch(refusal);
+    expect(existsSync(join(folder, ".simurgh", "store"))).toBe(false);
+  });
+
+  it("is named by the setting in the message, which keeps today's rooms", async () => {
+    const before = await start(up, {});
+    expect(await before.ask("/buy")).toBe("ok");
+    await before.stop();
+
+    const SIMURGH_STORE_FOLDER = /SIMURGH_STORE_FOLDER=(\S+)/.exec((await start(up, production)).result)?.[1];
+    expect(SIMURGH_STORE_FOLDER).toBeDefined();
+    expect(await (await start(up, { ...production, SIMURGH_STORE_FOLDER })).ask("/buy")).toBe("error");
+  });
+
+  it.each([
+    [{}, /store_unusable.*a restart can undo it.*SIMURGH_STORE=memory/],
+    [{ SIMURGH_STORE: "memory" }, /^revoked$/],
+  ])("fails a sign-out, but not the start, of a node without rooms: %j", async (env, result) => {
+    const { ask } = await start(node, { ...production, NO_ROOMS: "1", ...env });
+    expect(await ask("/sign-out")).toMatch(result);
+  });
+});
+
+const isRefused = expect.stringMatching(
+  /another secret.*(--prefix|folder).*SIMURGH_ACCEPTED_SECRETS.*release-store/,
+);
+
+for (const store of lastingStores) {
+  it.skipIf(store.program !== undefined && requireServer(store.program).missing)(
+    `${store.name} remembers its cluster until a command releases it`,
+    async () => {
+      const server = await store.start();
+      onTestFinished(() => server.end());
+      const env = { SIMURGH_STORE: store.name, [store.variable]: server.address };
+
+      const production = await start(node, { ...env, SIMURGH_SECRET: PRODUCTION });
+      expect(await production.ask("/buy")).toBe("ok");
+      await production.stop();
+
+      const before = await server.dump();
+      const laptop = await start([main, "dev", app, "--port", "0"], { ...env, STATE_VERSION: "2" });
+      expect(laptop.result).toEqual(isRefused);
+      // The clocks of these servers expire entries, and NATS tells the time by a message.
+      if (store.name === "files" || store.name === "postgres") expect(await server.dump()).toBe(before);
+
+      expect(await runOn(store, server.address, ["rooms", "list"])).toContain("show:1");
+      expect(await runOn(store, server.address, ["release-store"])).toContain("is released");
+      expect(await (await start(node, { ...env, SIMURGH_SECRET: OTHER })).ask("/buy")).toBe("error");
+    },
+  );
+}
+
+describe("on PostgreSQL", () => {
+  async function startProduction() {
+    const { url, end } = await createDatabase(undefined, "");
+    onTestFinished(end);
+    const env = { SIMURGH_STORE: "postgres", SIMURGH_ENGINE: "postgres", SIMURGH_SECRET: PRODUCTION };
+
+    await start(node, { ...env, DATABASE_URL: `${url}&schema=production` });
+    return { url, env };
+  }
+
+  it("staging is refused if its URL differs only in Prisma's schema, and runs with a prefix", async () => {
+    const { url, env } = await startProduction();
+    const staging = { ...env, DATABASE_URL: `${url}&schema=staging`, SIMURGH_SECRET: OTHER };
+
+    expect((await start(node, staging)).result).toEqual(isRefused);
+    expect((await start([...node, "--prefix", "staging"], staging)).result).toBe("started");
+  });
+
+  it("a copy of the database still belongs to its cluster", async () => {
+    const { url, env } = await startProduction();
+    const copy = await createDatabase(undefined, "");
+    onTestFinished(copy.end);
+    await psql(copy.url, await dumpDatabase(url));
+    const ofCopy = { ...env, DATABASE_URL: copy.url };
+
+    expect((await start(node, { ...ofCopy, SIMURGH_SECRET: OTHER })).result).toEqual(isRefused);
+    expect((await start(node, ofCopy)).result).toBe("started");
+    expect((await runSimurgh(["release-store", "--prefix", "mistyped"], ofCopy)).stdout).toContain(
+      "no cluster",
+    );
+  });
+});
