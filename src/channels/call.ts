@@ -1,4 +1,5 @@
 import type { CallbackKind } from "../shared/error-hook.js";
+import type { OptionalPromise } from "../shared/optional-promise.js";
 import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { Message, Ref } from "./protocol/message.js";
 
@@ -44,6 +45,8 @@ export class Call {
   pushKey: string | undefined = undefined;
   /** The actions that the handler has called, in order. Undefined before the first. */
   actions: readonly string[] | undefined = undefined;
+  /** Each `ch.call` of the handler. The push waits for them. Undefined before the first. */
+  roomCalls: OptionalPromise<Reply>[] | undefined = undefined;
   /** What runs, and for which event. Only `onError` needs them. */
   kind: CallbackKind = "handler";
   event: string | undefined;

@@ -289,7 +289,7 @@ export class Dashboard {
       case "publish":
         for (const { topic, event, payload } of readMessages({ messages: [fields] })) {
           this.#askNodes(action, { name: topic, request });
-          this.#core.broadcast(topic, event, payload);
+          void this.#core.broadcast(topic, event, payload);
         }
         break;
       default:

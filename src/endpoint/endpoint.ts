@@ -609,8 +609,8 @@ export class EndpointCore {
       });
   }
 
-  broadcast(topic: string, event: string, payload: object): void {
-    this.pubsub.publish(topic, event, payload);
+  broadcast(topic: string, event: string, payload: object): Promise<void> {
+    return this.pubsub.publish(topic, event, payload);
   }
 
   /** Returns nothing, because an async function that returns this call must not wait through an outage of the store. */

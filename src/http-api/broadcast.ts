@@ -30,7 +30,7 @@ export async function broadcast(call: Call): Promise<HttpAnswer> {
   for (const [index, message] of messages.entries()) {
     const append = appendToHistory(core, message, request && historyId(request, index));
     if (append !== undefined) appends.push(append);
-    else if (progress === undefined) core.broadcast(message.topic, message.event, message.payload);
+    else if (progress === undefined) void core.broadcast(message.topic, message.event, message.payload);
   }
 
   if (appends.length > 0) {

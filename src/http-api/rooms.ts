@@ -1,23 +1,14 @@
 /** The requests that call an action of a room, and read its state. */
 
 import { createHash } from "node:crypto";
-import { failures } from "../rooms/failures.js";
+import { failures, isUnavailable } from "../rooms/failures.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
 import { unknownRoom } from "../rooms/room-routes.js";
 import { SimurghError } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { isRecord } from "../shared/json.js";
-import type { Reply } from "../shared/result.js";
 import { type Call, idempotencyKeyOf, objectBody, topicInPath } from "./call.js";
 import { ApiFailure, badBody, forbidden } from "./failure.js";
-
-/** After these replies, the same request may succeed. */
-const temporaryFailures: readonly Reply[] = [
-  failures.unavailable,
-  failures.noCommonStore,
-  failures.outdatedNode,
-  failures.busy,
-];
 
 /** `POST /call/TOPIC` */
 export async function callAction(call: Call): Promise<HttpAnswer> {
@@ -36,8 +27,8 @@ export async function callAction(call: Call): Promise<HttpAnswer> {
   if (reply === failures.unknownAction) {
     throw new ApiFailure(404, "no_action", `the room has no action ${JSON.stringify(action)}`);
   }
-  if (temporaryFailures.includes(reply)) {
-    const message = `${Object(reply.response).reason}: repeat the request with the same Idempotency-Key`;
+  if (isUnavailable(reply)) {
+    const message = `${reply.response.reason}: repeat the request with the same Idempotency-Key`;
     throw new ApiFailure(503, "room_unavailable", message);
   }
   return json(200, { status: reply.status, response: reply.response });

@@ -50,7 +50,7 @@ export interface PresenceTopicOptions {
 export interface PresenceNode {
   readonly name: string;
   /** Broadcasts to the topic on all nodes. Every node runs `handleMetas`, so clients get one copy for each node. */
-  broadcast(topic: string, event: string, payload: object): void;
+  broadcast(topic: string, event: string, payload: object): Promise<void>;
   /** Broadcasts to the topic on this node only. */
   localBroadcast(topic: string, event: string, payload: object): void;
 }

@@ -5,6 +5,7 @@ import type { HistoryPage } from "../history/node-history.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { withoutErrors } from "../shared/json-errors.js";
+import { OptionalPromise } from "../shared/optional-promise.js";
 import { PublishError } from "./publish-error.js";
 import { type PublisherOptions, type RequestOptions, requester } from "./requests.js";
 
@@ -153,15 +154,24 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
   }
 
   function room(topic: string, { signal }: RequestOptions = {}) {
-    return {
-      async call(action: string, payload?: unknown, { id = randomKey(), assigns, only }: CallOptions = {}) {
-        binaryFields.check("call", action, payload);
+    async function call(
+      action: string,
+      payload: unknown,
+      { id = randomKey(), assigns, only }: CallOptions = {},
+    ) {
+      binaryFields.check("call", action, payload);
 
-        const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only };
-        const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
-        const path = topicPath("call", topic);
-        return request({ path, body, ...retries, resultField: "status", signal });
-      },
+      const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only };
+      const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
+      const path = topicPath("call", topic);
+      return request({ path, body, ...retries, resultField: "status", signal });
+    }
+
+    return {
+      call: (action: string, payload?: unknown, given?: CallOptions): Promise<unknown> =>
+        OptionalPromise.of(call(action, payload, given), (error) =>
+          console.error("simurgh: call failed, and nobody awaits it", { topic, action, error }),
+        ),
 
       async state() {
         try {

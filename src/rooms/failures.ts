@@ -1,9 +1,10 @@
-import { Refusal } from "../channels/delivery/refusal.js";
+import { Refusal, STORE_UNAVAILABLE } from "../channels/delivery/refusal.js";
+import type { Reply } from "../shared/result.js";
 
 /** The replies of a room that do not come from the application. docs/room-limits.md lists them. */
 export const failures = {
   /** The only failure after which the action may still commit. */
-  unavailable: new Refusal("store unavailable"),
+  unavailable: STORE_UNAVAILABLE,
   noCommonStore: new Refusal("nodes have no common store"),
   outdatedNode: new Refusal("room needs a newer release"),
   busy: new Refusal("room busy"),
@@ -27,3 +28,21 @@ export const failures = {
   historyUnavailable: new Refusal("history not available"),
   taskAborted: new Refusal("task aborted"),
 } as const;
+
+const unavailableCodes = new Set(
+  [
+    failures.unavailable,
+    failures.noCommonStore,
+    failures.outdatedNode,
+    failures.busy,
+    failures.storeFull,
+  ].map(({ code }) => code),
+);
+
+/**
+ * Whether the room could not take a call, so that the same call may succeed later. `call` then rejects, and the HTTP API answers 503, for
+ * which the publisher rejects. It compares codes, because a reply that has been stored is a copy.
+ */
+export function isUnavailable(reply: Reply): reply is Refusal {
+  return reply instanceof Refusal && unavailableCodes.has(reply.code);
+}

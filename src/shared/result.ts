@@ -1,6 +1,7 @@
 import { SimurghError } from "./errors.js";
 import type { HttpAnswer } from "./http-answer.js";
 import { isError } from "./json-errors.js";
+import { isReceipt } from "./receipt.js";
 
 /** A reply with a status. phoenix.js calls the callback that `receive` was given for this status. */
 export class Reply<Status extends string = string, Response = unknown> {
@@ -93,6 +94,8 @@ export function onRejection(returned: unknown, failed: (cause: unknown) => void)
 /** The value of a callback that must answer at once. Throws a TypeError when it has returned a promise. */
 export function requireSync<T>(callback: string, value: T): T {
   if (!isPromise(value)) return value;
+  // A receipt stands for no result, which the callback's caller must expect as much as that promise.
+  if (isReceipt(value)) return undefined as T;
   // The TypeError tells what is wrong; a rejection would add nothing to it.
   onRejection(value, () => {});
   throw new TypeError(`${callback} must return its value, not a promise`);

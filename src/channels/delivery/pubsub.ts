@@ -9,6 +9,7 @@ import { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { stackOf } from "../../shared/errors.js";
 import { Fifo } from "../../shared/fifo.js";
 import type { Logger } from "../../shared/logger.js";
+import { SENT } from "../../shared/receipt.js";
 import { onRejection } from "../../shared/result.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
 import { asUserBytes } from "./binary-message.js";
@@ -42,7 +43,7 @@ export interface PubSubHistory {
   has(topic: string): boolean;
   /** Whether an event goes through the history. */
   keeps(topic: string, event: string): boolean;
-  broadcast(topic: string, event: string, payload: object): void;
+  broadcast(topic: string, event: string, payload: object): Promise<void>;
   /** Delivers the events of the history in a topic on this node, until the returned function is called. */
   follow(topic: string): () => void;
 }
@@ -232,13 +233,15 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     return interest;
   }
 
-  /** Sends an event of the application, and keeps it if the topic has history for it. */
-  publish(topic: string, event: string, payload: object): void {
+  /** Sends an event of the application, and keeps it if the topic has history for it. Throws for invalid input, and returns a receipt. */
+  publish(topic: string, event: string, payload: object): Promise<void> {
     this.names.checkMessage(topic, event);
     this.checkFields("broadcast", event, payload);
 
-    if (this.history?.keeps(topic, event) === true) this.history.broadcast(topic, event, payload);
-    else this.broadcast(topic, event, payload);
+    if (this.history?.keeps(topic, event) === true) return this.history.broadcast(topic, event, payload);
+
+    this.broadcast(topic, event, payload);
+    return SENT;
   }
 
   /** Sends an event of the application to the subscribers on this node. */
