@@ -51,6 +51,11 @@ export function idOfPushedCall(pushKey: string, name: string, earlierCalls: numb
   return `push:${pushKey}/${earlierCalls}/${name}`;
 }
 
+/** Whether an id comes from the option `id` of a call, or from an `Idempotency-Key`. Its caller may retry it. */
+export function hasCallersId(id: string): boolean {
+  return id.startsWith("call:") || id.startsWith("api:");
+}
+
 /** A client is in the room. With `epoch`, it postpones the idle end. Without, it also creates the room. */
 export interface Use extends Identified {
   readonly kind: "use";

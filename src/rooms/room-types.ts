@@ -212,7 +212,8 @@ type ReplyTo<Action> = Action extends ActionTypes<unknown, infer Result> ? Actio
 export interface ActionCaller<Actions> {
   /**
    * Runs an action in the room of this channel, with the assigns of this channel. A handler can return the reply as its own. If the
-   * client retries its push, the action is deduplicated.
+   * client retries its push, the action is deduplicated. Rejects like `endpoint.room(topic).call`, which fails the push but not the
+   * channel.
    *
    * @example
    * ```ts
@@ -265,7 +266,8 @@ export type AnyRoom = RoomTypes<
 /** A room, for code outside its channel. */
 export interface RoomHandle<Types extends RoomTypes = AnyRoom> {
   /**
-   * Runs an action. This creates the room if it does not exist.
+   * Runs an action. This creates the room if it does not exist. Rejects with `room_unavailable` if the store is down or full, or the
+   * room is busy or needs another node. A failure that nobody awaits is logged.
    *
    * @example
    * ```ts

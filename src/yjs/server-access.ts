@@ -1,6 +1,7 @@
 /** Documents for code on the server, on any node and without a socket. */
 
 import * as Y from "yjs";
+import { RefusalError } from "../channels/delivery/refusal.js";
 import { failures } from "../rooms/failures.js";
 import { topicOfRoom } from "../rooms/room-handle.js";
 import type { RoomHandle } from "../rooms/room-types.js";
@@ -137,7 +138,7 @@ async function retrying(call: () => Promise<Reply>): Promise<Reply> {
   let mayHaveCommitted = false;
 
   for (;;) {
-    const reply = await call();
+    const reply = await call().catch(refusalOf);
     if (reply.status === "ok") return reply;
 
     mayHaveCommitted ||= isFailure(reply, failures.unavailable);
@@ -147,6 +148,11 @@ async function retrying(call: () => Promise<Reply>): Promise<Reply> {
 
     await pause(systemClock, RETRY_AFTER_MS);
   }
+}
+
+function refusalOf(cause: unknown): Reply {
+  if (cause instanceof RefusalError) return cause.refusal;
+  throw cause;
 }
 
 /** By its reason, because the reply may have come from another node. */
