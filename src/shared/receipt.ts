@@ -2,15 +2,14 @@
  * A receipt is the promise that a broadcast of the server returns. An arrow function such as `() => endpoint.broadcast(…)` returns it
  * without meaning to, so a callback that must be synchronous may return one.
  */
-const receipts = new WeakSet<object>();
+const RECEIPT = Symbol("receipt");
 
 export function asReceipt(promise: Promise<void>): Promise<void> {
-  receipts.add(promise);
-  return promise;
+  return Object.assign(promise, { [RECEIPT]: true });
 }
 
 export function isReceipt(promise: Promise<unknown>): boolean {
-  return receipts.has(promise);
+  return RECEIPT in promise;
 }
 
 /** The receipt of all broadcasts that aren't stored. */
