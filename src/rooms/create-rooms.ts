@@ -4,6 +4,7 @@ import type { NodeHistory } from "../history/node-history.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { RoomMemory } from "./limits/memory.js";
 import { TaskBudget } from "./limits/task-budget.js";
+import { UnchangedRooms } from "./limits/unchanged-rooms.js";
 import { NodeRooms } from "./node-rooms.js";
 import { Ids, type RoomContext, RoomCounters } from "./room-context.js";
 import { RoomRoutes } from "./room-routes.js";
@@ -43,6 +44,7 @@ export function createRooms(
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
+    unchangedRooms: UnchangedRooms.of(store),
     binaryFields: new BinaryFieldWarnings(logger, ENCODE_AS_TEXT),
     crashes: undefined,
   });

@@ -85,11 +85,16 @@ export class RoomMaintenance {
     return this.room.isBusy || this.memberConnections?.isBusy === true;
   }
 
+  get isInUse(): boolean {
+    const { clients, isBusy, tasks, hasUnsentOutput } = this.room;
+    if (clients.isFollowed || isBusy || tasks.size > 0 || hasUnsentOutput) return true;
+    return this.memberConnections?.isActive === true;
+  }
+
   get isUnused(): boolean {
     const { room } = this;
     const { clock, memory, restMs } = this.#host.context;
-    if (room.clients.isFollowed || room.isBusy || room.tasks.size > 0 || room.hasUnsentOutput) return false;
-    if (this.memberConnections?.isActive) return false;
+    if (this.isInUse) return false;
 
     // A write with an unknown outcome may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
@@ -109,6 +114,7 @@ export class RoomMaintenance {
       if (this.#holdsEnd) void this.postponeEnd();
       unfollow();
       this.markUsed();
+      this.#host.context.unchangedRooms.offer(this.room.topic);
     };
   }
 
@@ -204,6 +210,7 @@ export class RoomMaintenance {
     this.memberConnections?.close();
     this.room.close();
     this.#host.context.memory.hold(-ROOM_BYTES);
+    this.#host.context.unchangedRooms.offer(this.room.topic);
   }
 
   /** Postpones the idle end of a room with clients. If that has come too late, or the store has lost the room, it begins the next. */

@@ -8,6 +8,7 @@ import { type Random, randomText } from "../shared/random.js";
 import type { RoomMemory } from "./limits/memory.js";
 import type { SizeLimits } from "./limits/size-limits.js";
 import type { TaskBudget } from "./limits/task-budget.js";
+import type { UnchangedRooms } from "./limits/unchanged-rooms.js";
 import type { StoreClock } from "./storage/store-clock.js";
 
 /** What the rooms of one node have done since its start. */
@@ -41,6 +42,7 @@ export interface RoomContext {
   readonly pacer: Pacer;
   readonly memory: RoomMemory;
   readonly taskBudget: TaskBudget;
+  readonly unchangedRooms: UnchangedRooms;
   readonly binaryFields: BinaryFieldWarnings;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;

@@ -9,6 +9,7 @@ import { DueWorkMonitor } from "./due-work-monitor.js";
 import { failures } from "./failures.js";
 import { horizonMsOf, SEARCHING_NODES, staggeredAtMs, TICK_MS } from "./jobs/due-work.js";
 import { StoreWatch, type Watched } from "./jobs/store-watch.js";
+import type { RoomUser } from "./limits/unchanged-rooms.js";
 import { RoomMaintenance } from "./maintenance.js";
 import { LostProcesses } from "./members/lost-processes.js";
 import type { OpenRoom } from "./open-room.js";
@@ -35,7 +36,7 @@ export interface RoomGauges {
 }
 
 /** The rooms of a started node. It opens a room when a client, another node or the store needs it, and closes it afterwards. */
-export class ServedRooms implements Watched, RequestListener {
+export class ServedRooms implements Watched, RequestListener, RoomUser {
   readonly host: RoomHost;
   /** Set once the node has offered its tasks to the others. */
   isStopping = false;
@@ -51,6 +52,7 @@ export class ServedRooms implements Watched, RequestListener {
     this.host = host;
     this.#node = node;
     this.#dueWorkMonitor = new DueWorkMonitor(host, node.routes);
+    host.context.unchangedRooms.users.add(this);
   }
 
   /** The room of a topic, or the reason why this node serves none. Throws if the topic has no channel with state. */
@@ -113,6 +115,17 @@ export class ServedRooms implements Watched, RequestListener {
     this.#isClosed = true;
     for (const room of this.#rooms.values()) room.close();
     this.#rooms.clear();
+    this.host.context.unchangedRooms.users.delete(this);
+  }
+
+  isUsing(topic: string): boolean {
+    return this.#rooms.get(topic)?.isInUse === true;
+  }
+
+  closeRoom(topic: string): void {
+    this.#rooms.get(topic)?.close();
+    this.#rooms.delete(topic);
+    this.#node.clientLimits.roomClosed(topic);
   }
 
   // What the node reports.
@@ -224,9 +237,7 @@ export class ServedRooms implements Watched, RequestListener {
     const { room } = maintenance;
 
     if (maintenance.isUnused) {
-      maintenance.close();
-      this.#rooms.delete(room.topic);
-      this.#node.clientLimits.roomClosed(room.topic);
+      this.closeRoom(room.topic);
       return;
     }
 
