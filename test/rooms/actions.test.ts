@@ -144,8 +144,10 @@ describe("an action that fails", () => {
 
   it("is refused if too many wait", async () => {
     const node = await cluster().start(counter, { rooms: { waitingMax: 2 } });
-    const replies = await settled(Promise.all([1, 2, 3].map(() => node.endpoint.room("room:1").call("add"))));
-    expect(replies.map(({ response }) => response)).toEqual([...countsUpTo(2), { reason: "room busy" }]);
+    const add = () => node.endpoint.room("room:1").call("add");
+    const waiting = Promise.all([add(), add()]);
+    await expect(add()).rejects.toThrow("room busy");
+    expect((await settled(waiting)).map(({ response }) => response)).toEqual(countsUpTo(2));
   });
 });
 

@@ -41,7 +41,7 @@ describe("a call of the server", () => {
     expect(await settled(room.call("first", {}, { id: "job-17" }))).toMatchObject({ response: { count: 1 } });
   });
 
-  it("tells by its retry that it has committed, after the reply store unavailable", async () => {
+  it("tells by its retry that it has committed, after store unavailable", async () => {
     const node = await cluster().start(list, { rooms: { timeoutMs: 1_000 } });
     const call = () => settled(node.endpoint.room("room:1").call("first", {}, { id: "job-17" }));
     node.writeFault = async (_write, passOn) => {
@@ -49,7 +49,7 @@ describe("a call of the server", () => {
       node.storeAccess = "fails";
       throw new Error("connection reset");
     };
-    expect(await call()).toMatchObject({ response: { reason: "store unavailable" } });
+    await expect(call()).rejects.toThrow("store unavailable");
 
     node.writeFault = undefined;
     node.storeAccess = "ok";

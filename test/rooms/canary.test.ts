@@ -18,6 +18,9 @@ const release = (version: number) =>
 const topics = Array.from({ length: 18 }, (_, index) => `room:${index}`);
 const runAll = (node: RoomNode, some = topics) =>
   Promise.all(some.map(async (topic) => (await node.endpoint.room(topic).call("run")).response));
+const failuresAt = (node: RoomNode) =>
+  Promise.all(topics.map((topic) => node.endpoint.room(topic).call("run").catch(String)));
+const allFailWith = (reason: string) => topics.map(() => expect.stringContaining(reason));
 const allOf = (response: object) => topics.map(() => response);
 
 describe("a canary with a new version of the state", () => {
@@ -54,11 +57,11 @@ describe("a canary with a new version of the state", () => {
 
       const thaw = old.freeze();
       await pass(40_000);
-      const replies = await settled(runAll(canary));
+      const outcomes = await settled(failuresAt(canary));
       thaw();
       await pass(3_000);
 
-      expect(replies).toEqual(allOf({ reason: "store unavailable" }));
+      expect(outcomes).toEqual(allFailWith("store unavailable"));
       await expectRollbackToWork(canary, old);
     },
   );
@@ -94,7 +97,7 @@ describe("a canary with a new version of the state", () => {
     cluster().split([canary]);
     await pass(40_000);
 
-    expect(await settled(runAll(canary))).toEqual(allOf({ reason: "store unavailable" }));
+    expect(await settled(failuresAt(canary))).toEqual(allFailWith("store unavailable"));
     await expectRollbackToWork(canary, old[0]);
   });
 
@@ -113,7 +116,7 @@ describe("a canary with a new version of the state", () => {
       await pass(1_500);
       for (const thaw of thaws) thaw();
 
-      expect(await settled(runAll(canary))).toEqual(allOf({ reason: "store unavailable" }));
+      expect(await settled(failuresAt(canary))).toEqual(allFailWith("store unavailable"));
     },
   );
 
@@ -132,6 +135,6 @@ it("refuses the first call to a migrated room at once after a rollback, and logs
   await settled(next.endpoint.stop());
 
   const [old] = await cluster().startThree(release(1));
-  expect(await settled(runAll(old), 100)).toEqual(allOf({ reason: "room needs a newer release" }));
+  expect(await settled(failuresAt(old), 100)).toEqual(allFailWith("room needs a newer release"));
   expect(old.log).toContainEqual(expect.stringMatching(/newer release.*"storedVersion":2,"version":1/));
 });

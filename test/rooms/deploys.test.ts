@@ -149,9 +149,9 @@ describe("a room that a later release of Simurgh has written", () => {
     later.kill();
 
     const node = await cluster().start(release(1));
-    const reply = await settled(node.endpoint.room("room:1").call("run", {}, { id: "1" }));
+    const called = settled(node.endpoint.room("room:1").call("run", {}, { id: "1" }));
 
-    expect(reply.status).toBe("error");
+    await expect(called).rejects.toThrow("room_unavailable");
     expect(node.log.join()).toContain(`format ${format}: upgrade Simurgh`);
   });
 });

@@ -287,7 +287,7 @@ describe("when the store is unreachable", () => {
     const node = await cluster().start(counter);
     node.writeFault = () => Promise.reject(new Error("disk full"));
 
-    expect(await settled(node.endpoint.room("room:1").call("add"))).toMatchObject({ status: "error" });
+    await expect(settled(node.endpoint.room("room:1").call("add"))).rejects.toThrow("store unavailable");
     await pass(12_000);
     expect(node.endpoint.stats().rooms?.open).toBe(0);
     expect(node.log.join()).toContain("disk full");
@@ -420,8 +420,7 @@ describe("two releases of an application", () => {
 
     await settled(next.endpoint.stop());
     const writes = old.writes;
-    const refusal = { response: { reason: "room needs a newer release" } };
-    expect(await settled(old.endpoint.room("room:1").call("shout"))).toMatchObject(refusal);
+    await expect(settled(old.endpoint.room("room:1").call("shout"))).rejects.toThrow("needs a newer release");
     await expect(old.join("room:1")).rejects.toThrow("room needs a newer release");
     expect(old.writes).toBe(writes);
   });

@@ -335,10 +335,7 @@ describe("a large room", () => {
     expect(await textAt(node, "room:2")).toBe(JSON.stringify(boardAfter(steps)));
     expect(await act(node, "count", 1, "room:2")).toMatchObject(OK);
 
-    expect(await settled(failing)).toMatchObject({
-      status: "error",
-      response: { reason: "store unavailable" },
-    });
+    await expect(settled(failing)).rejects.toThrow("store unavailable");
     await expect(textAt(node)).rejects.toThrow();
     expect(node.log.join()).toContain("the store has lost the snapshot of room:1");
     expect(await store.read(topic)).toEqual(before);

@@ -150,7 +150,7 @@ describe("a node", () => {
     await settled(node.endpoint.stop());
 
     expect(await settled(state, 10)).toBe("room_unavailable");
-    expect(await settled(reply, 10)).toMatchObject({ response: { reason: "store unavailable" } });
+    await expect(settled(reply, 10)).rejects.toThrow("store unavailable");
     // The last request to the store has its own time limit.
     await pass(4_000);
     expect(vi.getTimerCount()).toBe(0);

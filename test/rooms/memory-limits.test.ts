@@ -54,8 +54,8 @@ async function tryJoin(node: RoomNode, topic: string, name = "Ada"): Promise<unk
 /** Has the server call actions with large replies, until the room refuses one. */
 async function fillWithReplies({ endpoint }: RoomNode, topic: string): Promise<void> {
   for (let calls = 0; calls < 100; calls++) {
-    const { status } = await settled(endpoint.room(topic).call("echo", { length: 20_000 }));
-    if (status !== "ok") return;
+    const outcome = await settled(endpoint.room(topic).call("echo", { length: 20_000 }).catch(String));
+    if (String(outcome).includes("room busy")) return;
   }
   throw new Error("the room has refused no action");
 }

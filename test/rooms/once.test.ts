@@ -57,7 +57,7 @@ describe("after a freeze of 190 s", () => {
     await call(n2, "1");
 
     await suspend(190_000);
-    expect((await call(n1, "1")).response).toEqual({ reason: "store unavailable" });
+    await expect(call(n1, "1")).rejects.toThrow("store unavailable");
 
     await pass(2_000);
     expect((await call(n1, "2")).response).toEqual({ count: 2 });

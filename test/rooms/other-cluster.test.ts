@@ -86,7 +86,7 @@ describe("a secondary cluster in the same store", () => {
   it("migrates and ends no room", async () => {
     const { first, later } = await startBoth(2);
     await call(first, "look");
-    await call(later, "look");
+    await expect(call(later, "look")).rejects.toThrow("store unavailable");
     await pass(5_000);
     first.kill();
     await pass(15_000);

@@ -96,8 +96,7 @@ describe("a node", () => {
     try {
       const lobby = (await connect(endpoint)).channel("chat:lobby");
       control.isAway = true;
-      const reply = await settled(endpoint.room("room:1").call("add"));
-      expect(reply).toMatchObject({ response: { reason: "store unavailable" } });
+      await expect(settled(endpoint.room("room:1").call("add"))).rejects.toThrow("store unavailable");
 
       await lobby.join();
       expect(await lobby.push("ping")).toEqual({ pong: true });

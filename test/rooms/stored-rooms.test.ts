@@ -182,7 +182,7 @@ describe("set", () => {
     await call(canary, "say", "a");
     await settled(canary.endpoint.stop());
     const old = await cluster().start(notes());
-    expect((await call(old, "say", "b")).response).toMatchObject({ reason: "room needs a newer release" });
+    await expect(call(old, "say", "b")).rejects.toThrow("room needs a newer release");
 
     await on(old, (rooms) => rooms.set("room:1", { text: "a", events: [] }, { stateVersion: 1 }));
     await pass(50);

@@ -38,8 +38,8 @@ for (const { name, program, start } of faultyStores) {
       // A client would repeat the action for a minute.
       const expectRefusals = async () => {
         if (keepsHistory) await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
-        const reply = await node.endpoint.room("board:1").call("write", { text: "refused" });
-        expect(reply.response).toEqual({ reason: "store unavailable" });
+        const called = node.endpoint.room("board:1").call("write", { text: "refused" });
+        await expect(called).rejects.toThrow("store unavailable");
       };
 
       await expectRefusals();

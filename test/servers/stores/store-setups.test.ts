@@ -181,7 +181,14 @@ it("a node of the last release goes on serving rooms beside a younger node with 
 
     onTestFinished(() => endpoint.stop());
     const { healthPort } = await endpoint.listen({ host: "127.0.0.1", port: 0, healthPort: 0 });
-    const serves = async () => (await endpoint.room("room:1").call("ping")).status === "ok";
+    const serves = () =>
+      endpoint
+        .room("room:1")
+        .call("ping")
+        .then(
+          ({ status }) => status === "ok",
+          () => false,
+        );
     return { serves, readiness: async () => (await fetch(`http://127.0.0.1:${healthPort}/ready`)).status };
   };
 
