@@ -1,13 +1,15 @@
-import { SingleFlight } from "../../shared/single-flight.js";
-import type { Proposal } from "../commit/next-commit.js";
 import { hasCallersId } from "../operations.js";
-import { hasJobsOrMembers, LOG_MS, type RoomRecord } from "../record.js";
-import type { RoomHost } from "../room-host.js";
-import { RoomStorage } from "../storage/room-storage.js";
+import { type Commit, hasJobsOrMembers, LOG_MS, type RoomRecord } from "../record.js";
+import type { Change } from "../state/changes.js";
 import type { Store } from "../store.js";
 
-/** A full store is freed to this share of its limit, so that the next writes find space. */
-const FREED_TO_SHARE = 63 / 64;
+/** The parts of a `Proposal` that the store has accepted. */
+interface Accepted {
+  readonly record: RoomRecord;
+  readonly commit: Commit;
+  readonly changes: readonly Change[];
+  readonly hasActions: boolean;
+}
 
 /** A node that uses the store. */
 export interface RoomUser {
@@ -38,7 +40,6 @@ export class UnchangedRooms {
   readonly #offered = new Set<string>();
   /** Rooms whose logs have replies that a retry may need, with the monotonic time at which those expire. The earliest first. */
   readonly #withReplies = new Map<string, number>();
-  readonly #removing = new SingleFlight();
 
   static of(store: Store): UnchangedRooms {
     const rooms = byStore.get(store) ?? new UnchangedRooms();
@@ -47,8 +48,8 @@ export class UnchangedRooms {
   }
 
   /** Call it for each commit that the store has accepted. */
-  follow(topic: string, base: RoomRecord | undefined, proposal: Proposal, nowMs: number): void {
-    const { record, commit, changes, hasActions } = proposal;
+  follow(topic: string, base: RoomRecord | undefined, accepted: Accepted, nowMs: number): void {
+    const { record, commit, changes, hasActions } = accepted;
     const isNew = base?.status !== "open";
     const isUnchanged = isNew
       ? !hasActions
@@ -76,24 +77,17 @@ export class UnchangedRooms {
     if (this.#rooms.has(topic)) this.#offered.add(topic);
   }
 
-  /** Whether `makeWay` would remove a room. */
+  /** Whether `take` would yield a room. */
   canMakeWay(nowMs: number): boolean {
     return this.#free(nowMs).next().done !== true;
   }
 
-  /** Removes rooms until the store has some space, or none is left to go. */
-  makeWay(host: RoomHost): Promise<void> {
-    return this.#removing.run(() => this.#remove(host));
-  }
-
-  async #remove({ store, context }: RoomHost): Promise<void> {
-    for (const [topic, tag] of this.#free(context.clock.monotonic())) {
+  /** Yields the rooms that can go, each closed on all nodes. The caller MUST remove each one from the store. */
+  *take(nowMs: number): Generator<readonly [topic: string, tag: string]> {
+    for (const [topic, tag] of this.#free(nowMs)) {
       for (const user of this.users) user.closeRoom(topic);
       this.#forget(topic);
-
-      await store.remove(topic, tag);
-      await new RoomStorage(store, topic, context).removeSnapshots(undefined);
-      if ((store.heapBytes ?? 0) < context.memory.bytesMax * FREED_TO_SHARE) return;
+      yield [topic, tag];
     }
   }
 
