@@ -141,6 +141,7 @@ export type {
   RoomTypes,
   StateOptions,
   Task,
+  TaskOptions,
   Viewer,
 } from "./rooms/room-types.js";
 export type {
