@@ -7,12 +7,13 @@ import fs, {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileStore } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { list, removeIfEmpty } from "../../src/adapters/files/disk.js";
 import { onWindows } from "../support/skips.js";
 import { newStoreFolder, openRooms, replaceFlush, writeAfter } from "../support/stores/room-stores.js";
+import { until } from "../support/wait.js";
 
 function filesIn(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
@@ -34,6 +35,29 @@ describe("the file store", () => {
     await store.write(second);
 
     expect((await store.log("room:1", 0)).toSorted()).toEqual([first.entry, second.entry].toSorted());
+  });
+
+  it.each([
+    ["a replaced record", ["rooms", "due"], true],
+    ["a replaced record that is only in the due index", ["due"], true],
+    ["a first record that was never committed", ["rooms", "due"], false],
+  ])("removes what a dead writer has left: %s", async (_, folders, isReplaced) => {
+    const [folder, copy] = [newStoreFolder(), newStoreFolder()];
+    const writer = await openRooms(fileStore({ folder }));
+    const first = { ...writeAfter(), record: '"deleted card"', dueAtMs: Date.now() + 86_400_000 };
+    await writer.write(first);
+    cpSync(folder, copy, { recursive: true, filter: (path) => basename(path) !== "head" });
+
+    if (isReplaced) await writer.write(writeAfter(first));
+    else await writer.remove(first.room, first.tag);
+    for (const name of folders) cpSync(join(copy, name), join(folder, name), { recursive: true });
+    // The entry comes with the record.
+    cpSync(join(copy, "logs"), join(folder, "logs"), { recursive: true, filter: () => !isReplaced });
+
+    const hasCard = () => filesIn(folder).some((path) => readFileSync(path, "utf8").includes("deleted card"));
+    expect(hasCard()).toBe(true);
+    await openRooms(fileStore({ folder }), 200);
+    await until(() => !hasCard(), "the removal");
   });
 
   it.skipIf(onWindows("Windows has no /dev/fd"))("leaves no file open", async () => {

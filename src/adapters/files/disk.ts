@@ -12,7 +12,7 @@ import {
   readSync,
   write,
 } from "node:fs";
-import { mkdir, readdir, rmdir, unlink } from "node:fs/promises";
+import { mkdir, readdir, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { isWindows } from "../../system/windows.js";
@@ -158,4 +158,9 @@ export async function syncFolder(folder: string): Promise<void> {
   } finally {
     closeSync(file);
   }
+}
+
+export async function isWrittenBefore(path: string, timeMs: number): Promise<boolean> {
+  const writtenAtMs = (await unlessMissing(() => stat(path)))?.mtimeMs;
+  return writtenAtMs !== undefined && writtenAtMs < timeMs;
 }

@@ -1,7 +1,7 @@
-import { type FileHandle, open, readFile, stat } from "node:fs/promises";
+import { type FileHandle, open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { RoomStoreHost } from "../../rooms/store.js";
-import { appendSynced, list, removeFile, removeIfEmpty, unlessMissing } from "./disk.js";
+import { appendSynced, isWrittenBefore, list, removeFile, removeIfEmpty, unlessMissing } from "./disk.js";
 import { Expiry } from "./expiry.js";
 
 /** The entries of this many versions share a file. */
@@ -69,25 +69,23 @@ export class Logs {
     }
   }
 
-  /** Removes the files that have expired. Resolves with the rooms that have no log any more. */
-  async removeExpired(): Promise<string[]> {
+  /** Removes the files that have expired. Before it removes a room's files, it calls `tidy` with the time before which files have expired. */
+  async removeExpired(tidy: (key: string, limitMs: number) => Promise<void>): Promise<void> {
     const keys = (await list(this.#folder)).filter((key) => !key.startsWith("."));
-    if (keys.length === 0) return [];
+    if (keys.length === 0) return;
 
     const limitMs = await this.#expiry.limitMs();
-    const emptied: string[] = [];
 
     for (const key of keys) {
       const folder = join(this.#folder, key);
-      for (const file of await list(folder)) {
-        if (await isWrittenBefore(join(folder, file), limitMs)) await removeFile(join(folder, file));
-      }
+      const paths = (await list(folder)).map((file) => join(folder, file));
+      const expired: string[] = [];
+      for (const path of paths) if (await isWrittenBefore(path, limitMs)) expired.push(path);
 
-      if ((await list(folder)).length > 0) continue;
-      await removeIfEmpty(folder);
-      emptied.push(key);
+      if (expired.length > 0 || paths.length === 0) await tidy(key, limitMs);
+      for (const path of expired) await removeFile(path);
+      if (expired.length === paths.length) await removeIfEmpty(folder);
     }
-    return emptied;
   }
 }
 
@@ -107,9 +105,4 @@ async function blankEntries(file: FileHandle, beforeVersion: number): Promise<vo
     await file.write(" ".repeat(line.length - 1), index);
   }
   await file.datasync();
-}
-
-async function isWrittenBefore(path: string, timeMs: number): Promise<boolean> {
-  const writtenAtMs = (await unlessMissing(() => stat(path)))?.mtimeMs;
-  return writtenAtMs !== undefined && writtenAtMs < timeMs;
 }

@@ -2,9 +2,9 @@ import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs
 import { join } from "node:path";
 import {
   inFolder,
+  isWrittenBefore,
   list,
   readFirstLine,
-  removeFile,
   removeIfEmpty,
   syncFolder,
   unlessMissing,
@@ -106,8 +106,11 @@ export class RoomFolder {
     throw new Error(`the record that ${this.#headFolder} points to is missing`);
   }
 
-  /** Writes a record that is not committed yet. */
+  /** Writes a record that is not committed yet. A first record's draft comes before it, so that `#abandon` can rely on the draft. */
   async prepare(name: RecordName, room: string, record: string): Promise<void> {
+    const draft = this.#draftOf(name);
+    if (name.version === 1) await inFolder(draft, () => mkdir(draft));
+
     await writeSynced(this.pathOf(name), `${JSON.stringify(room)}\n${record}`);
   }
 
@@ -142,7 +145,6 @@ export class RoomFolder {
   /** A folder can be renamed onto another one only if that one is missing or empty. */
   async #createHead(name: RecordName): Promise<boolean> {
     const draft = this.#draftOf(name);
-    await inFolder(draft, () => mkdir(draft));
     await retryWhileBusy(() => writeFile(join(draft, formatName(name)), ""));
     await syncFolder(draft);
 
@@ -175,14 +177,39 @@ export class RoomFolder {
     return this.#changeHead(name, unlink);
   }
 
-  /** Removes what writers have left that died in the middle of a commit, and the folder of a room without a record. */
-  async tidy(): Promise<void> {
+  /**
+   * The records that writers have left when they died in the middle of a commit. A first record can win at any time, so its commit is
+   * made to fail first, but only if it was written before `abandonedBeforeMs`.
+   */
+  async findLeftovers(abandonedBeforeMs = Number.NEGATIVE_INFINITY): Promise<RecordName[]> {
     // The files first: the head that is read afterwards is then at least as new as the base of each of them.
     const names = (await list(this.#folder)).flatMap((name) => parseName(name) ?? []);
-    const head = await this.head();
-    for (const name of names) if (isObsolete(name, head)) await removeFile(this.pathOf(name));
+    const abandoned = new Set<RecordName>();
 
-    if (head !== undefined) return;
+    for (const name of names) {
+      if (name.version !== 1 || !(await isWrittenBefore(this.pathOf(name), abandonedBeforeMs))) continue;
+
+      await this.#abandon(name);
+      abandoned.add(name);
+    }
+
+    const head = await this.head();
+    return names.filter((name) => isObsolete(name, head) || (abandoned.has(name) && name.tag !== head?.tag));
+  }
+
+  /** Takes a first record's draft away in one step. Afterwards, the record either has been the head, or never will be. */
+  async #abandon(name: RecordName): Promise<void> {
+    const draft = this.#draftOf(name);
+    const trash = `${draft}.abandoned`;
+
+    await unlessMissing(() => retryWhileBusy(() => rename(draft, trash)));
+    await unlessMissing(() => rm(trash, { recursive: true }));
+  }
+
+  /** Removes the folder of a room without a record. */
+  async removeIfUnused(): Promise<void> {
+    if ((await this.head()) !== undefined) return;
+
     await removeIfEmpty(this.#headFolder);
     await removeIfEmpty(this.#folder);
   }
