@@ -5,6 +5,7 @@ import type { CheckedTime } from "./checked-time.js";
 import type { Stream } from "./stream.js";
 
 const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 
 /** How often a node lists the minutes that have markers. Between two lists it only looks at the minutes that it expects. */
 const LIST_MS = 30_000;
@@ -78,11 +79,12 @@ export class DueIndex {
   }
 
   async due(fromMs: number, untilMs: number, limit: number): Promise<DueRoom[]> {
-    await this.#findMinutes(untilMs);
-    await Promise.all([...this.#minutes].map(([number, minute]) => this.#readMinute(number, minute)));
+    const isFarAhead = fromMs > this.#clock.now() + DAY_MS;
+    const minutes = await (isFarAhead ? this.#findFarMinutes(fromMs, untilMs) : this.#findMinutes(untilMs));
+    await Promise.all(minutes.map(([number, minute]) => this.#readMinute(number, minute)));
 
-    const inRange = [...this.#minutes.values()]
-      .flatMap(({ markers }) => [...markers])
+    const inRange = minutes
+      .flatMap(([, { markers }]) => [...markers])
       .filter(({ dueAtMs }) => dueAtMs >= fromMs && dueAtMs <= untilMs)
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
 
@@ -101,7 +103,16 @@ export class DueIndex {
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
   }
 
-  async #findMinutes(untilMs: number): Promise<void> {
+  /** These aren't kept, because each later call would read them again. */
+  async #findFarMinutes(fromMs: number, untilMs: number): Promise<[number, Minute][]> {
+    const numbers = (await this.#stream.subjects()).map(Number);
+
+    return numbers
+      .filter((number) => number >= minuteOf(fromMs) && number <= minuteOf(untilMs))
+      .map((number) => [number, { markers: new Set(), lastSequence: 0 }]);
+  }
+
+  async #findMinutes(untilMs: number): Promise<[number, Minute][]> {
     const current = minuteOf(this.#clock.now());
     const last = Math.max(current, minuteOf(untilMs));
     const wanted = new Set([current - 1, current, last]);
@@ -120,6 +131,7 @@ export class DueIndex {
     for (const number of wanted) {
       if (!this.#minutes.has(number)) this.#minutes.set(number, { markers: new Set(), lastSequence: 0 });
     }
+    return [...this.#minutes];
   }
 
   async #readMinute(number: number, minute: Minute): Promise<void> {
