@@ -11,6 +11,7 @@ import type {
   RoomTypes,
   StateOptions,
   Task,
+  TaskOptions,
   Viewer,
 } from "../rooms/room-types.js";
 import type { SimurghError } from "../shared/errors.js";
@@ -518,7 +519,7 @@ export interface Channel<
    */
   task(
     name: string,
-    options: RetryOptions,
+    options: TaskOptions,
     run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>,
   ): this;
   task(name: string, run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>): this;
@@ -729,7 +730,7 @@ class ChannelBuilder {
     return this.#withRoom(withTimer(this.#room(call), name, ...withOptions(call, rest)));
   }
 
-  task(name: string, ...rest: OptionsAnd<RetryOptions, (task: UntypedTask) => unknown>): ChannelBuilder {
+  task(name: string, ...rest: OptionsAnd<TaskOptions, (task: UntypedTask) => unknown>): ChannelBuilder {
     const call = `task(${JSON.stringify(name)})`;
     return this.#withRoom(withTask(this.#room(call), name, ...withOptions(call, rest)));
   }

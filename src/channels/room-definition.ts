@@ -10,6 +10,7 @@ import type {
   RetryOptions,
   StateOptions,
   Task,
+  TaskOptions,
   Viewer,
 } from "../rooms/room-types.js";
 import type { Json } from "../shared/json.js";
@@ -53,6 +54,8 @@ export interface RoomDefinition {
   readonly actions: ReadonlyMap<string, ActionDefinition>;
   readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;
   readonly tasks: ReadonlyMap<string, (task: UntypedTask) => unknown>;
+  /** The names of the tasks with `blocksLoad: false`. */
+  readonly nonBlockingTasks: ReadonlySet<string>;
   /** By the name of a timer or task. */
   readonly retryMs: ReadonlyMap<string, number>;
 }
@@ -91,6 +94,7 @@ export function defineRoom(
     actions: new Map(),
     timers: new Map(),
     tasks: new Map(),
+    nonBlockingTasks: new Set(),
     retryMs: new Map(),
   };
 }
@@ -116,13 +120,18 @@ export function withTimer(
 export function withTask(
   room: RoomDefinition,
   name: string,
-  options: RetryOptions,
+  options: TaskOptions,
   run: (task: UntypedTask) => unknown,
 ): RoomDefinition {
   requireNewJob(room, name);
 
-  const retryMs = new Map(room.retryMs).set(name, readOptions(optionTables.task, options).retryMs);
-  return { ...room, tasks: new Map(room.tasks).set(name, run), retryMs };
+  const { retryMs, blocksLoad } = readOptions(optionTables.task, options);
+  return {
+    ...room,
+    tasks: new Map(room.tasks).set(name, run),
+    nonBlockingTasks: blocksLoad ? room.nonBlockingTasks : new Set(room.nonBlockingTasks).add(name),
+    retryMs: new Map(room.retryMs).set(name, retryMs),
+  };
 }
 
 export function withEnter(room: RoomDefinition, enter: MemberCallback): RoomDefinition {

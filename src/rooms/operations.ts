@@ -44,6 +44,13 @@ export interface ActionCall extends Identified {
   /** The user of the client, for `onError`. Undefined for calls of the server. */
   readonly user?: string | undefined;
   readonly only?: CallOptions["only"];
+  /** Set if a final task of this topic makes the call. See `final-task-calls.ts`. */
+  readonly finalTask?: string | undefined;
+}
+
+/** Whether an operation is meant for whichever room the topic has, which may be one that is about to load. */
+export function isForAnyRoom(operation: Operation): boolean {
+  return (operation.kind === "action" || operation.kind === "use") && operation.epoch === undefined;
 }
 
 /** The id of an action that a push calls, after so many earlier calls of the same action. */

@@ -127,6 +127,15 @@ export interface RetryOptions {
   readonly retryMs?: number | undefined;
 }
 
+/** Options of `.task(…)`. */
+export interface TaskOptions extends RetryOptions {
+  /**
+   * Whether the topic's next room waits for this task before it loads, if the task outlives its room and the initializer is asynchronous.
+   * Set it to false for a task that saves nothing that the room loads, such as an email. Default: true.
+   */
+  readonly blocksLoad?: boolean | undefined;
+}
+
 /** A failed job: a task or timer that has used up its retries. */
 export interface GivenUp {
   readonly name: string;

@@ -3,6 +3,7 @@ import { connect, takeErrors } from "simurgh/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { slowTest } from "../support/rounds.js";
+import { deferred } from "../support/wait.js";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -267,4 +268,31 @@ describe("a long fake time", () => {
 
     expect([first.timesMs.leave, second.timesMs.leave]).toEqual([undefined, undefined]);
   });
+});
+
+it("a join waits for the last room's save, and needs no fake time to pass", async () => {
+  const database = { count: 0, isReady: deferred() };
+  const counter = channel()
+    .state(async () => ({ count: database.count }))
+    .join(() => {})
+    .action("close", (room) => {
+      room.state.count++;
+      room.start("save");
+      room.end();
+    })
+    .task("save", async ({ state }) => {
+      await database.isReady.promise;
+      database.count = state.count;
+    });
+  const endpoint = createEndpoint({ sockets: { "/socket": socket().channel("counter", counter) } });
+  onTestFinished(() => endpoint.stop());
+  const client = await connect(endpoint);
+  await endpoint.room("counter").call("close");
+
+  const joined = client.channel("counter").join();
+  await pass(0);
+  database.isReady.resolve();
+
+  await joined;
+  expect(await endpoint.room("counter").state()).toEqual({ count: 1 });
 });

@@ -5,6 +5,7 @@ import { isLastRecord } from "../instances.js";
 import { ROOM_FORMAT, silentCommit } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { markEnded } from "../storage/ended-rooms.js";
+import { listFinalTaskRoom } from "../storage/final-task-lists.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { RoomStorage } from "../storage/room-storage.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
@@ -130,6 +131,8 @@ export class Import {
       return { ...firstRecord(next, nowMs), ...content, expiresAtMs };
     });
 
+    await listFinalTaskRoom(host.store, name, host.ids);
+
     this.#counts[record === undefined ? "skipped" : "imported"]++;
     if (record === undefined && this.#skippedTopics.length < NAMED_MAX) this.#skippedTopics.push(topic);
     if (replace) await new RoomStorage(host.store, name, host).removeSnapshots(undefined);
@@ -142,8 +145,10 @@ export class Import {
 
     if (isLastRecord(base)) await markEnded(store, topic, base.epoch, base.committedAtMs, ids);
     for (const { name, record } of finalTaskRoomsOf(topic, base, ids)) {
-      if (record !== undefined)
-        await new RoomStorage(store, name, this.#host).write(undefined, record, silentCommit(record));
+      if (record === undefined) continue;
+
+      await new RoomStorage(store, name, this.#host).write(undefined, record, silentCommit(record));
+      await listFinalTaskRoom(store, name, ids);
     }
   }
 }

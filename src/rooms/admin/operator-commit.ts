@@ -1,6 +1,7 @@
 import { SimurghError } from "../../shared/errors.js";
-import { decodeRecord, dueAtOf, encode } from "../codec.js";
+import { decodeRecord, dueAtOf, type Encoded, encode } from "../codec.js";
 import {
+  CHANGES_FORMAT,
   type ChangesRecord,
   NO_JOBS_OR_MEMBERS,
   ROOM_FORMAT,
@@ -8,6 +9,8 @@ import {
   silentCommit,
 } from "../record.js";
 import { DamagedRoom, parseStored } from "../storage/damaged-room.js";
+import { RoomStorage } from "../storage/room-storage.js";
+import { hasChangedSince } from "../storage/snapshots.js";
 import type { AdminHost } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
 
@@ -36,10 +39,21 @@ export async function commitAsOperator(host: AdminHost, room: string, revise: Re
 
   while (clock.monotonic() < untilMs) {
     const { record: text, epoch: storeEpoch } = await store.read(room);
-    const base = text === undefined ? undefined : decodeRecord(await parseStored(room, text, pacer));
+    const base =
+      text === undefined
+        ? undefined
+        : decodeRecord(await parseStored<Encoded<StoredRecord>>(room, text, pacer));
 
     const record = await revise(base, { version: (base?.version ?? 0) + 1, tag: ids.next(), storeEpoch });
     if (record === undefined) return { base, record };
+
+    // The caller removes the snapshots afterwards, but its process may die first.
+    if (
+      base?.format === CHANGES_FORMAT &&
+      record.format === ROOM_FORMAT &&
+      !hasChangedSince(base, base.snapshot)
+    )
+      await new RoomStorage(store, room, host).expireSnapshot(base.snapshot, record);
     if (!(await write(host, room, base, record))) continue;
 
     if (base !== undefined) await nodes.tellOfCommit(room);

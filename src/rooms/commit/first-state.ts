@@ -1,16 +1,27 @@
+import { isAsyncFunction } from "node:util/types";
 import { Denial, logDenial, refusesWithoutReply } from "../../channels/admission-result.js";
 import { toJson } from "../../channels/delivery/payload.js";
+import { Refusal } from "../../channels/delivery/refusal.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Cancel } from "../../shared/clock.js";
 import type { Json } from "../../shared/json.js";
-import { isPromise, Reply } from "../../shared/result.js";
+import { isPromise, onRejection, Reply } from "../../shared/result.js";
 import { failures } from "../failures.js";
 import type { RoomContext } from "../room-context.js";
+import type { RoomHost } from "../room-host.js";
 import { toState } from "../state/state.js";
 import { reportCrash } from "./crashes.js";
+import { LoadGate } from "./load-gate.js";
+import type { OperationQueue } from "./operation-queue.js";
 
 /** The longest time that a load may take. One that hangs must not keep its room from beginning for ever. */
 const LOAD_MS_MAX = 30_000;
+
+/** The first state while final tasks hold the load back. It's no answer: the operation stays in the queue. */
+export const AWAITS_FINAL_TASKS = new Refusal("room awaits final tasks");
+
+/** Whether an initializer has ever returned a promise. Only a call shows that, unless it's an `async` function. */
+const returnsPromises = new WeakMap<RoomDefinition["initialState"], boolean>();
 
 type Load =
   | { readonly kind: "none" }
@@ -23,17 +34,27 @@ export class FirstState {
   readonly #definition: RoomDefinition;
   readonly #context: RoomContext;
   readonly #onLoaded: () => void;
+  readonly #queue: OperationQueue;
+  readonly #gate: LoadGate;
   #load: Load = { kind: "none" };
 
-  constructor(topic: string, definition: RoomDefinition, context: RoomContext, onLoaded: () => void) {
+  constructor(
+    topic: string,
+    definition: RoomDefinition,
+    host: RoomHost,
+    queue: OperationQueue,
+    onLoaded: () => void,
+  ) {
     this.#topic = topic;
     this.#definition = definition;
-    this.#context = context;
+    this.#context = host.context;
     this.#onLoaded = onLoaded;
+    this.#queue = queue;
+    this.#gate = new LoadGate(topic, definition, host, onLoaded);
   }
 
   get isLoading(): boolean {
-    return this.#load.kind === "running";
+    return this.#load.kind === "running" || this.#gate.isChecking;
   }
 
   /**
@@ -43,15 +64,33 @@ export class FirstState {
   get(): Json | Reply {
     if (this.#load.kind === "done") return this.#load.result;
 
-    const returned = this.#definition.initialState(this.#topic);
+    const { initialState } = this.#definition;
+    const isAsync = returnsPromises.get(initialState) ?? (isAsyncFunction(initialState) || undefined);
+    const gate = isAsync === false ? "unchecked" : this.#passGate();
+    if (gate === "checking") return failures.busy;
+    if (gate === "closed" && isAsync) return AWAITS_FINAL_TASKS;
+
+    const returned = initialState(this.#topic);
+    returnsPromises.set(initialState, isAsync === true || isPromise(returned));
     if (!isPromise(returned)) return this.#toResult(returned);
+
+    if (gate !== "open" && this.#gate.isNeeded) {
+      // This load may be stale, so only its failure is of use.
+      onRejection(returned, (cause) => this.#reportCrash(cause));
+      return this.get();
+    }
 
     this.#await(returned);
     return failures.busy;
   }
 
+  #passGate(): "open" | "checking" | "closed" {
+    return this.#gate.isNeeded ? this.#gate.pass(this.#queue.callingFinalTasks()) : "open";
+  }
+
   /** Drops the loaded state. The room may have begun since the load, and may have changed what the application's database has. */
   forget(): void {
+    this.#gate.forget();
     if (this.#load.kind === "running") this.#load.cancelTimeout();
     if (this.#load.kind !== "none") this.#load = { kind: "none" };
   }
@@ -65,8 +104,7 @@ export class FirstState {
       this.#onLoaded();
     };
     const fail = (cause: unknown): void => {
-      reportCrash(this.#context, { kind: "state", cause }, { topic: this.#topic });
-      this.#context.reportError(cause, { kind: "state", topic: this.#topic });
+      this.#reportCrash(cause);
       finish(failures.loadCrashed);
     };
 
@@ -80,6 +118,11 @@ export class FirstState {
       // A query that finds nothing must not create the room. Only a synchronous `null` or `false` is a state.
       .then((loaded) => this.#toResult((loaded ?? false) === false ? new Denial("state", loaded) : loaded))
       .then(finish, fail);
+  }
+
+  #reportCrash(cause: unknown): void {
+    reportCrash(this.#context, { kind: "state", cause }, { topic: this.#topic });
+    this.#context.reportError(cause, { kind: "state", topic: this.#topic });
   }
 
   #toResult(returned: unknown): Json | Reply {

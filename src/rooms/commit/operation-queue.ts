@@ -43,6 +43,14 @@ export class OperationQueue {
     return this.#byId.values();
   }
 
+  /** The ids of the final tasks whose calls are in the queue. */
+  callingFinalTasks(): Set<string> {
+    const ids = new Set<string>();
+    for (const { operation } of this.#byId.values())
+      if (operation.kind === "action" && operation.finalTask !== undefined) ids.add(operation.finalTask);
+    return ids;
+  }
+
   dropExpired(): void {
     const nowMs = this.#context.clock.now();
     for (const { operation } of this.#byId.values())

@@ -9,9 +9,11 @@ import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { type RoomRecord, silentCommit } from "../record.js";
 import type { RoomHost } from "../room-host.js";
+import { listFinalTaskRoom } from "../storage/final-task-lists.js";
 import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { RoomStorage } from "../storage/room-storage.js";
 import { endedTopicOf } from "../storage/system-keys.js";
+import { finalTaskIdOf, runAsFinalTask } from "./final-task-calls.js";
 
 /** The room of final tasks ends this long after its tasks have finished. */
 const IDLE_MS = 1_000;
@@ -28,15 +30,24 @@ export async function moveFinalTasks(topic: string, record: RoomRecord, host: Ro
 
     // A conflict means that another writer has stored the same.
     await new RoomStorage(store, name, context).write(undefined, first, silentCommit(first));
+    await listFinalTaskRoom(store, name, context.ids);
     host.runDueWork(name);
   }
 }
 
 /** The code of the rooms that run a channel's final tasks. */
 export function finalTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
-  const tasks = [...definition.tasks].map(
-    ([name, run]) => [name, (task: UntypedTask) => runFinalTask(name, run, task, logger)] as const,
-  );
+  const tasks = [...definition.tasks].map(([name, run]) => {
+    const isAwaited = !definition.nonBlockingTasks.has(name);
+    const runFinal = (task: UntypedTask): Promise<void> => {
+      const topic = endedTopicOf(task.topic) ?? task.topic;
+      const id = finalTaskIdOf(task.topic, { name, key: task.key });
+      const attempt = () => runFinalTask(name, run, topic, task, logger);
+
+      return isAwaited ? runAsFinalTask({ topic, id }, attempt) : attempt();
+    };
+    return [name, runFinal] as const;
+  });
 
   return {
     ...definition,
@@ -51,11 +62,11 @@ export function finalTasksDefinition(definition: RoomDefinition, logger: Logger)
 async function runFinalTask(
   name: string,
   run: (task: UntypedTask) => unknown,
+  topic: string,
   task: UntypedTask,
   logger: Logger,
 ): Promise<void> {
   const { key, attempt, signal } = task;
-  const topic = endedTopicOf(task.topic) ?? task.topic;
 
   const hasEnded = new SimurghError("room_unavailable", "task.update failed: room ended");
   const rejection = Promise.reject(hasEnded);

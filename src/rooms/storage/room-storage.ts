@@ -23,16 +23,19 @@ import type { RoomStore } from "../store.js";
 import { DamagedRoom, parseStored } from "./damaged-room.js";
 import {
   derive,
+  hasChangedSince,
   isSnapshotDue,
   isSnapshotOf,
   isSnapshotWorthwhile,
   isTooLong,
   nextSlotTag,
   SLOTS,
+  SNAPSHOT_LIFE_MS,
   SNAPSHOT_REQUESTS_BYTES,
   slotVersionOf,
 } from "./snapshots.js";
-import { SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
+import { expiryKey, SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
+import { writeSystemRecord } from "./system-records.js";
 
 /** What the store has for a room. */
 export interface Reading {
@@ -117,8 +120,16 @@ export class RoomStorage {
     this.#wastedBytes = isSnapshotWorthwhile(json.length, stateBytes) ? this.#wastedBytes + stateBytes : 0;
     if (this.#wastedBytes < SNAPSHOT_REQUESTS_BYTES) return record;
 
-    const snapshot = await this.#storeSnapshot(base);
+    const snapshot = await this.#storeSnapshot(base, record);
     return snapshot === undefined ? record : withDerivation(record, derive(base, snapshot, json));
+  }
+
+  /** Makes a stored snapshot expire. Call it before writing `record`, so that a writer's death can't leave the snapshot for good. */
+  async expireSnapshot({ tag }: SnapshotName, record: Pick<RoomRecord, "committedAtMs">): Promise<void> {
+    const content = { value: {}, dueAtMs: record.committedAtMs + SNAPSHOT_LIFE_MS };
+
+    // A conflict means that it expires already.
+    await writeSystemRecord(this.#store, expiryKey(this.#topic, tag), undefined, content, this.#context.ids);
   }
 
   /** Resolves with the entry in the log, or with undefined if `base` is no longer the current record. */
@@ -178,13 +189,19 @@ export class RoomStorage {
   }
 
   /** Puts the state of `base` into the slot that it does not name. Resolves with undefined if another writer is ahead. */
-  async #storeSnapshot(base: RoomRecord): Promise<SnapshotName | undefined> {
+  async #storeSnapshot(base: RoomRecord, next: RoomRecord): Promise<SnapshotName | undefined> {
     const slot: Slot = base.derivation?.snapshot.slot === 0 ? 1 : 0;
     const key = slotKey(this.#topic, slot);
     const { version } = base;
+    const expires = hasChangedSince(next, base);
 
     const [replaced] = await this.#store.tags([key]);
-    if (replaced !== undefined && isSnapshotOf(replaced, base.tag)) return { slot, tag: replaced, version };
+    if (replaced !== undefined && isSnapshotOf(replaced, base.tag)) {
+      const snapshot = { slot, tag: replaced, version };
+      // Its writer may have had no change.
+      if (expires) await this.expireSnapshot(snapshot, next);
+      return snapshot;
+    }
     if (replaced !== undefined && !(await this.#isCurrent(base))) return undefined;
 
     const tag = nextSlotTag(replaced, base.tag, this.#context.ids.next());
@@ -196,7 +213,7 @@ export class RoomStorage {
       version: slotVersionOf(tag),
       record: await this.#context.pacer.run(() => JSON.stringify(content)),
       entry: EMPTY_ENTRY,
-      dueAtMs: SNAPSHOTS_DUE_AT_MS,
+      dueAtMs: expires ? next.committedAtMs + SNAPSHOT_LIFE_MS : SNAPSHOTS_DUE_AT_MS,
     });
     return isWritten ? { slot, tag, version } : undefined;
   }
@@ -212,8 +229,8 @@ function withDerivation(record: RoomRecord, derivation: Derivation): RoomRecord 
   return Object.assign(headOf(record), { state: record.state, derivation });
 }
 
-/** Whether the current record names a snapshot, or the next one may. */
-function isNeeded(slotTag: string, record: RoomRecord | undefined): boolean {
+/** Whether the current record names a snapshot, or the next one may: a writer can die or freeze between its snapshot and its record. */
+export function isNeeded(slotTag: string, record: RoomRecord | undefined): boolean {
   if (record === undefined) return false;
   return slotTag === record.derivation?.snapshot.tag || isSnapshotOf(slotTag, record.tag);
 }

@@ -3,14 +3,34 @@
  * earlier record. It is stored like a room, in one of two slots.
  */
 
-import type { Derivation, RoomRecord, Slot, SnapshotName } from "../record.js";
+import type { Derivation, RoomHead, RoomRecord, Slot, SnapshotName } from "../record.js";
 
 /** The requests for one snapshot cost about as much as writing this many bytes. */
 export const SNAPSHOT_REQUESTS_BYTES = 32_000;
 
+/** A snapshot expires this long after the first change to its state. The rest of five minutes is for the rewrite. */
+export const SNAPSHOT_LIFE_MS = 290_000;
+
 const BYTES_PER_CHARACTER_MAX = 3;
 
 export const SLOTS: readonly Slot[] = [0, 1];
+
+/** Until then, a snapshot holds nothing that the room has deleted, and doesn't expire. */
+export function hasChangedSince(
+  { revision }: Pick<RoomHead, "revision">,
+  { version }: Pick<SnapshotName, "version">,
+): boolean {
+  return revision > version;
+}
+
+/** The snapshot of `base`, if it has had the room's current state so far, and `record` changes that state or stops naming it. */
+export function snapshotOutdatedBy(base: RoomRecord, record: RoomRecord): SnapshotName | undefined {
+  const snapshot = base.derivation?.snapshot;
+  if (snapshot === undefined || hasChangedSince(base, snapshot)) return undefined;
+
+  const staysCurrent = record.derivation?.snapshot.tag === snapshot.tag && !hasChangedSince(record, snapshot);
+  return staysCurrent ? undefined : snapshot;
+}
 
 /** The derivation after one more commit. A snapshot that `base` does not name yet has the state of `base`. */
 export function derive(base: RoomRecord, snapshot: SnapshotName, addedJson: string): Derivation {

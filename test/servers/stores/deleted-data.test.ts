@@ -2,8 +2,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { psql } from "../../support/postgres/postgres.js";
-import { readStored } from "../../support/releases/releases.js";
+import { lastRelease, readStored } from "../../support/releases/releases.js";
 import { storedOptions, thisRelease } from "../../support/releases/stored-app.js";
+import { startListNode } from "../../support/rooms/list-node.js";
+import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
 import { type LastingStore, lastingStores } from "../../support/stores/lasting-stores.js";
 
@@ -63,6 +65,33 @@ for (const lasting of lastingStores) {
 
       await (await startNode()).set("");
       await expect.poll(hasPhone, { timeout: 10_000 }).toBe(false);
+    });
+
+    // These two stores have an index of their own for the snapshots that never expire.
+    const earlier = name === "files" || name === "nats" ? [lastRelease] : releaseVariants(lastRelease);
+
+    it.each(["this one", ...earlier])("leaves a large room after a node of %s is killed", async (version) => {
+      const server = await lasting.start();
+      onTestFinished(() => server.end());
+      if (name === "postgres") await psql(server.address, thisRelease.installSql());
+      const options = { store: name, address: server.address };
+      const hasCard = async () => (await server.dump()).includes("4111-1111");
+
+      const first = await startListNode({ ...options, version });
+      await first.call("board", "add", "4111-1111");
+      await first.call("board", "delete");
+      const { revision, state } = await first.show("board");
+      await first.end("SIGKILL");
+      expect(await hasCard()).toBe(true);
+
+      const second = await startListNode({ ...options, version: "this one", shiftMs: 295_000 });
+      await expect.poll(hasCard, { timeout: 10_000 }).toBe(false);
+      expect(await second.show("board")).toMatchObject({ revision, state });
+      if (version !== lastRelease) return;
+
+      const rolledBack = await startListNode({ ...options, version, shiftMs: 295_000 });
+      expect(await rolledBack.call("board", "add", "new")).toMatchObject({ status: "ok" });
+      expect(await second.show("board")).toMatchObject({ state: { cards: ["new"] } });
     });
 
     it("leaves a large room when its state is set again", async () => {
