@@ -5,7 +5,8 @@ import { isJoinable } from "../channels/joinable-topics.js";
 import { idsPerMessage } from "../options/history-limits.js";
 import { type ErrorCode, SimurghError } from "../shared/errors.js";
 import type { NodeParts } from "../sockets/mount.js";
-import type { OutboxHost, OutboxMessage } from "./outbox-relay.js";
+import type { OutboxPeers } from "./outbox-peers.js";
+import type { OutboxCluster, OutboxHost, OutboxMessage } from "./outbox-relay.js";
 
 /** Messages of one batch. */
 const batchMax = 500;
@@ -19,55 +20,72 @@ const permanent: readonly ErrorCode[] = [
   "name_reserved",
 ];
 
-interface Parts extends Pick<NodeParts, "pubsub" | "clock" | "logger"> {
+/** Who gets a message without history. A message with history goes wherever the history is shared, and only once. */
+type Reach = "cluster" | "node";
+
+interface Parts
+  extends Pick<NodeParts, "pubsub" | "clock" | "logger">,
+    Pick<OutboxCluster, "readerId" | "claimIds"> {
+  readonly peers: OutboxPeers;
   /** `messages` of the history, which is also the measure for its ids. */
   readonly messagesKept: number;
 }
 
 /** Broadcasts the messages of a relay as `endpoint.broadcast` does, but with one order for all events of a topic. */
-export function outboxHost({ pubsub, clock, logger, messagesKept }: Parts): OutboxHost {
+export function outboxHost(parts: Parts): OutboxHost {
+  const { pubsub, clock, logger, messagesKept, peers, readerId, claimIds } = parts;
   /** Messages that the history has not confirmed yet. */
   const unconfirmed = new Set<Promise<void>>();
 
-  function sendDirectly(topic: string, event: string, payload: object): void {
+  function sendDirectly(message: OutboxMessage, payload: object, reach: Reach): void {
+    const { topic, event } = message;
+    if (reach === "node") {
+      pubsub.localBroadcast(topic, event, payload);
+      return;
+    }
+
     // The engine would drop the message.
     if (!pubsub.healthy) throw new SimurghError("engine_unreachable", "the PubSub engine is not connected");
 
     pubsub.broadcast(topic, event, payload);
+    peers.tellSent(message);
   }
 
-  async function broadcast({ id, topic, event, payload: text }: OutboxMessage): Promise<void> {
+  async function broadcast(message: OutboxMessage, reach: Reach): Promise<void> {
+    const { id, topic, event, payload: text } = message;
     const { history } = pubsub;
     const payload = parseKeepingText(text);
 
     // Connections do not follow the history of their id. They should get the earlier messages before they are closed.
     if (event === "disconnect" && !history?.keeps(topic, event)) {
       if (unconfirmed.size > 0) await Promise.allSettled(unconfirmed);
-      sendDirectly(topic, event, payload);
+      sendDirectly(message, payload, reach);
       return;
     }
 
     if (!history?.has(topic)) {
-      sendDirectly(topic, event, payload);
+      sendDirectly(message, payload, reach);
       return;
     }
 
     // The history and the engine take different ways to other nodes, so an event that is sent directly could overtake a kept one.
-    const message = Broadcast.of(topic, event, payload);
+    const ordered = Broadcast.of(topic, event, payload);
     const confirmed = history.keeps(topic, event)
-      ? history.keep(message, id)
-      : history.sendInOrder(message, id);
+      ? history.keep(ordered, id)
+      : history.sendInOrder(ordered, id);
     unconfirmed.add(confirmed);
     await confirmed.finally(() => unconfirmed.delete(confirmed));
   }
 
-  async function send(message: OutboxMessage): Promise<string | undefined> {
+  async function send(message: OutboxMessage, reach: Reach): Promise<string | undefined> {
+    if (peers.wasSent(message)) return undefined;
     if (!isJoinable(message.topic)) return "clients cannot join this topic";
     if (isReserved(message.event)) return "events cannot begin with phx_";
 
     try {
       pubsub.names.checkMessage(message.topic, message.event);
-      await broadcast(message);
+      await broadcast(message, reach);
+      peers.noteSent(message);
       return undefined;
     } catch (cause) {
       if (cause instanceof SimurghError && permanent.includes(cause.code)) return cause.message;
@@ -81,7 +99,15 @@ export function outboxHost({ pubsub, clock, logger, messagesKept }: Parts): Outb
     logger,
     // Half of the ids, because other messages have ids as well.
     batchMax: Math.min(batchMax, Math.ceil((messagesKept * idsPerMessage) / 2)),
-    nodes: () => pubsub.nodes(),
-    send,
+    nodes: () => peers.nodes(),
+    send: (message) => send(message, "cluster"),
+    cluster: {
+      readerId,
+      claimIds,
+      linksLate: pubsub.engine === "mesh",
+      reaches: (reader) => peers.reaches(reader),
+      ask: () => peers.ask(),
+      sendHere: (message) => send(message, "node"),
+    },
   };
 }

@@ -1,9 +1,12 @@
+import type { ClaimIds } from "../cluster/claim.js";
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
+import type { Store } from "../rooms/store.js";
 import type { Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 
 /** A message that a database keeps until it was broadcast. */
 export interface OutboxMessage {
-  /** A message that is sent again has the same id. */
+  /** Unique in its topic. A message that is sent again has the same id. */
   readonly id: string;
   readonly topic: string;
   readonly event: string;
@@ -26,6 +29,36 @@ export interface OutboxHost {
    * history have it, or with the reason why it can never be sent. Rejects if it may be lost: send it again with the same id.
    */
   send(message: OutboxMessage): Promise<string | undefined>;
+  /** Undefined: the relay is the only reader of its outbox. */
+  readonly cluster?: OutboxCluster;
+}
+
+/** How a node relates to the other readers of its outbox. */
+export interface OutboxCluster {
+  /** Identifies this start of this node. Names don't: two fleets have the same ones. */
+  readonly readerId: string;
+  readonly claimIds: ClaimIds;
+  /** Whether links to other nodes can still form after the start, as in the mesh. */
+  readonly linksLate: boolean;
+  /** Whether `send` reaches the clients of that reader. */
+  reaches(readerId: string): boolean;
+  /** Asks the readers that the engine reaches to identify themselves. */
+  ask(): void;
+  /** Like `send`, for a message that another reader has sent without reaching this node. */
+  sendHere(message: OutboxMessage): Promise<string | undefined>;
+}
+
+/** What a relay knows of its node before that has started. */
+export interface OutboxNode extends Pick<OutboxHost, "nodeName" | "clock" | "logger"> {
+  readonly claimIds: ClaimIds;
+}
+
+/** The database of an outbox, while its node starts. */
+export interface OpenedOutbox {
+  /** For a node without an engine. Undefined: the database is down, or doesn't allow it. */
+  readonly link: { readonly engine: PubSubAdapter; readonly store: Store } | undefined;
+  /** Undoes `open`, if the node doesn't start. */
+  close(): void;
 }
 
 /** Messages that wait in the database. */
@@ -37,7 +70,9 @@ export interface OutboxStats {
 
 /** Broadcasts what transactions have written to the outbox of a database. All nodes of a cluster have one. */
 export interface OutboxRelay {
-  /** Begins to relay. Rejects with `endpoint_config_invalid` or `engine_not_installed`, but not if the database is down. */
+  /** Called first, and changes nothing. Rejects with `store_unusable` if the outbox belongs to another cluster. */
+  open?(node: OutboxNode): Promise<OpenedOutbox>;
+  /** Begins to relay. Rejects with `store_unusable` or `engine_not_installed`, but not if the database is down. */
   start(host: OutboxHost): Promise<void>;
   /** Ends the current batch. Other nodes relay the rest. */
   stop(): Promise<void>;

@@ -1,5 +1,6 @@
 import { invalid } from "../../options/option-checks.js";
 import { engineStatements } from "./engine/engine-sql.js";
+import { readerStatements } from "./outbox/readers-sql.js";
 import { publicationsSql, publishedFix, publishedWarning } from "./publications.js";
 import { storeStatements } from "./store/store-sql.js";
 
@@ -43,6 +44,8 @@ ${begin(schema)}
 
 ${tables(schema)}
 
+${readerStatements(schema)}
+
 ${storeStatements(schema)}
 
 ${engineStatements(schema)}
@@ -72,6 +75,11 @@ export function installStoreSql(schema: string): string {
 /** SQL that installs only the engine. */
 export function installEngineSql(schema: string): string {
   return `do $install$ begin\n${begin(schema)}\n${engineStatements(schema)}\nend $install$;`;
+}
+
+/** SQL that installs only the list of the outbox's readers. */
+export function installReadersSql(schema: string): string {
+  return `do $install$ begin\n${begin(schema)}\n${readerStatements(schema)}\nend $install$;`;
 }
 
 function begin(schema: string): string {

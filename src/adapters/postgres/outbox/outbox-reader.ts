@@ -1,6 +1,7 @@
 import type { OutboxHost, OutboxStats } from "../../../endpoint/outbox-relay.js";
 import { SingleFlight } from "../../../shared/single-flight.js";
 import { faultOf, rowSecurityFix } from "../connection/postgres-errors.js";
+import type { Attendance } from "./attendance.js";
 import { Cursor } from "./cursor.js";
 import type { OutboxTables } from "./outbox-tables.js";
 import { sendBatch } from "./send-batch.js";
@@ -29,11 +30,13 @@ export class OutboxReader {
   stats: OutboxStats | undefined;
   readonly #host: OutboxHost;
   readonly #tables: OutboxTables;
+  readonly #attendance: Attendance | undefined;
   readonly #cursor = new Cursor();
   #nextSurveyMs = 0;
   readonly #loggedOnce = new Set<string>();
 
-  constructor(host: OutboxHost, tables: OutboxTables) {
+  constructor(host: OutboxHost, tables: OutboxTables, attendance: Attendance | undefined) {
+    this.#attendance = attendance;
     this.#host = host;
     this.#tables = tables;
   }
@@ -98,12 +101,28 @@ export class OutboxReader {
   }
 
   async #relayBatch(): Promise<Outcome> {
-    const rows = await this.#tables.takeBatch(this.#cursor.floor, this.#host.batchMax);
+    const attendance = this.#attendance;
+    const taken = await this.#tables.takeBatch(
+      this.#cursor.floor,
+      this.#host.batchMax,
+      attendance?.tables.rosterSql,
+    );
+    if (taken.length === 0) return "left to others";
+
+    const { rows, strangers } = attendance?.share(taken) ?? { rows: taken, strangers: [] };
     const last = rows.at(-1);
-    if (last === undefined) return "left to others";
+    if (last === undefined) {
+      await this.#tables.giveBack();
+      return "left to others";
+    }
 
     // If this node fails here, the rows are still there. The next relay sends them again, with the same ids.
     const { finished, rejections, failures } = await this.#keepingAlive(sendBatch(this.#host, rows));
+    if (strangers.length > 0) {
+      const sent = finished.filter((row) => !rejections.some(({ id }) => id === row.id));
+      await attendance?.tables.copy(sent, strangers);
+    }
+
     const transactionId = await this.#tables.finish(finished, rejections);
     if (failures.length > 0) throw failures[0];
 

@@ -9,7 +9,7 @@ import type { Floor, Survey } from "./cursor.js";
 const countMax = 100_000;
 
 /** Payloads of one batch, in bytes. The first message may be larger. */
-const batchBytesMax = 4_000_000;
+export const batchBytesMax = 4_000_000;
 
 /** How long PostgreSQL waits for a relay that is suspended, before another one continues. */
 const suspendedS = 5;
@@ -26,6 +26,8 @@ export interface Row {
   readonly topic: string | null;
   readonly event: string;
   readonly payload: string;
+  /** In the first row of a batch: who reads the outbox, in the same snapshot. */
+  readonly roster?: string | null;
 }
 
 /** A message that can never be sent. */
@@ -43,8 +45,11 @@ export class OutboxTables {
   readonly #outbox: string;
   readonly #committed: string;
   readonly #rejected: string;
+  readonly #mark: string;
 
-  constructor(client: Client, schema: string) {
+  /** `mark` is a comment, by which other readers recognize the statements of this one. */
+  constructor(client: Client, schema: string, mark = "") {
+    this.#mark = mark;
     this.#client = client;
     this.#outbox = `${schema}.outbox`;
     this.#committed = `${schema}.committed`;
@@ -95,10 +100,11 @@ export class OutboxTables {
    * Begins a transaction with the first messages, which `finish` ends. Returns none, and leaves no transaction open, if the outbox is
    * empty or another node relays.
    */
-  async takeBatch(floor: Floor | undefined, batchMax: number): Promise<readonly Row[]> {
+  async takeBatch(floor: Floor | undefined, batchMax: number, rosterSql = "null"): Promise<readonly Row[]> {
     // The read MUST be a statement after the lock: it must see what the last relay has deleted.
     const [lock, batch] = await this.#lastTwoResults(`${this.#beginWithLock};
-      select n::text, id::text, n || '.' || (extract(epoch from at) * 1000000)::bigint as key, topic, event, payload::text
+      select n::text, id::text, n || '.' || (extract(epoch from at) * 1000000)::bigint as key, topic, event, payload::text,
+        case when row_number() over (order by sized.n) = 1 then ${rosterSql} end as roster
       from (
         select *, sum(bytes) over (order by n) - bytes as before
         from (select * from ${this.#committed} where n > ${this.#start(floor)} order by n limit ${batchMax}) batch
@@ -108,7 +114,7 @@ export class OutboxTables {
     const [{ held, restricted }] = lock.rows;
 
     if (!held || batch.rows.length === 0) {
-      await this.#client.query("rollback");
+      await this.giveBack();
       return [];
     }
 
@@ -116,9 +122,14 @@ export class OutboxTables {
     return batch.rows;
   }
 
+  /** Ends the transaction of a batch without a change. */
+  async giveBack(): Promise<void> {
+    await this.#client.query(`${this.#mark} rollback`);
+  }
+
   /** Tells PostgreSQL that this node still works on its batch. */
   async keepAlive(): Promise<void> {
-    await this.#client.query("select 1");
+    await this.#client.query(`${this.#mark} select 1`);
   }
 
   /** Deletes messages, sets the rejected ones among them aside, and commits. Returns the id of the transaction. */
@@ -206,13 +217,13 @@ export class OutboxTables {
   }
 
   async #read(statement: string): Promise<QueryResult["rows"]> {
-    return rowsOfLast(await this.#client.query(`${limitLockWait}; ${statement}`));
+    return rowsOfLast(await this.#client.query(`${this.#mark} ${limitLockWait}; ${statement}`));
   }
 
   /** Runs several statements in one query. */
   async #lastTwoResults(statements: string): Promise<readonly [QueryResult, QueryResult]> {
     // The types of `pg` do not know that several statements have a list of results.
-    const results = (await this.#client.query(statements)) as unknown as QueryResult[];
+    const results = (await this.#client.query(`${this.#mark} ${statements}`)) as unknown as QueryResult[];
     return results.slice(-2) as [QueryResult, QueryResult];
   }
 }

@@ -1,16 +1,26 @@
 import type { Client } from "pg";
-import type { OutboxHost, OutboxRelay, OutboxStats } from "../../../endpoint/outbox-relay.js";
+import type {
+  OpenedOutbox,
+  OutboxHost,
+  OutboxNode,
+  OutboxRelay,
+  OutboxStats,
+} from "../../../endpoint/outbox-relay.js";
 import { option } from "../../../options/option-checks.js";
 import { readOptions } from "../../../options/read-options.js";
+import type { Clock } from "../../../shared/clock.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { pause } from "../../../shared/pause.js";
-import { settlesWithin } from "../../../shared/settles-within.js";
+import { resultWithin, settlesWithin } from "../../../shared/settles-within.js";
 import type { ErrorClass } from "../../shared/error-class.js";
 import { ServerConnection } from "../../shared/server-connection.js";
 import type { PostgresClientOptions } from "../connection/access.js";
 import { Dialer, loadPg } from "../connection/dialer.js";
-import { errorClassOf, faultOf } from "../connection/postgres-errors.js";
+import { errorClassOf, faultOf, unwrapped } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
+import { Attendance, renewMs, type Standing, StrangerRefusal } from "./attendance.js";
+import { databaseLink } from "./database-link.js";
+import { OutboxRefusal, readClaim, requireMember } from "./outbox-claim.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
 
@@ -37,10 +47,22 @@ const stopMs = 3_000;
 
 const retryMs = 500;
 
+/** How long a start waits for the database. After that, the node starts without it. */
+const startMs = 5_000;
+
 interface Link {
   readonly client: Client;
-  readonly reader: OutboxReader;
+  /** Undefined until the relay has started. */
+  work: Work | undefined;
   destroy(): void;
+}
+
+/** The parts of a relay that live as long as its connection. */
+interface Work {
+  readonly reader: OutboxReader;
+  readonly attendance: Attendance | undefined;
+  /** Monotonic. */
+  nextLookMs: number;
 }
 
 /** An error of the history is no reason to connect again. */
@@ -48,11 +70,24 @@ function errorClassInRelay(cause: unknown): ErrorClass {
   return cause instanceof SimurghError ? "refused" : errorClassOf(cause);
 }
 
+/** Waits for a step of the start. Only a refusal ends the start: the relay meets any other failure again, and logs it. */
+async function unlessUnavailable<Result>(clock: Clock, step: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await resultWithin(clock, startMs, step);
+  } catch (cause) {
+    const reason = unwrapped(cause);
+    if (reason instanceof OutboxRefusal) throw reason;
+    return undefined;
+  }
+}
+
 /** Keeps a connection to PostgreSQL, and decides when to look for messages. A batch is a transaction, so a pool would not serve. */
 class PostgresRelay implements OutboxRelay {
   readonly #options: typeof defaults;
+  #connection: ServerConnection<Link> | undefined;
   /** Undefined while there is no connection. */
-  #reader: OutboxReader | undefined;
+  #link: Link | undefined;
+  readonly #standing: Standing = { hasBeenMember: false, hasStrangers: false };
   readonly #stopped = new AbortController();
   /** Waits for the end of the relay, for a limited time, and closes its connection. */
   #end: () => Promise<void> = async () => {};
@@ -65,27 +100,55 @@ class PostgresRelay implements OutboxRelay {
   }
 
   get stats(): OutboxStats | undefined {
-    return this.#reader?.stats;
+    return this.#link?.work?.reader.stats;
+  }
+
+  async open(node: OutboxNode): Promise<OpenedOutbox> {
+    await loadPg();
+    const { schema } = this.#options;
+
+    // The relay keeps this connection, so that the engine and the history can't take the last one that its role may have.
+    const connection = this.#connectionFor(node);
+    const close = (): void => {
+      connection.close();
+      this.#connection = undefined;
+    };
+
+    const inspection = connection.use(async ({ client }) => {
+      requireMember(await readClaim(client, schema), node.claimIds, schema);
+      return databaseLink(client, this.#options, node.claimIds);
+    });
+
+    try {
+      return { link: await unlessUnavailable(node.clock, inspection), close };
+    } catch (cause) {
+      close();
+      throw cause;
+    }
   }
 
   async start(host: OutboxHost): Promise<void> {
     await loadPg();
-
-    const dialer = new Dialer(this.#options, host.nodeName);
-    const connection = new ServerConnection<Link>(
-      {
-        connect: (_request, dropped) => this.#connect(host, dialer, dropped),
-        errorClassOf: errorClassInRelay,
-      },
-      host.clock,
-    );
-    const ended = this.#run(host, connection);
+    const connection = this.#connectionFor(host);
+    let ended = Promise.resolve();
 
     this.#end = async () => {
       // The database may not answer. Another node then retries the batch.
       await settlesWithin(host.clock, stopMs, ended);
       connection.close();
     };
+
+    // The other readers must know of this one before it has clients.
+    const checkedIn = host.cluster && this.#use(host, connection, async (work) => work.attendance?.checkIn());
+    try {
+      if (checkedIn !== undefined) await unlessUnavailable(host.clock, checkedIn);
+    } catch (cause) {
+      // A fleet may link this node only after its start. Until then, it reads nothing.
+      if (!(host.cluster?.linksLate && cause instanceof StrangerRefusal)) throw cause;
+    }
+
+    // A slow check-in still has the connection.
+    ended = Promise.allSettled([checkedIn]).then(() => this.#run(host, connection));
   }
 
   stop(): Promise<void> {
@@ -93,46 +156,83 @@ class PostgresRelay implements OutboxRelay {
     return this.#end();
   }
 
-  async #connect(host: OutboxHost, dialer: Dialer, dropped: AbortSignal): Promise<Link> {
-    const client = await dialer.dialFirst(dropped, host.clock);
-    const reader = new OutboxReader(host, new OutboxTables(client, this.#options.schema));
-    this.#reader = reader;
-    return {
-      client,
-      reader,
-      destroy: () => {
-        if (this.#reader === reader) this.#reader = undefined;
-      },
+  #connectionFor({ nodeName, clock }: Pick<OutboxHost, "nodeName" | "clock">): ServerConnection<Link> {
+    const dialer = new Dialer(this.#options, nodeName);
+    const connect = async (_request: unknown, dropped: AbortSignal): Promise<Link> => {
+      const destroy = (): void => {
+        if (this.#link === link) this.#link = undefined;
+      };
+      const link: Link = { client: await dialer.dialFirst(dropped, clock), work: undefined, destroy };
+      this.#link = link;
+      return link;
     };
+
+    this.#connection ??= new ServerConnection({ connect, errorClassOf: errorClassInRelay }, clock);
+    return this.#connection;
   }
 
   async #run(host: OutboxHost, connection: ServerConnection<Link>): Promise<void> {
     const { signal } = this.#stopped;
 
     while (!signal.aborted) {
-      const pauseMs = await connection
-        .use((link) => this.#pollOrRollBack(host, link))
-        .catch((cause: unknown) => {
+      const pauseMs = await this.#use(host, connection, (work) => this.#poll(host, work)).catch(
+        (cause: unknown) => {
           if (!signal.aborted) this.#logFault(host, cause);
           return retryMs;
-        });
+        },
+      );
 
       if (pauseMs > 0) await pause(host.clock, pauseMs, signal);
     }
+
+    await this.#link?.work?.attendance?.leave().catch((cause: unknown) => {
+      host.logger.info("the other readers of the outbox will remove this one", faultOf(cause));
+    });
   }
 
-  async #pollOrRollBack(host: OutboxHost, { client, reader }: Link): Promise<number> {
-    try {
-      return await this.#poll(host, reader);
-    } catch (cause) {
-      // PostgreSQL itself ends the transaction of a connection that is dropped.
-      if (errorClassInRelay(cause) !== "unreachable") await client.query("rollback");
-      throw cause;
+  #use<Result>(
+    host: OutboxHost,
+    connection: ServerConnection<Link>,
+    step: (work: Work) => Promise<Result>,
+  ): Promise<Result> {
+    return connection.use(async (link) => {
+      try {
+        link.work ??= this.#createWork(host, link.client);
+        return await step(link.work);
+      } catch (cause) {
+        // PostgreSQL itself ends the transaction of a connection that is dropped.
+        if (errorClassInRelay(cause) !== "unreachable") await link.client.query("rollback");
+        throw cause;
+      }
+    });
+  }
+
+  #createWork(host: OutboxHost, client: Client): Work {
+    const { schema } = this.#options;
+    const attendance = host.cluster && new Attendance(client, host, host.cluster, this.#standing, schema);
+    const tables = new OutboxTables(client, schema, attendance?.tables.mark);
+    return { reader: new OutboxReader(host, tables, attendance), attendance, nextLookMs: 0 };
+  }
+
+  /** Resolves with the pause before the next call. */
+  async #poll(host: OutboxHost, work: Work): Promise<number> {
+    const { clock } = host;
+    await work.attendance?.checkIn();
+    if (await work.attendance?.sendCopies()) return 0;
+
+    let pauseMs = work.nextLookMs - clock.monotonic();
+    // A timer can fire a little early.
+    if (pauseMs < 2) {
+      pauseMs = await this.#look(host, work.reader);
+      work.nextLookMs = clock.monotonic() + pauseMs;
     }
+
+    // Also a node that stands by gets copies from the readers that don't reach it.
+    return Math.min(pauseMs, renewMs, this.#standing.hasStrangers ? this.#options.pollMs : renewMs);
   }
 
   /** The first node by name relays. The others stand by, in case that it cannot. Resolves with the pause before the next look. */
-  async #poll(host: OutboxHost, reader: OutboxReader): Promise<number> {
+  async #look(host: OutboxHost, reader: OutboxReader): Promise<number> {
     const rank = host.nodes().filter((name) => name < host.nodeName).length;
     const outcome = rank === 0 ? await reader.relayNext() : await reader.relayOverdue();
 

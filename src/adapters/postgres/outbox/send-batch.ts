@@ -11,7 +11,10 @@ export interface BatchResult {
 }
 
 /** Broadcasts messages in their order, without waiting for one before the next, and sorts them by their results. */
-export async function sendBatch(host: OutboxHost, rows: readonly Row[]): Promise<BatchResult> {
+export async function sendBatch(
+  host: Pick<OutboxHost, "send" | "logger">,
+  rows: readonly Row[],
+): Promise<BatchResult> {
   const send = async ({ key, topic, event, payload }: Row) =>
     topic === null ? undefined : host.send({ id: key, topic, event, payload });
   const results = await Promise.allSettled(rows.map(send));

@@ -1,0 +1,222 @@
+import type { Client } from "pg";
+import type { OutboxCluster, OutboxHost } from "../../../endpoint/outbox-relay.js";
+import { pause, pauseWhile } from "../../../shared/pause.js";
+import { installCommand } from "../connection/postgres-errors.js";
+import {
+  type Claim,
+  changeClaim,
+  nextClaim,
+  OutboxRefusal,
+  readClaim,
+  requireMember,
+} from "./outbox-claim.js";
+import { batchBytesMax, type Row } from "./outbox-tables.js";
+import { parseRoster, type Reader, ReaderTables } from "./reader-tables.js";
+import { sendBatch } from "./send-batch.js";
+
+/** How often a reader renews its row, and checks the claim. */
+export const renewMs = 1_000;
+
+/** A silent reader is removed after the first time if it holds up the others, and otherwise after the second. */
+const silentS = { blocking: 5, max: 30 };
+
+/** A running reader has shown itself after this time. */
+const presentS = 2;
+
+/** How long a new reader waits for the others to answer, and then for the messages that they have just sent. */
+const meetingMs = { answers: 250, messages: 100 };
+
+/** A reader that the engine doesn't reach is running, and no copies can be left for it. */
+export class StrangerRefusal extends OutboxRefusal {}
+
+/** What outlasts the connections of a relay. */
+export interface Standing {
+  hasBeenMember: boolean;
+  /** Whether the last look has found readers that the engine doesn't reach. */
+  hasStrangers: boolean;
+}
+
+/** The part of a batch that may be sent now, and the readers that need copies of it. */
+export interface Share {
+  readonly rows: readonly Row[];
+  readonly strangers: readonly string[];
+}
+
+/**
+ * Keeps the readers of one outbox from taking messages away from each other. It lives as long as its connection.
+ *
+ * Each reader has a row. Whoever deletes a message leaves a copy for each stranger: a reader that its engine doesn't reach. A reader
+ * has at most one batch of copies, so a history that it shares with the sender still knows their ids. A role that can't use these
+ * tables is admitted only while there is no stranger.
+ */
+export class Attendance {
+  readonly tables: ReaderTables;
+  readonly #client: Client;
+  readonly #host: OutboxHost;
+  readonly #cluster: OutboxCluster;
+  readonly #standing: Standing;
+  readonly #schema: string;
+  /** Undefined: not admitted. Times are monotonic. */
+  #admittedAtMs: number | undefined = undefined;
+  #nextRenewalMs = 0;
+  #holdsUntilMs = 0;
+  #hasCopies = false;
+
+  constructor(client: Client, host: OutboxHost, cluster: OutboxCluster, standing: Standing, schema: string) {
+    this.tables = new ReaderTables(client, schema, cluster.readerId);
+    this.#client = client;
+    this.#host = host;
+    this.#cluster = cluster;
+    this.#standing = standing;
+    this.#schema = schema;
+  }
+
+  /** Call it before each look at the outbox. Rejects with an {@link OutboxRefusal} if this node may not read it. */
+  async checkIn(): Promise<void> {
+    const nowMs = this.#host.clock.monotonic();
+    if (this.#admittedAtMs !== undefined && nowMs < this.#nextRenewalMs) return;
+    if (this.#admittedAtMs === undefined) await this.#admit();
+
+    const { claim, readers } = await this.tables.renew();
+    await this.#keepClaim(claim);
+    if (this.tables.isListed) await this.#review(readers);
+    this.#nextRenewalMs = nowMs + renewMs;
+  }
+
+  async leave(): Promise<void> {
+    if (this.tables.isListed) await this.tables.remove(this.#cluster.readerId);
+  }
+
+  /** Sends the copies that wait for this reader. Resolves with whether there were any. */
+  async sendCopies(): Promise<boolean> {
+    if (!this.tables.isListed || !(this.#hasCopies || this.#standing.hasStrangers)) return false;
+
+    const rows = await this.tables.copies(batchBytesMax);
+    this.#hasCopies = rows.length > 0;
+    if (rows.length === 0) return false;
+
+    const { finished, failures } = await sendBatch({ ...this.#host, send: this.#cluster.sendHere }, rows);
+    await this.tables.deleteCopies(finished);
+    if (failures.length > 0) throw failures[0];
+    return true;
+  }
+
+  /** Decides by the roster in the batch's first row. Throws an {@link OutboxRefusal}. */
+  share(rows: readonly Row[]): Share {
+    const { readerId, claimIds } = this.#cluster;
+    const { claim, readers } = parseRoster(rows[0]?.roster);
+    requireMember(claim, claimIds, this.#schema);
+
+    const strangers = this.#note(readers);
+    // This batch would overtake the copies of a reader that it reaches.
+    const wouldOvertake = readers.some(
+      (one) =>
+        one.copies > 0 && (one.id === readerId || (!strangers.includes(one) && one.silentS <= presentS)),
+    );
+    const mustWait = wouldOvertake || this.#host.clock.monotonic() < this.#holdsUntilMs;
+    const room = this.#host.batchMax - Math.max(0, ...strangers.map(({ copies }) => copies));
+
+    return {
+      rows: mustWait ? [] : rows.slice(0, Math.max(0, room)),
+      strangers: strangers.map(({ id }) => id),
+    };
+  }
+
+  async #admit(): Promise<void> {
+    const isFirst = !this.#standing.hasBeenMember;
+    requireMember(await readClaim(this.#client, this.#schema), this.#cluster.claimIds, this.#schema);
+
+    // Later, missing tables mean that a restore is running.
+    await this.tables.inspect(isFirst);
+    if (isFirst && !this.tables.isListed) await this.#requireNoStranger();
+    this.#admittedAtMs = this.#host.clock.monotonic();
+  }
+
+  /** It waits, because behind a pooler a reader that has just stopped looks like one that runs. */
+  async #requireNoStranger(): Promise<void> {
+    const { clock } = this.#host;
+    const untilMs = clock.monotonic() + (presentS + 0.5) * 1_000;
+
+    while (!(await this.tables.enterUnless((id) => !this.#cluster.reaches(id), presentS))) {
+      if (clock.monotonic() >= untilMs) throw new StrangerRefusal(strangerMessage(this.#schema));
+
+      this.#cluster.ask();
+      await pause(clock, 100);
+    }
+  }
+
+  async #keepClaim(seen: Claim): Promise<void> {
+    const next = (claim: Claim): Claim => {
+      requireMember(claim, this.#cluster.claimIds, this.#schema);
+      return nextClaim(claim, this.#cluster.claimIds, this.#standing.hasBeenMember);
+    };
+
+    try {
+      if (next(seen) !== undefined) await changeClaim(this.#client, this.#schema, next);
+      this.#standing.hasBeenMember = true;
+    } catch (cause) {
+      this.#admittedAtMs = undefined;
+      if (cause instanceof OutboxRefusal) await this.leave();
+      throw cause;
+    }
+  }
+
+  async #review(readers: readonly Reader[]): Promise<void> {
+    const { clock, logger, batchMax } = this.#host;
+    const { readerId } = this.#cluster;
+    const hadStrangers = this.#standing.hasStrangers;
+    const isMissing = !readers.some(({ id }) => id === readerId);
+
+    if (this.#note(readers).length > 0) this.#cluster.ask();
+    if (isMissing) {
+      await this.#meet(readers);
+      await this.tables.add();
+      if (hadStrangers) {
+        // A crash of the database empties the list, so the others need time to return.
+        this.#holdsUntilMs = clock.monotonic() + presentS * 1_000;
+        logger.error("this node may have missed messages of the outbox", {
+          reason: "it lost its place among the readers while one of them wasn't linked to it",
+          fix: "connect all nodes that read this outbox with one engine",
+        });
+      }
+    }
+
+    // After an outage of the database, all readers look silent.
+    const connectedS = (clock.monotonic() - (this.#admittedAtMs ?? 0)) / 1_000;
+    for (const reader of readers) {
+      const limitS = reader.copies >= batchMax ? silentS.blocking : silentS.max;
+      const isGone = reader.id !== readerId && Math.min(reader.silentS, connectedS) > limitS;
+      if (isGone) await this.tables.remove(reader.id, limitS);
+    }
+  }
+
+  /** Until two linked readers have heard each other, each would leave copies for the other, and both would relay. */
+  async #meet(readers: readonly Reader[]): Promise<void> {
+    const { clock } = this.#host;
+    const present = readers.filter((one) => one.silentS <= presentS);
+    if (present.length === 0) return;
+
+    await pauseWhile(clock, meetingMs.answers, () => present.some(({ id }) => !this.#cluster.reaches(id)));
+    this.#note(readers);
+    this.#holdsUntilMs = clock.monotonic() + meetingMs.messages;
+  }
+
+  /** Returns the strangers. */
+  #note(readers: readonly Reader[]): Reader[] {
+    const cluster = this.#cluster;
+    const strangers = readers.filter(({ id }) => id !== cluster.readerId && !cluster.reaches(id));
+
+    this.#standing.hasStrangers = strangers.length > 0;
+    this.#hasCopies ||= readers.some(({ id, copies }) => id === cluster.readerId && copies > 0);
+    return strangers;
+  }
+}
+
+function strangerMessage(schema: string): string {
+  return [
+    `Another instance reads the outbox in the schema ${schema}. It isn't linked to this one, so each would get only some messages.`,
+    "This role may not use the tables that pass messages between them. Connect as the owner of the outbox,",
+    `or run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`,
+    "Or give all instances the same engine.",
+  ].join(" ");
+}

@@ -1,0 +1,121 @@
+/**
+ * Where an outbox remembers its cluster. It needs no migration and no further grant: the owner writes the comment of the table `rejected`,
+ * and any other role writes a row there, which then counts instead.
+ */
+
+import type { Client } from "pg";
+import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../../cluster/claim.js";
+import { SimurghError } from "../../../shared/errors.js";
+import { cannotOpen } from "../../shared/store-errors.js";
+import type { PostgresAccess } from "../connection/access.js";
+import { Dialer } from "../connection/dialer.js";
+import { limitLockWait } from "../connection/lock-timeout.js";
+import { explain } from "../connection/postgres-errors.js";
+import { sessionOf } from "../connection/session.js";
+import { defaultSchema, requireSchema } from "../install-sql.js";
+
+const LABEL = "read by the cluster:";
+
+/** Undefined: none was written, or it was deleted by hand. Empty: it was released. */
+export type Claim = readonly string[] | undefined;
+
+/** This node may not read the outbox. */
+export class OutboxRefusal extends SimurghError {
+  constructor(message: string) {
+    super("store_unusable", message);
+  }
+}
+
+const claimRow = (schema: string) => `${schema}.rejected where id = 0 and reason like '${LABEL}%'`;
+
+/** An expression for {@link parseClaim}. */
+export function claimSql(schema: string): string {
+  return `coalesce((select max(reason) from ${claimRow(schema)}), obj_description('${schema}.rejected'::regclass, 'pg_class'))`;
+}
+
+export function parseClaim(text: string | null | undefined): Claim {
+  return text?.startsWith(LABEL) ? (text.match(/\b[0-9a-f]{16}\b/g) ?? []) : undefined;
+}
+
+export async function readClaim(client: Client, schema: string): Promise<Claim> {
+  const [row] = await sessionOf(client).query<{ v: string | null }>(
+    `${limitLockWait}; select ${claimSql(schema)} as v`,
+  );
+  return parseClaim(row?.v);
+}
+
+/** Throws an {@link OutboxRefusal}. */
+export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void {
+  if (isMember(claim ?? [], ids)) return;
+
+  const release = `simurgh release-store --store postgres${schema === defaultSchema ? "" : ` --schema ${schema}`}`;
+  const separate =
+    "another schema, with the option schema of postgres() (--prefix doesn't separate outboxes)";
+  throw new OutboxRefusal(notMemberMessage(`The outbox in the schema ${schema}`, separate, release));
+}
+
+/** The claim that a member should leave, or undefined to leave it as it is. */
+export function nextClaim(claim: Claim, ids: ClaimIds, hasBeenMember: boolean): Claim {
+  if (ids.own === undefined) return undefined;
+
+  if (!hasBeenMember) {
+    const next = claimAtStart(claim ?? [], ids);
+    return next.join() === claim?.join() ? undefined : next;
+  }
+
+  const isReleased = claim?.length === 0;
+  return isReleased || claim?.includes(ids.own) ? undefined : [...(claim ?? []), ids.own];
+}
+
+/** Changes the claim in a transaction. If this rejects, the caller MUST roll back or disconnect. */
+export async function changeClaim(
+  client: Client,
+  schema: string,
+  change: (claim: Claim) => Claim,
+): Promise<void> {
+  const session = sessionOf(client);
+  const [row] = await session.query<{ claim: string | null; is_owner: string }>(`${beginAdmission(schema)};
+    select ${claimSql(schema)} as claim, pg_has_role(relowner, 'usage') as is_owner
+    from pg_class where oid = '${schema}.rejected'::regclass`);
+
+  const next = change(parseClaim(row?.claim));
+  if (next === undefined) return void (await session.query("commit"));
+
+  const text = `'${[LABEL, ...next].join(" ")}'`;
+  const write =
+    row?.is_owner === "t"
+      ? `comment on table ${schema}.rejected is ${text}`
+      : `insert into ${schema}.rejected (id, topic, event, payload, reason) values (0, 'phx_outbox', 'claim', '{}', ${text})`;
+  // Under logical replication, a table of format 1 refuses even a deletion of nothing.
+  const remove = `do $$ begin if exists (select from ${claimRow(schema)}) then delete from ${claimRow(schema)}; end if; end $$`;
+  await session.query(`${remove}; ${write}; commit`);
+}
+
+/** Begins a transaction in which one node at a time decides whether it may read. */
+export function beginAdmission(schema: string): string {
+  return `begin isolation level read committed read write;
+    set local idle_in_transaction_session_timeout = '5s';
+    ${limitLockWait};
+    select pg_advisory_xact_lock('${schema}.outbox'::regclass::oid::int, 1)`;
+}
+
+/** Lets any cluster claim the outbox. Resolves with whether the schema has one. Rejects with `store_unusable` or `engine_not_installed`. */
+export async function releaseOutbox(
+  options: PostgresAccess & { readonly schema?: string | undefined },
+): Promise<boolean> {
+  const schema = requireSchema(options.schema ?? defaultSchema);
+  const done = new AbortController();
+
+  try {
+    const client = await new Dialer(options, "release").dial(done.signal);
+    const found = await sessionOf(client).query(`select where to_regclass('${schema}.outbox') is not null`);
+    if (found.length === 0) return false;
+
+    await changeClaim(client, schema, (claim) => (claim === undefined ? undefined : []));
+    return true;
+  } catch (cause) {
+    throw cannotOpen("postgres", cause, () => explain(cause, schema));
+  } finally {
+    done.abort();
+  }
+}

@@ -1,0 +1,98 @@
+import type { PubSub } from "../channels/delivery/pubsub.js";
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
+import type { NodeHistory } from "../history/node-history.js";
+import type { Store, StoreHistoryHost } from "../rooms/store.js";
+import type { Clock } from "../shared/clock.js";
+import { plainMessageOf } from "../shared/errors.js";
+import type { Logger } from "../shared/logger.js";
+import { randomText } from "../shared/random.js";
+import type { EndpointCoreOptions } from "./endpoint.js";
+import type { StoreUser } from "./open-stores.js";
+import { OutboxEngine } from "./outbox-engine.js";
+import { outboxHost } from "./outbox-host.js";
+import { OutboxPeers } from "./outbox-peers.js";
+import type { OpenedOutbox, OutboxNode, OutboxRelay } from "./outbox-relay.js";
+
+/** The outbox of one node. It opens before the stores, because it can refuse the node, and can supply its engine and its history. */
+export class NodeOutbox implements StoreUser {
+  /** The engine that the node runs with. */
+  readonly adapter: PubSubAdapter;
+  /** Where the node keeps its history. */
+  readonly store: Store | undefined;
+  /** The node's name on that engine. */
+  readonly nodeName: string;
+  /** A test's endpoint must not hear other endpoints, or find the history of an earlier test. */
+  staysAlone = false;
+  readonly #relay: OutboxRelay;
+  readonly #node: OutboxNode;
+  readonly #readerId: string;
+  readonly #engine: OutboxEngine | undefined;
+  #opened: OpenedOutbox | undefined = undefined;
+  #peers: OutboxPeers | undefined = undefined;
+
+  constructor(relay: OutboxRelay, options: EndpointCoreOptions, clock: Clock, logger: Logger) {
+    const { adapter, store } = options;
+    const claimIds = options.cluster?.claimIds ?? { own: undefined, known: [] };
+    this.#relay = relay;
+    this.#readerId = randomText(options.random, 8, "hex");
+
+    // Rooms depend on who is linked: a node whose rooms are in memory would stand back for an older one.
+    const links = options.lacksEngine === true && relay.open !== undefined && !hasRooms(options);
+    // Nodes that expect to be alone can have the same name, such as the default of `simurgh node`.
+    this.nodeName = links ? `${options.name}-${this.#readerId.slice(0, 8)}` : options.name;
+    this.#node = { nodeName: this.nodeName, clock, logger, claimIds };
+    this.#engine = links ? new OutboxEngine(adapter) : undefined;
+    this.adapter = this.#engine ?? adapter;
+    this.store =
+      links && store !== undefined && store.history === undefined ? this.#withHistory(store) : store;
+  }
+
+  async openStore(): Promise<void> {
+    const opened = await this.#relay.open?.(this.#node);
+    this.#opened = opened && this.staysAlone ? { ...opened, link: undefined } : opened;
+    if (this.#engine !== undefined) this.#engine.offered = this.#opened?.link?.engine;
+  }
+
+  async closeStore(): Promise<void> {
+    this.#opened?.close();
+    this.#opened = undefined;
+  }
+
+  /** Call it last, because it broadcasts at once. `messagesKept` is the history's limit. */
+  async start(pubsub: PubSub<NodeHistory>, messagesKept: number): Promise<void> {
+    const readerId = this.#readerId;
+    const peers = new OutboxPeers(pubsub, readerId, this.#node.clock);
+    this.#peers = peers;
+
+    await peers.start();
+    if (this.#peers === peers)
+      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, readerId }));
+  }
+
+  async stop(): Promise<void> {
+    const peers = this.#peers;
+    this.#peers = undefined;
+
+    await this.#relay.stop();
+    peers?.stop();
+    await this.closeStore();
+  }
+
+  #withHistory(store: Store): Store {
+    const history = async (host: StoreHistoryHost) => {
+      try {
+        return await this.#opened?.link?.store.history?.(host);
+      } catch (cause) {
+        // The engine then keeps it, as on a node without an outbox.
+        host.logger.warn("the outbox's database doesn't hold the history", { reason: plainMessageOf(cause) });
+        return undefined;
+      }
+    };
+    return { name: store.name, rooms: (host) => store.rooms(host), history };
+  }
+}
+
+function hasRooms({ sockets }: EndpointCoreOptions): boolean {
+  const routes = Object.values(sockets).flatMap((given) => ("socket" in given ? given.socket : given).routes);
+  return routes.some(([, route]) => route.callbacks.room !== undefined);
+}
