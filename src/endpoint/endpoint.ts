@@ -64,8 +64,8 @@ import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
 import { openStores, type StoreWait } from "./open-stores.js";
-import { outboxHost } from "./outbox-host.js";
-import type { OutboxHost, OutboxRelay } from "./outbox-relay.js";
+import { NodeOutbox } from "./outbox-node.js";
+import type { OutboxRelay } from "./outbox-relay.js";
 import { StoredRevocations } from "./stored-revocations.js";
 
 /** How long a start waits for the history: longer than it takes to give up a silent node, which delays it. */
@@ -113,6 +113,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly host: string | undefined;
   readonly sockets: Readonly<Record<string, AnySocket | MountOptions>>;
   readonly adapter: PubSubAdapter;
+  /** True if nobody has named an engine, so that the database of an outbox may link the nodes. */
+  readonly lacksEngine?: boolean | undefined;
   /** Undefined is allowed if no channel has state. */
   readonly store?: Store | undefined;
   /** Undefined: a start rejects at once if the store is unreachable. */
@@ -174,7 +176,8 @@ export class EndpointCore {
   readonly sizing: AutoscalePolicy;
   readonly sustainedLoad = new SustainedLoad();
   readonly #readyNeedsEngine: boolean;
-  readonly #outboxHost: OutboxHost;
+  readonly nodeOutbox: NodeOutbox | undefined;
+  readonly #messagesKept: number;
   readonly #cancels: Cancel[] = [];
   #state: EndpointState = "idle";
   /** Whether the endpoint has ever been ready. A drain or a stop can begin before that. */
@@ -199,7 +202,13 @@ export class EndpointCore {
     this.#drainOptions = readOptions(optionTables.drain, drain);
     this.#readyNeedsEngine = options.readyNeedsEngine ?? true;
 
-    this.pubsub = new PubSub(options.adapter, { nodeName: name, clock, random, logger: options.logger });
+    const outbox = options.outbox && new NodeOutbox(options.outbox, options, clock, logger);
+    this.pubsub = new PubSub((outbox ?? options).adapter, {
+      nodeName: outbox?.nodeName ?? name,
+      clock,
+      random,
+      logger: options.logger,
+    });
     const { pubsub, counters, metrics } = this;
     const reportError = this.#reporterFor(options.onError);
     this.reportError = reportError;
@@ -220,7 +229,7 @@ export class EndpointCore {
     pubsub.history = createHistory(
       () => this.mounts,
       sockets,
-      { ...context, store: options.store, storelessNodes },
+      { ...context, store: (outbox ?? options).store, storelessNodes },
       historyLimits,
     );
 
@@ -248,14 +257,15 @@ export class EndpointCore {
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
 
-    const storeUsers = [pubsub.history, rooms].filter((user) => user !== undefined);
+    const storeUsers = [outbox, pubsub.history, rooms].filter((user) => user !== undefined);
     const isStarting = () => this.#state === "starting";
     // Not the throttled logger, because each reason is logged once.
     const storeContext = { clock, random, logger: options.logger, wait: options.storeWait, isStarting };
     this.#openStores = () => openStores(storeUsers, storeContext);
 
     this.outbox = options.outbox;
-    this.#outboxHost = outboxHost({ ...context, messagesKept: historyLimits.messages });
+    this.nodeOutbox = outbox;
+    this.#messagesKept = historyLimits.messages;
     const ofChannels = sockets.flatMap(({ routes }) =>
       routes.flatMap(([, route]) => (route.callbacks.presence ? presenceFor(route.callbacks.presence) : [])),
     );
@@ -451,7 +461,7 @@ export class EndpointCore {
       await this.#waitForHistory();
 
       // Last, because it broadcasts at once.
-      if (this.#state === "starting") await this.outbox?.start(this.#outboxHost);
+      if (this.#state === "starting") await this.nodeOutbox?.start(this.pubsub, this.#messagesKept);
     } catch (cause) {
       await this.stop();
       throw cause;
@@ -575,7 +585,7 @@ export class EndpointCore {
     await this.rooms?.stop();
 
     // The outbox needs the history, and all of these need the engine.
-    await this.outbox?.stop();
+    await this.nodeOutbox?.stop();
     await this.pubsub.history?.stop();
     this.statuses?.stop();
     this.#polls.stop();

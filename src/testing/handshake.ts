@@ -31,6 +31,7 @@ export async function shakeHands({ core, time }: TestedEndpoint, request: Reques
 }
 
 async function start(endpoint: EndpointCore): Promise<void> {
+  if (endpoint.nodeOutbox !== undefined) endpoint.nodeOutbox.staysAlone = true;
   if (endpoint.state === "idle") await endpoint.start();
   while (endpoint.state === "starting") await turn();
   if (!endpoint.serving) throw new Error("the endpoint is stopped");
