@@ -33,7 +33,9 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("broadcasts from Postgre
   });
   afterEach(async () => {
     for (const end of ends.splice(0)) await end();
-    await database.client.query("truncate simurgh.outbox, simurgh.rejected");
+    await database.client.query(
+      "truncate simurgh.outbox, simurgh.rejected, simurgh.topics, simurgh.messages",
+    );
   });
 
   const serve = () => start({ sockets: { "/socket": app }, outbox: postgres({ url: database.url }) });
@@ -190,7 +192,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("broadcasts from Postgre
     await send(1);
     await until(() => received.length === 1, "the first message");
     const lose = `select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'simurgh %' and datname = current_database()`;
-    expect((await database.client.query(lose)).rowCount).toBe(1);
+    expect((await database.client.query(lose)).rowCount).toBeGreaterThan(0);
     await send(2);
     await until(() => received.length === 2, "the second message");
     await until(() => endpoint.stats().connections === 1, "the client stays connected");

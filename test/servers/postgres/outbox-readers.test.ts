@@ -1,0 +1,315 @@
+/** Several readers of one outbox: each way in which they can be linked or not, the claim, and dropped connections. */
+
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { local } from "../../../src/adapters/memory/local-engine.js";
+import { mesh } from "../../../src/adapters/mesh/mesh.js";
+import { releaseOutbox } from "../../../src/adapters/postgres/outbox/outbox-claim.js";
+import type { EndpointOptions } from "../../../src/endpoint/endpoint-types.js";
+import { channel, socket } from "../../../src/index.js";
+import { postgres, postgresEngine, postgresStore } from "../../../src/postgres.js";
+import { useEndpoints } from "../../support/channels/endpoints.js";
+import { controlTime } from "../../support/fast-time.js";
+import { dropOnce, leastRole } from "../../support/postgres/outbox-faults.js";
+import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
+import { readStored } from "../../support/releases/releases.js";
+import { releaseVariants } from "../../support/rounds.js";
+import { requireServer } from "../../support/servers.js";
+import { until } from "../../support/wait.js";
+
+type Options = Partial<EndpointOptions>;
+
+const [OLD, NEW] = ["the secret before the change", "the secret after the change"];
+
+const app = socket()
+  .channel("room:*", channel<{ said: object }>().history("said").join())
+  .channel("plain:*", channel<{ said: object }>().join());
+const withRooms = app.channel(
+  "game:*",
+  channel()
+    .state(() => ({}))
+    .join(),
+);
+
+const newMesh = () => mesh({ secret: OLD, listen: { host: "127.0.0.1", port: 0 } });
+const onBroker = (
+  url: string,
+  { prefix = "simurgh", secret }: { prefix?: string; secret?: string } = {},
+): Options => ({
+  pubsub: postgresEngine({ url, prefix, secret }),
+  store: postgresStore({ url, prefix }),
+  fleet: { statusPeriodMs: 100 },
+});
+const upTo = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
+
+describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbox", () => {
+  const startEndpoint = useEndpoints();
+  afterEach(() => void vi.unstubAllEnvs());
+
+  async function newDatabase(sql?: string): Promise<TestDatabase> {
+    const database = await createDatabase(undefined, sql);
+    onTestFinished(database.end);
+    return database;
+  }
+
+  async function asLeastRole({ url, client }: TestDatabase): Promise<string> {
+    const role = `least_${client.database}`;
+    await client.query(leastRole(role));
+    return url.replace("postgres@", `${role}@`);
+  }
+
+  async function start(url: string, options: Options = {}) {
+    const errors: string[] = [];
+    const error = (message: string, fields?: object) => void errors.push(JSON.stringify([message, fields]));
+    const logger = { debug() {}, info() {}, warn() {}, error };
+    const { endpoint } = await startEndpoint({
+      sockets: { "/socket": app },
+      outbox: postgres({ url }),
+      logger,
+      ...options,
+    });
+
+    const received = { kept: [] as unknown[], plain: [] as unknown[] };
+    endpoint.subscribe("room:1", ({ payload }) => void received.kept.push(Object(payload).n));
+    endpoint.subscribe("plain:1", ({ payload }) => void received.plain.push(Object(payload).n));
+    await endpoint.history("room:1");
+    // On the engine of PostgreSQL, a subscription takes an exchange.
+    await until(() => !endpoint.stats().pubsub.queued_bytes, "the node has subscribed");
+    return { endpoint, received, errors };
+  }
+  type Node = Awaited<ReturnType<typeof start>>;
+
+  async function send({ client }: TestDatabase, from: number, to = from): Promise<void> {
+    await client.query(`select simurgh.broadcast(topic, 'said', jsonb_build_object('n', n))
+      from (select * from generate_series(${from}, ${to}) n, unnest('{room:1,plain:1}'::text[]) topic order by n) messages`);
+  }
+
+  async function expectAll(nodes: readonly Node[], count: number): Promise<void> {
+    for (const { received } of nodes) {
+      await until(() => received.kept.includes(count) && received.plain.includes(count), "the last message");
+      expect(received).toEqual({ kept: upTo(count), plain: upTo(count) });
+    }
+  }
+
+  async function sendSlowly(database: TestDatabase, from: number, to: number): Promise<void> {
+    for (let n = from; n <= to; n++) {
+      await send(database, n);
+      await database.client.query("select pg_sleep(0.004)");
+    }
+  }
+
+  const waiting = async ({ client }: TestDatabase) =>
+    (await client.query("select from simurgh.outbox")).rowCount;
+
+  const setUps: Record<string, (url: string, index: number) => Options> = {
+    "no engine": () => ({}),
+    "no engine, one name, and long poll without a key": () => ({
+      name: "n1",
+      sockets: { "/socket": { socket: app, longpoll: true } },
+    }),
+    "no engine, and rooms in memory": () => ({ sockets: { "/socket": withRooms } }),
+    "no engine, and rooms in a store": (url) => ({
+      sockets: { "/socket": withRooms },
+      store: postgresStore({ url }),
+      rooms: { acceptDataLoss: true },
+    }),
+    "the engine local": () => ({ pubsub: local() }),
+    "two meshes with the same names": () => ({ name: "n1", pubsub: newMesh() }),
+    "two prefixes": (url, index) => onBroker(url, { prefix: `p${index}` }),
+    "a mesh and a broker": (url, index) => (index ? { pubsub: newMesh() } : onBroker(url, { secret: OLD })),
+    "a change of the secret on a broker": (url, index) => {
+      vi.stubEnv("SIMURGH_ACCEPTED_SECRETS", OLD);
+      return onBroker(url, { secret: index ? NEW : OLD });
+    },
+  };
+
+  const variants = [
+    "no engine, and rooms in a store",
+    "a mesh and a broker",
+    "two prefixes",
+    "the engine local",
+  ];
+  const rows = Object.entries(setUps).flatMap((row) =>
+    variants.includes(row[0]) ? releaseVariants(row) : [row],
+  );
+
+  it.each(rows)("all get each message once, in order: %s", async (_, optionsOf) => {
+    const database = await newDatabase();
+    const { url } = database;
+    const nodes = [await start(url, optionsOf(url, 0)), await start(url, optionsOf(url, 1))];
+
+    await sendSlowly(database, 1, 20);
+    // More than the copies that may wait for a reader.
+    await send(database, 21, 400);
+
+    await expectAll(nodes, 400);
+    expect(nodes.map(({ endpoint, errors }) => [endpoint.ready, errors])).toEqual([
+      [true, []],
+      [true, []],
+    ]);
+  });
+
+  it("all get each message before and during a split of the mesh", async () => {
+    const database = await newDatabase();
+    const [left, right] = [newMesh(), newMesh()];
+    const nodes = [
+      await start(database.url, { name: "a", pubsub: left }),
+      await start(database.url, { name: "b", pubsub: right }),
+    ];
+    left.connect(`127.0.0.1:${right.address?.port}`);
+    await until(() => nodes.every(({ endpoint }) => endpoint.fleet().length === 2), "the nodes have met");
+    await sendSlowly(database, 1, 10);
+    await expectAll(nodes, 10);
+
+    left.disconnect("b");
+    await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 0), "the split");
+    await sendSlowly(database, 11, 20);
+
+    for (const { received } of nodes) {
+      await until(() => received.plain.includes(20), "the last message");
+      expect(received.plain).toEqual(upTo(20));
+    }
+  });
+
+  it("without an engine: one starts while the database is down, and gets all messages afterwards", async () => {
+    const database = await newDatabase();
+    const url = await asLeastRole(database);
+    const role = new URL(url).username;
+    await database.client.query(
+      `grant all on all tables in schema simurgh to ${role}; alter role ${role} nologin`,
+    );
+    const nodes = [await start(url), await start(database.url)];
+
+    await database.client.query(`alter role ${role} login`);
+    const readers = async () => (await database.client.query("select from simurgh.outbox_readers")).rowCount;
+    await until(async () => (await readers()) === 2, "both read");
+    await sendSlowly(database, 1, 20);
+
+    await expectAll(nodes, 20);
+  });
+
+  it("don't wait for a dead reader for long", async () => {
+    const faster = controlTime();
+    const database = await newDatabase();
+    await database.client.query(
+      "insert into simurgh.outbox_readers values ('dead', now() - interval '10 s')",
+    );
+    const node = await start(database.url, { pubsub: local() });
+
+    await send(database, 1, 400);
+
+    await faster(10, () => expectAll([node], 400));
+    expect((await database.client.query("select from simurgh.outbox_copies")).rowCount).toBe(0);
+  });
+
+  it.each([
+    ["0.2.0", "outbox-install.sql"],
+    ["0.7.0", "postgres-install.sql"],
+  ])("all get each message on the tables of %s, without a migration", async (version, file) => {
+    const database = await newDatabase(readStored(version, file));
+    const options = { secretKeyBase: OLD.repeat(3) };
+    const nodes = [await start(database.url, options), await start(database.url, options)];
+
+    await sendSlowly(database, 1, 20);
+
+    await expectAll(nodes, 20);
+    await expect(start(database.url)).rejects.toThrow("belongs to a cluster");
+  });
+
+  it("with the least grants: one works, and a second is refused unless it's linked", async () => {
+    const faster = controlTime();
+    const database = await newDatabase(readStored("0.7.0", "postgres-install.sql"));
+    const url = await asLeastRole(database);
+    const first = await start(url);
+
+    await faster(10, () => expect(start(url)).rejects.toThrow(/Another instance.*grant select/));
+    await send(database, 1);
+    await expectAll([first], 1);
+    await first.endpoint.stop();
+
+    const linked = [await start(url, onBroker(database.url)), await start(url, onBroker(database.url))];
+    await send(database, 1, 5);
+    await expectAll(linked, 5);
+  });
+
+  it.each(["the owner", "a role with the least grants"])("belong to one cluster, as %s", async (who) => {
+    const database = await newDatabase();
+    const url = who === "the owner" ? database.url : await asLeastRole(database);
+    const run = async (secret: string, accepted = "") => {
+      vi.stubEnv("SIMURGH_SECRET", secret);
+      vi.stubEnv("SIMURGH_ACCEPTED_SECRETS", accepted);
+      await (await start(url)).endpoint.stop();
+    };
+
+    await run("");
+    await run(OLD);
+    await send(database, 1);
+    for (const other of ["", NEW]) await expect(run(other)).rejects.toThrow(/store_unusable.*release-store/);
+    expect(await waiting(database)).toBe(2);
+
+    await run(NEW, OLD);
+    await run(OLD, NEW);
+    await run(NEW);
+    await expect(run(OLD)).rejects.toThrow("belongs to a cluster");
+
+    expect(await releaseOutbox({ url })).toBe(true);
+    await run(OLD);
+    await expect(run(NEW)).rejects.toThrow("belongs to a cluster");
+    expect(await releaseOutbox({ url, schema: "none" })).toBe(false);
+  });
+
+  it("stop when a cluster claims the outbox, and don't claim a released one again", async () => {
+    const database = await newDatabase();
+    const laptop = await start(database.url);
+    const production = await start(database.url, { secretKeyBase: OLD.repeat(3) });
+
+    await sendSlowly(database, 1, 10);
+    await expectAll([production], 10);
+    await until(() => laptop.errors.join().includes("belongs to a cluster"), "the error");
+    expect(laptop.received.plain).toEqual([]);
+
+    await releaseOutbox({ url: database.url });
+    await start(database.url, { secretKeyBase: NEW.repeat(3) });
+    await until(() => production.errors.join().includes("belongs to a cluster"), "the error");
+  });
+
+  it.each([
+    ["deletes the messages", dropOnce("before delete on simurgh.outbox"), {}],
+    ["deletes their places", dropOnce("before delete on simurgh.committed"), {}],
+    ["commits", dropOnce("after delete on simurgh.outbox", true), {}],
+    ["sets a message aside", dropOnce("before insert on simurgh.rejected"), {}],
+    ["stores the history", dropOnce("before insert on simurgh.messages"), {}],
+    ["leaves copies", dropOnce("before insert on simurgh.outbox_copies"), { unlinked: true }],
+    ["deletes its copies", dropOnce("before delete on simurgh.outbox_copies"), { unlinked: true }],
+  ])("send each message once if the connection drops while one %s", async (_, fault, setUp) => {
+    const database = await newDatabase();
+    const startNode = () => start(database.url, "unlinked" in setUp ? { pubsub: local() } : {});
+    const nodes = [await startNode(), await startNode()];
+    await database.client.query(fault);
+
+    await database.client.query("begin; select simurgh.broadcast('room:1', 'phx_close', '{}')");
+    await send(database, 1, 3);
+    await database.client.query("commit");
+    const attempts = async () =>
+      Number((await database.client.query("select last_value from attempts")).rows[0].last_value);
+    await until(async () => (await attempts()) > 1, "the second attempt");
+    await send(database, 4);
+
+    await expectAll(nodes, 4);
+  });
+
+  it("don't send what a linked reader has sent and couldn't delete", async () => {
+    const database = await newDatabase();
+    const url = await asLeastRole(database);
+    const role = new URL(url).username;
+    await database.client.query(`grant all on all tables in schema simurgh to ${role}`);
+    const nodes = [await start(url, { name: "a" }), await start(database.url, { name: "b" })];
+    await database.client.query(`revoke delete on simurgh.outbox from ${role}`);
+
+    await send(database, 1, 3);
+    await expectAll(nodes, 3);
+    await nodes[0]?.endpoint.stop();
+    await send(database, 4);
+
+    await expectAll(nodes.slice(1), 4);
+  });
+});
