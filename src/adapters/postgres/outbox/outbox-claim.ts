@@ -7,7 +7,6 @@ import type { Client } from "pg";
 import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../../cluster/claim.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { cannotOpen } from "../../shared/store-errors.js";
-import type { PostgresAccess } from "../connection/access.js";
 import { Dialer } from "../connection/dialer.js";
 import { limitLockWait } from "../connection/lock-timeout.js";
 import { explain } from "../connection/postgres-errors.js";
@@ -100,14 +99,15 @@ export function beginAdmission(schema: string): string {
 }
 
 /** Lets any cluster claim the outbox. Resolves with whether the schema has one. Rejects with `store_unusable` or `engine_not_installed`. */
-export async function releaseOutbox(
-  options: PostgresAccess & { readonly schema?: string | undefined },
-): Promise<boolean> {
+export async function releaseOutbox(options: {
+  readonly url: string | undefined;
+  readonly schema?: string | undefined;
+}): Promise<boolean> {
   const schema = requireSchema(options.schema ?? defaultSchema);
   const done = new AbortController();
 
   try {
-    const client = await new Dialer(options, "release").dial(done.signal);
+    const client = await new Dialer({ url: options.url, client: undefined }, "release").dial(done.signal);
     const found = await sessionOf(client).query(`select where to_regclass('${schema}.outbox') is not null`);
     if (found.length === 0) return false;
 
