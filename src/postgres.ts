@@ -11,4 +11,13 @@ export {
 export { type PostgresOptions, postgres } from "./adapters/postgres/outbox/relay.js";
 export { type PostgresEngineOptions, postgresEngine } from "./adapters/postgres/postgres-engine.js";
 export { type PostgresStoreOptions, postgresStore } from "./adapters/postgres/store/postgres-store.js";
-export type { OutboxHost, OutboxMessage, OutboxRelay, OutboxStats } from "./endpoint/outbox-relay.js";
+export type { ClaimIds } from "./cluster/claim.js";
+export type {
+  OpenedOutbox,
+  OutboxCluster,
+  OutboxHost,
+  OutboxMessage,
+  OutboxNode,
+  OutboxRelay,
+  OutboxStats,
+} from "./endpoint/outbox-relay.js";
