@@ -1,4 +1,4 @@
-import { checkOptionsOf } from "../options/read-options.js";
+import { checkOptionsOf, withInherited } from "../options/read-options.js";
 import { readId } from "../shared/json.js";
 import { cannotRevoke, type Revocation } from "./auth-options.js";
 import { type Revocations, revocationEntry, revocationKinds } from "./revocation-table.js";
@@ -25,9 +25,8 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   const [kind, another] = revocationKinds.filter((one) => names[one] !== undefined);
   if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
 
-  // A user whose id is undefined must not become everyone.
-  const isForEveryone =
-    issuedBefore !== undefined && !["user", "socketId", "tokenId"].some((name) => name in revocation);
+  // A name that is undefined, or a misspelt getter, must not become everyone.
+  const isForEveryone = issuedBefore !== undefined && Object.keys(withInherited(revocation)).length === 1;
   if (kind === undefined && !isForEveryone)
     throw cannotRevoke("name what to revoke: user, socketId and tokenId are all undefined");
 

@@ -250,9 +250,7 @@ function withAllNames(revocation: Revocation): object {
   const sent = JSON.parse(JSON.stringify({ ...revocation, user, socketId, tokenId, issuedBefore }));
   if ((sent.user ?? sent.socketId ?? sent.tokenId) !== undefined) return sent;
 
-  const names = [
-    ...Object.keys(revocation),
-    ...["user", "socketId", "tokenId"].filter((name) => name in revocation),
-  ];
+  const isOfClass = Object.getPrototypeOf(Object.getPrototypeOf(revocation) ?? Object.prototype) !== null;
+  const names = [...Object.keys(revocation), ...(isOfClass ? ["user"] : [])];
   return Object.fromEntries(names.map((name) => [name, sent[name] ?? null]));
 }

@@ -161,7 +161,7 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
         throw invalid(
           `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
         );
-      if (isSocketAuth(Object(assigns).auth))
+      if (isSocketAuth(Object(assigns).auth, parts))
         throw invalid(`auth is not an option of the topic "${pattern}": use socket({ auth })`);
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
@@ -170,10 +170,13 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   };
 }
 
-/** The application may have an assign of its own with that name. */
-function isSocketAuth(value: unknown): boolean {
+/** The application may have an assign of its own with that name. On a socket that would stay open, a verifier in it is enough. */
+function isSocketAuth(value: unknown, { auth }: AnySocket): boolean {
   const names = Object.keys(Object(value));
-  return names.includes("verifier") && names.every((name) => name in optionTables.socketAuth.defaults);
+  return (
+    names.includes("verifier") &&
+    (auth === undefined || names.every((name) => name in optionTables.socketAuth.defaults))
+  );
 }
 
 function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {

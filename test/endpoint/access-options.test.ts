@@ -128,6 +128,10 @@ describe("the start is refused", () => {
       'auth is not an option of the topic "a": use socket({ auth })',
       () => call(app.channel, "a", channel().join(), { auth: { verifier } }),
     ],
+    [
+      'auth is not an option of the topic "b": use socket({ auth })',
+      () => call(app.channel, "b", channel().join(), { auth: { verifier, permission: "may" } }),
+    ],
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.

@@ -173,16 +173,23 @@ describe.each([inFiles, ...storesWithServers])("a revocation in $name", (store) 
     const { env } = await startStore(store);
     const [ada, omar, kim] = [tokenOf("ada"), tokenOf("omar"), tokenOf("kim")];
 
-    const first = await startNode(env);
+    // A node listens after 3 s even without the stored revocations, and isn't ready until it has them.
+    async function startReady(ofNode: NodeJS.ProcessEnv) {
+      const node = await startNode(ofNode);
+      await until(async () => (await fetch(`http://127.0.0.1:${node.port}/ready`)).ok, "the node is ready");
+      return node;
+    }
+
+    const first = await startReady(env);
     await first.publisher.revoke({ user: "ada" }, { wait: true });
     await first.kill();
 
-    const second = await startNode({ ...env, TEST_ROOMS: "1" });
+    const second = await startReady({ ...env, TEST_ROOMS: "1" });
     expect(await Promise.all([ada, omar, kim].map(second.statusOf))).toEqual([401, 101, 101]);
     await second.publisher.revoke({ user: "omar" }, { wait: true });
     await second.kill();
 
-    const third = await startNode(env);
+    const third = await startReady(env);
     expect(await Promise.all([ada, omar, kim].map(third.statusOf))).toEqual([401, 401, 101]);
   });
 });
