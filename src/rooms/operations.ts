@@ -44,7 +44,7 @@ export interface ActionCall extends Identified {
   /** The user of the client, for `onError`. Undefined for calls of the server. */
   readonly user?: string | undefined;
   readonly only?: CallOptions["only"];
-  /** Set if a final task of this topic makes the call. See `final-task-calls.ts`. */
+  /** Set if a final task makes the call. See `final-task-calls.ts`. */
   readonly finalTask?: string | undefined;
 }
 

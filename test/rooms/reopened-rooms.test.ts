@@ -227,6 +227,34 @@ describe("a load waits for the last room's save", () => {
 });
 
 describe("a load doesn't wait", () => {
+  it.each([2, 3])("for ever if the final tasks of %i rooms call each other", async (count) => {
+    const rows = new Map<string, string[]>();
+    const topics = Array.from({ length: count }, (_, index) => `room:${index}`);
+    const lists = channel()
+      .state(async (name) => ({ items: rows.get(name) ?? [] }))
+      .join()
+      .action("add", z.string(), (room, item) => void room.state.items.push(item))
+      .action("close", (room) => {
+        room.state.items.push("Ann");
+        room.start("save");
+        room.end();
+      })
+      .task("save", async ({ topic: own, state }) => {
+        await delay(500);
+        rows.set(own, [...state.items]);
+        const index = topics.indexOf(own);
+        await nodes[index]?.endpoint.room(topics[(index + 1) % count] ?? "").call("add", "closed");
+      });
+    const nodes: RoomNode[] = await cluster().startThree(lists);
+
+    for (const name of topics) await settled(Promise.resolve(nodes[0]?.endpoint.room(name).call("close")));
+    await pass(5_000);
+    for (const name of topics)
+      expect(await settled(Promise.resolve(nodes[0]?.endpoint.room(name).state()))).toEqual({
+        items: ["Ann", "closed"],
+      });
+  });
+
   it.each([
     ["for a task with blocksLoad: false", (app: App) => app.channel(app.load, { blocksLoad: false })],
     ["for a task that was given up", (app: App) => app.channel(app.load, { retryMs: 0 })],

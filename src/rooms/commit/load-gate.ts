@@ -52,7 +52,10 @@ export class LoadGate {
     if (this.#check.kind === "none") this.#startCheck();
     if (this.#check.kind !== "done") return "checking";
 
-    const awaited = this.#check.tasks?.filter(({ id }) => !callers.has(id));
+    const { taskWaits } = this.#host;
+    const awaited = this.#check.tasks?.filter(
+      ({ id }) => ![...callers].some((one) => taskWaits.mayOvertake(one, id)),
+    );
     if (awaited?.length === 0) {
       this.#closedSinceMs = undefined;
       return "open";
@@ -61,6 +64,9 @@ export class LoadGate {
     const { clock } = this.#host.context;
     this.#closedSinceMs ??= clock.monotonic();
     const isLong = clock.monotonic() - this.#closedSinceMs >= LONG_WAIT_MS;
+
+    if (callers.size > 0 && awaited !== undefined && this.#cancelPoll === undefined)
+      taskWaits.tell({ callers: [...callers], awaited: awaited.map(({ id }) => id) });
 
     this.#cancelPoll ??= clock.after(isLong ? LONG_POLL_MS : POLL_MS, () => this.#askAgain());
     if (isLong && awaited?.[0] !== undefined) this.#logWait(awaited[0]);
@@ -108,7 +114,7 @@ export class LoadGate {
       topic: this.#topic,
       name,
       attempts,
-      fix: "fix what keeps the task from finishing. If it saves nothing that the room loads, give it blocksLoad: false",
+      fix: "check that the task is only slow. If it saves nothing that the room loads, give it blocksLoad: false",
     });
   }
 }

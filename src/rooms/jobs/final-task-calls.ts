@@ -4,13 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { Job } from "../record.js";
 import { idOf } from "./attempts.js";
 
-interface FinalTask {
-  /** The topic of the ended room. */
-  readonly topic: string;
-  readonly id: string;
-}
-
-const current = new AsyncLocalStorage<FinalTask | undefined>();
+const current = new AsyncLocalStorage<string | undefined>();
 let runningCount = 0;
 
 /** Identifies a final task in the whole store. `room` is its room of final tasks. */
@@ -18,20 +12,19 @@ export function finalTaskIdOf(room: string, job: Pick<Job, "name" | "key">): str
   return `${idOf(job)} ${room}`;
 }
 
-export async function runAsFinalTask(task: FinalTask, run: () => unknown): Promise<void> {
+export async function runAsFinalTask(id: string, run: () => unknown): Promise<void> {
   runningCount++;
   try {
-    await current.run(task, run);
+    await current.run(id, run);
   } finally {
     // Before Node 24, an enabled context slows down every promise of the process.
     if (--runningCount === 0) current.disable();
   }
 }
 
-/** The id of the final task of this topic that is calling, if any. */
-export function callingFinalTask(topic: string): string | undefined {
-  const task = current.getStore();
-  return task?.topic === topic ? task.id : undefined;
+/** The id of the final task that is calling, if any. */
+export function callingFinalTask(): string | undefined {
+  return current.getStore();
 }
 
 /** For work that a final task may set off, but that serves other callers too. */

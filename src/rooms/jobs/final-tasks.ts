@@ -44,7 +44,7 @@ export function finalTasksDefinition(definition: RoomDefinition, logger: Logger)
       const id = finalTaskIdOf(task.topic, { name, key: task.key });
       const attempt = () => runFinalTask(name, run, topic, task, logger);
 
-      return isAwaited ? runAsFinalTask({ topic, id }, attempt) : attempt();
+      return isAwaited ? runAsFinalTask(id, attempt) : attempt();
     };
     return [name, runFinal] as const;
   });

@@ -16,6 +16,9 @@ import { finalTaskIdOf } from "./final-task-calls.js";
 /** A room with an unfinished task is due within this time: no lease and no pause between attempts is longer. */
 const DUE_WITHIN_MS = 2 * ROOM_LEASE_MS;
 
+/** While a node that lists no final tasks is running, loads share a search for this long. */
+const SEARCH_AGE_MS_MAX = 5_000;
+
 /** A final task that has neither succeeded nor been given up. */
 export interface UnfinishedTask extends Pick<Job, "name" | "attempts"> {
   /** See `finalTaskIdOf`. */
@@ -73,7 +76,7 @@ export class UnfinishedTasks {
   /** 0.7 stores rooms of final tasks without listing them. So a node searches the due rooms once, and again after such a node has run. */
   async #findUnlisted(topic: string): Promise<string[]> {
     const { clock } = this.#context;
-    const neededFromMs = Math.min(this.#peers.earlierReleaseUntilMs, clock.monotonic());
+    const neededFromMs = Math.min(this.#peers.earlierReleaseUntilMs, clock.monotonic() - SEARCH_AGE_MS_MAX);
 
     while (this.#search === undefined || this.#search.beganAtMs < neededFromMs)
       await this.#searching.run(() => this.#searchDueRooms());

@@ -6,6 +6,7 @@
  * does it, even one without the channel or in a secondary cluster.
  */
 
+import { SingleFlight } from "../../shared/single-flight.js";
 import { textHash } from "../../shared/text-hash.js";
 import { publishBareNotice } from "../cluster/wire.js";
 import { decodeRecord, type Encoded } from "../codec.js";
@@ -46,6 +47,7 @@ export class SnapshotExpiry {
   readonly #busyTopics = new Set<string>();
   /** Keys that are left alone after a failure. */
   readonly #paused = new Map<string, { readonly work: Work; readonly untilMs: number }>();
+  readonly #searching = new SingleFlight();
   /** When the last search for snapshots without a due time began. Monotonic, like the pauses. */
   #searchedAtMs: number | undefined = undefined;
 
@@ -53,8 +55,8 @@ export class SnapshotExpiry {
     this.#host = host;
   }
 
-  /** Starts clearing the rooms whose snapshots are in a list of due rooms. Rejects if the store fails. */
-  async actOn(due: readonly DueRoom[]): Promise<void> {
+  /** Starts clearing the rooms whose snapshots are in a list of due rooms. */
+  actOn(due: readonly DueRoom[]): void {
     const { clock } = this.#host.context;
 
     for (const { room: key, dueAtMs } of due) {
@@ -72,7 +74,12 @@ export class SnapshotExpiry {
     }
 
     this.#startWork();
-    if (this.#needsSearch) await this.#searchUndated();
+
+    // In a large store it takes seconds, for which no timer may wait.
+    if (this.#needsSearch && this.#searching.current === undefined)
+      this.#searching
+        .run(() => this.#searchUndated())
+        .catch((cause: unknown) => this.#host.storeHealth.failed(cause));
   }
 
   /** 0.7 gives no snapshot a due time. So a node searches once, and again while and after such a node runs. */
