@@ -12,9 +12,15 @@ export function isMember(claim: readonly string[], { known }: ClaimIds): boolean
   return claim.length === 0 || claim.some((id) => known.includes(id));
 }
 
-/** The claim that a member leaves when it starts. It drops the secrets that it no longer accepts, which ends a change of the secret. */
+/**
+ * The claim that a member leaves when it starts, the newest secret last. It drops earlier secrets that it no longer accepts, which ends a
+ * change. It keeps later ones, because an old node may restart during a deploy.
+ */
 export function claimAtStart(claim: readonly string[], { own, known }: ClaimIds): readonly string[] {
-  return own === undefined ? claim : [...new Set([...claim.filter((id) => known.includes(id)), own])];
+  if (own === undefined) return claim;
+
+  const withOwn = [...new Set([...claim, own])];
+  return withOwn.filter((id, index) => known.includes(id) || index > withOwn.indexOf(own));
 }
 
 /** What a node that isn't a member is told. `what` is the store or the outbox, and `separate` how to get one's own. */
@@ -22,7 +28,8 @@ export function notMemberMessage(what: string, separate: string, releaseCommand:
   return [
     `${what} belongs to a cluster with another secret, so this node leaves it alone.`,
     `For another environment, use another database, or ${separate}.`,
-    "If you have changed SIMURGH_SECRET, put the old one in SIMURGH_ACCEPTED_SECRETS.",
+    "A node or worker of that cluster needs its SIMURGH_SECRET, or its secretKeyBase if it has none.",
+    "If you have changed the secret, put the old one in SIMURGH_ACCEPTED_SECRETS.",
     `If that is lost, or this database is a copy, hand it over with: ${releaseCommand}`,
   ].join(" ");
 }

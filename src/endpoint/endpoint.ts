@@ -248,8 +248,7 @@ export class EndpointCore {
       ...cluster.claimIds,
       ...(options.claimsStore === false && { own: undefined }),
     };
-    const claim =
-      store && claimIds && new StoreClaim({ storeName: store.name, claimIds, ids: new Ids(random), logger });
+    const claim = store && claimIds && new StoreClaim({ store, claimIds, ids: new Ids(random), logger });
 
     const pacer = new Pacer(clock);
     const roomLimits = readOptions(optionTables.rooms, options.rooms);
@@ -485,7 +484,8 @@ export class EndpointCore {
       await this.#waitForHistory();
 
       // Last, because it broadcasts at once.
-      if (this.#state === "starting") await this.nodeOutbox?.start(this.pubsub, this.#messagesKept);
+      if (this.#state === "starting")
+        await this.nodeOutbox?.start(this.pubsub, this.#messagesKept, this.#isPrimary);
     } catch (cause) {
       await this.stop();
       throw cause;
@@ -509,6 +509,8 @@ export class EndpointCore {
       this.#cancels.push(logKeyConflicts(this.statuses, this.clock, this.logger));
     this.#cancels.push(this.#rebalancer.start());
   }
+
+  readonly #isPrimary = (): boolean => this.rooms?.served?.host.clusterLease.isPrimary ?? true;
 
   /** Whoever sees this node ready may rely on it, and stop another one. So the history must have its copies here by then. */
   async #waitForHistory(): Promise<void> {

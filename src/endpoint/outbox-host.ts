@@ -25,7 +25,7 @@ type Reach = "cluster" | "node";
 
 interface Parts
   extends Pick<NodeParts, "pubsub" | "clock" | "logger">,
-    Pick<OutboxCluster, "readerId" | "claimIds"> {
+    Pick<OutboxCluster, "readerId" | "claimIds" | "mayClaim"> {
   readonly peers: OutboxPeers;
   /** `messages` of the history, which is also the measure for its ids. */
   readonly messagesKept: number;
@@ -33,7 +33,7 @@ interface Parts
 
 /** Broadcasts the messages of a relay as `endpoint.broadcast` does, but with one order for all events of a topic. */
 export function outboxHost(parts: Parts): OutboxHost {
-  const { pubsub, clock, logger, messagesKept, peers, readerId, claimIds } = parts;
+  const { pubsub, clock, logger, messagesKept, peers, readerId, claimIds, mayClaim } = parts;
   /** Messages that the history has not confirmed yet. */
   const unconfirmed = new Set<Promise<void>>();
 
@@ -104,6 +104,7 @@ export function outboxHost(parts: Parts): OutboxHost {
     cluster: {
       readerId,
       claimIds,
+      mayClaim,
       linksLate: pubsub.engine === "mesh",
       reaches: (reader) => peers.reaches(reader),
       ask: () => peers.ask(),

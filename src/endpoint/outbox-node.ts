@@ -59,14 +59,14 @@ export class NodeOutbox implements StoreUser {
   }
 
   /** Call it last, because it broadcasts at once. `messagesKept` is the history's limit. */
-  async start(pubsub: PubSub<NodeHistory>, messagesKept: number): Promise<void> {
+  async start(pubsub: PubSub<NodeHistory>, messagesKept: number, mayClaim: () => boolean): Promise<void> {
     const readerId = this.#readerId;
     const peers = new OutboxPeers(pubsub, readerId, this.#node.clock);
     this.#peers = peers;
 
     await peers.start();
     if (this.#peers === peers)
-      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, readerId }));
+      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, readerId, mayClaim }));
   }
 
   async stop(): Promise<void> {

@@ -38,6 +38,8 @@ export interface OutboxCluster {
   /** Identifies this start of this node. Names don't: two fleets have the same ones. */
   readonly readerId: string;
   readonly claimIds: ClaimIds;
+  /** False while another cluster is the primary of this node's store. */
+  mayClaim(): boolean;
   /** Whether links to other nodes can still form after the start, as in the mesh. */
   readonly linksLate: boolean;
   /** Whether `send` reaches the clients of that reader. */

@@ -42,7 +42,7 @@ async function canStart(secrets: Secrets, options?: Options): Promise<boolean> {
     await stop(await start(secrets, options));
     return true;
   } catch (error) {
-    expect(String(error)).toMatch(/store_unusable.*another secret.*--prefix.*release-store --store shared/);
+    expect(String(error)).toMatch(/store_unusable.*another secret.*--prefix.*hand it over/);
     expect(cluster().nodes.at(-1)?.writes).toBe(0);
     return false;
   }
@@ -82,6 +82,11 @@ describe.each(Object.entries(kinds))("a cluster with %s", (_kind, options) => {
     expect(results).toEqual([true, false, true, true, true, true, false]);
   });
 
+  it("keeps its new secret if an old node restarts during the change", async () => {
+    for (const secrets of [[OLD], [NEW, OLD], [OLD]] as const) await canStart(secrets, options());
+    expect(await canStart([NEW], options())).toBe(true);
+  });
+
   it("claims nothing without a lasting secret", async () => {
     await stop(await start([], options()));
     expect([await canStart([OTHER]), await canStart([], options())]).toEqual([true, false]);
@@ -94,15 +99,6 @@ it("a secret in the code counts, also beside a new one", async () => {
   expect(await canStart([], inCode)).toBe(true);
   expect(await canStart([], { secretKeyBase: OTHER })).toBe(false);
   expect([await canStart([NEW], inCode), await canStart([], inCode)]).toEqual([true, true]);
-});
-
-it("an old node that restarts during a change doesn't lock the new secret out", async () => {
-  await start([OLD]);
-  await start([NEW, OLD]);
-  await start([OLD]);
-  await pass(2_000);
-
-  expect(await canStart([NEW])).toBe(true);
 });
 
 it("only the primary claims, and a node that was there before then serves no rooms", async () => {
@@ -132,7 +128,7 @@ it("only the primary claims, and a node that was there before then serves no roo
 
 it("a release holds while the former cluster runs, and the next one claims the store", async () => {
   const former = await start([OLD]);
-  expect([await release(), await release()]).toEqual([true, false]);
+  expect([await release(), await release()]).toEqual([[expect.any(String)], []]);
   await pass(25_000);
 
   await start([NEW]);

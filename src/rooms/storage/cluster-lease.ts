@@ -100,6 +100,10 @@ export class ClusterLease {
     return role.lease.patterns.some((other) => overlap(pattern, other));
   }
 
+  get isPrimary(): boolean {
+    return this.#role.kind === "primary";
+  }
+
   get #sharesRooms(): boolean {
     return this.#user.patterns.some((pattern) => this.isSecondaryFor(pattern));
   }
@@ -145,7 +149,7 @@ export class ClusterLease {
     }
 
     await this.#look(clusterIds);
-    await claim?.keep(this.#store, this.#role.kind === "primary");
+    await claim?.keep(this.#store, this.isPrimary);
     await this.#migrateStore();
   }
 

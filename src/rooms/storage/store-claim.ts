@@ -2,7 +2,7 @@ import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../c
 import { isStoreRefusal, plainMessageOf, SimurghError, StoreUnreachableError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import type { Ids } from "../room-context.js";
-import type { RoomStore } from "../store.js";
+import type { RoomStore, Store } from "../store.js";
 import { CLAIM_KEY, CLUSTER_LEASE_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
@@ -13,7 +13,7 @@ type Claim = readonly string[];
 const CONFLICTS_MAX = 20;
 
 interface ClaimContext {
-  readonly storeName: string;
+  readonly store: Pick<Store, "name" | "releaseCommand">;
   readonly claimIds: ClaimIds;
   readonly ids: Ids;
   readonly logger: Logger;
@@ -36,11 +36,12 @@ export class StoreClaim {
   /** Writes nothing. Rejects with `store_unusable` if the store belongs to another cluster, or doesn't say. */
   async check(store: RoomStore): Promise<void> {
     await this.#read(store).catch((cause: unknown) => {
-      const message = `the store ${this.#context.storeName} doesn't tell which cluster it belongs to: ${plainMessageOf(cause)}`;
-      const isFinal = isStoreRefusal(cause) || cause instanceof SyntaxError;
-      throw isFinal
-        ? new SimurghError("store_unusable", message, { cause })
-        : new StoreUnreachableError(message, cause);
+      const message = `the store ${this.#context.store.name} doesn't tell which cluster it belongs to: ${plainMessageOf(cause)}`;
+      if (!isStoreRefusal(cause) && !(cause instanceof SyntaxError))
+        throw new StoreUnreachableError(message, cause);
+
+      const fix = "That is recorded among its rooms, so every node needs the permissions in docs/stores.md";
+      throw new SimurghError("store_unusable", `${message}. ${fix}`, { cause });
     });
 
     if (!this.#isMember) throw new SimurghError("store_unusable", this.#refusal);
@@ -74,8 +75,7 @@ export class StoreClaim {
   /** Adds this node's id to the claim of its cluster, or makes the first claim. Call `check` or `look` first. Rejects if the store fails. */
   async keep(store: RoomStore, mayClaim: boolean): Promise<void> {
     const { claimIds, ids } = this.#context;
-    const { own } = claimIds;
-    if (own === undefined) return;
+    if (claimIds.own === undefined) return;
 
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
       if (attempt > 0) await this.#read(store);
@@ -83,10 +83,10 @@ export class StoreClaim {
       const stored = this.#stored;
       const claim = stored?.value ?? [];
       // A release must hold while the last nodes of the former cluster are running.
-      const isReleased = stored !== undefined && this.#hasJoined;
-      if (claim.length === 0 ? !mayClaim || isReleased : !this.#isMember) return;
+      if (this.#hasJoined && stored !== undefined) return;
+      if (claim.length === 0 ? !mayClaim : !this.#isMember) return;
 
-      const value = this.#hasJoined ? [...new Set([...claim, own])] : claimAtStart(claim, claimIds);
+      const value = claimAtStart(claim, claimIds);
       if (
         value.join() === claim.join() ||
         (await writeSystemRecord(store, CLAIM_KEY, stored, { value }, ids))
@@ -107,18 +107,21 @@ export class StoreClaim {
   }
 
   get #refusal(): string {
-    const { storeName } = this.#context;
-    const separate = storeName === "files" ? "another folder" : "another --prefix";
-    return notMemberMessage(`the store ${storeName}`, separate, `simurgh release-store --store ${storeName}`);
+    const { name, releaseCommand = `the deletion of its room ${CLAIM_KEY}` } = this.#context.store;
+    return notMemberMessage(
+      `the store ${name}`,
+      name === "files" ? "another folder" : "another --prefix",
+      releaseCommand,
+    );
   }
 }
 
-/** Lets the next cluster claim a store. Resolves with false if no cluster had. */
-export async function releaseClaim(store: RoomStore, ids: Ids): Promise<boolean> {
+/** Lets the next cluster claim a store. Resolves with the claim that it had. */
+export async function releaseClaim(store: RoomStore, ids: Ids): Promise<Claim> {
   for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
     const stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
-    if (stored === undefined || stored.value.length === 0) return false;
-    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: [] }, ids)) return true;
+    if (stored === undefined || stored.value.length === 0) return [];
+    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: [] }, ids)) return stored.value;
   }
   throw new Error(`the nodes keep changing ${CLAIM_KEY}`);
 }

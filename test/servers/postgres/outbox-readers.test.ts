@@ -231,6 +231,45 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await expectAll(linked, 5);
   });
 
+  it("with the least grants: a second gets its share once the role has more", async () => {
+    const database = await newDatabase();
+    const url = await asLeastRole(database);
+    const first = await start(url);
+
+    await database.client.query(`grant all on all tables in schema simurgh to ${new URL(url).username}`);
+    const second = await start(url);
+    await sendSlowly(database, 1, 20);
+    await expectAll([first, second], 20);
+  });
+
+  it("without a secret: production doesn't hear a laptop's broadcasts", async () => {
+    const database = await newDatabase();
+    const laptop = await start(database.url);
+    vi.stubEnv("NODE_ENV", "production");
+    const production = await start(database.url);
+
+    for (const topic of ["room:1", "plain:1"]) await laptop.endpoint.broadcast(topic, "said", { n: 0 });
+    await sendSlowly(database, 1, 5);
+    await expectAll([production], 5);
+  });
+
+  it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {
+    const { url } = await newDatabase();
+    const options = {
+      sockets: { "/socket": withRooms },
+      store: postgresStore({ url }),
+      rooms: { acceptDataLoss: true },
+    };
+    await start(url, options);
+    await (await start(url, { ...options, secretKeyBase: NEW.repeat(3) })).endpoint.stop();
+
+    await start(url, { secretKeyBase: OLD.repeat(3) });
+    expect([await releaseOutbox({ url, of: ["another"] }), await releaseOutbox({ url })]).toEqual([
+      false,
+      true,
+    ]);
+  });
+
   it.each(["the owner", "a role with the least grants"])("belong to one cluster, as %s", async (who) => {
     const database = await newDatabase();
     const url = who === "the owner" ? database.url : await asLeastRole(database);
@@ -247,7 +286,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     expect(await waiting(database)).toBe(2);
 
     await run(NEW, OLD);
-    await run(OLD, NEW);
+    await run(OLD);
     await run(NEW);
     await expect(run(OLD)).rejects.toThrow("belongs to a cluster");
 

@@ -137,6 +137,14 @@ describe("on PostgreSQL", () => {
 
     expect((await start(node, staging)).result).toEqual(isRefused);
     expect((await start([...node, "--prefix", "staging"], staging)).result).toBe("started");
+
+    // The command in the message must not release production.
+    const { result } = await start([...node, "--prefix", "staging"], { ...staging, SIMURGH_SECRET: "" });
+    await runSimurgh(result.split("hand it over with: simurgh ")[1]?.split(" ") ?? [], staging);
+    expect((await start([...node, "--prefix", "staging"], { ...staging, SIMURGH_SECRET: "" })).result).toBe(
+      "started",
+    );
+    expect((await start(node, staging)).result).toEqual(isRefused);
   });
 
   it("a copy of the database still belongs to its cluster", async () => {

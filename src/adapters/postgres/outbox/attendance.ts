@@ -76,6 +76,8 @@ export class Attendance {
     const nowMs = this.#host.clock.monotonic();
     if (this.#admittedAtMs !== undefined && nowMs < this.#nextRenewalMs) return;
     if (this.#admittedAtMs === undefined) await this.#admit();
+    // The role may have got its grants, so that a second instance can start.
+    else if (!this.tables.isListed) await this.tables.inspect(false);
 
     const { claim, readers } = await this.tables.renew();
     await this.#keepClaim(claim);
@@ -128,7 +130,7 @@ export class Attendance {
 
     // Later, missing tables mean that a restore is running.
     await this.tables.inspect(isFirst);
-    if (isFirst && !this.tables.isListed) await this.#requireNoStranger();
+    if (isFirst) await this.#requireNoStranger();
     this.#admittedAtMs = this.#host.clock.monotonic();
   }
 
@@ -137,7 +139,12 @@ export class Attendance {
     const { clock } = this.#host;
     const untilMs = clock.monotonic() + (presentS + 0.5) * 1_000;
 
-    while (!(await this.tables.enterUnless((id) => !this.#cluster.reaches(id), presentS))) {
+    for (;;) {
+      // Two readers with rows leave copies for each other.
+      const listed = this.tables.isListed ? (await this.tables.renew()).readers.map(({ id }) => id) : [];
+      if (await this.tables.enterUnless((id) => !this.#cluster.reaches(id) && !listed.includes(id), presentS))
+        return;
+
       if (clock.monotonic() >= untilMs) throw new StrangerRefusal(strangerMessage(this.#schema));
 
       this.#cluster.ask();
@@ -148,6 +155,7 @@ export class Attendance {
   async #keepClaim(seen: Claim): Promise<void> {
     const next = (claim: Claim): Claim => {
       requireMember(claim, this.#cluster.claimIds, this.#schema);
+      if ((claim ?? []).length === 0 && !this.#cluster.mayClaim()) return undefined;
       return nextClaim(claim, this.#cluster.claimIds, this.#standing.hasBeenMember);
     };
 
@@ -215,8 +223,8 @@ export class Attendance {
 function strangerMessage(schema: string): string {
   return [
     `Another instance reads the outbox in the schema ${schema}. It isn't linked to this one, so each would get only some messages.`,
-    "This role may not use the tables that pass messages between them. Connect as the owner of the outbox,",
-    `or run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`,
-    "Or give all instances the same engine.",
+    "Their role may not use the tables that pass messages between them.",
+    `Run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`,
+    "Or stop the other instance, and give all instances the same engine.",
   ].join(" ");
 }

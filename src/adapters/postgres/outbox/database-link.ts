@@ -1,6 +1,7 @@
 import type { Client } from "pg";
 import type { ClaimIds } from "../../../cluster/claim.js";
 import type { OpenedOutbox } from "../../../endpoint/outbox-relay.js";
+import { signOfProduction } from "../../../system/production.js";
 import type { PostgresAccess } from "../connection/access.js";
 import { sessionOf } from "../connection/session.js";
 import { postgresEngine } from "../postgres-engine.js";
@@ -26,7 +27,9 @@ export async function databaseLink(
       and ${mayUseSql(schema, HISTORY_TABLES, ["select", "insert", "update", "delete"])}`);
   if (allowed.length === 0) return undefined;
 
-  const database = { url, schema, prefix: PREFIX, ...(client && { client }) };
+  // Without a secret, nothing else keeps a laptop's broadcasts from production's clients.
+  const prefix = signOfProduction() === undefined ? `${PREFIX}-dev` : PREFIX;
+  const database = { url, schema, prefix, ...(client && { client }) };
   return {
     // A node that was here before the outbox was claimed must not be linked to the cluster that claims it.
     engine: postgresEngine({

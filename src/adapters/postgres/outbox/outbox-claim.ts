@@ -47,7 +47,7 @@ export async function readClaim(client: Client, schema: string): Promise<Claim> 
 export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void {
   if (isMember(claim ?? [], ids)) return;
 
-  const release = `simurgh release-store --store postgres${schema === defaultSchema ? "" : ` --schema ${schema}`}`;
+  const release = `simurgh release-store --store postgres --outbox --schema ${schema}`;
   const separate =
     "another schema, with the option schema of postgres() (--prefix doesn't separate outboxes)";
   throw new OutboxRefusal(notMemberMessage(`The outbox in the schema ${schema}`, separate, release));
@@ -102,6 +102,8 @@ export function beginAdmission(schema: string): string {
 export async function releaseOutbox(options: {
   readonly url: string | undefined;
   readonly schema?: string | undefined;
+  /** The claim of a cluster. Another cluster's outbox stays as it is. Default: any cluster. */
+  readonly of?: readonly string[] | undefined;
 }): Promise<boolean> {
   const schema = requireSchema(options.schema ?? defaultSchema);
   const done = new AbortController();
@@ -111,7 +113,8 @@ export async function releaseOutbox(options: {
     const found = await sessionOf(client).query(`select where to_regclass('${schema}.outbox') is not null`);
     if (found.length === 0) return false;
 
-    if (((await readClaim(client, schema)) ?? []).length === 0) return false;
+    const claim = (await readClaim(client, schema)) ?? [];
+    if (!claim.some((id) => options.of?.includes(id) ?? true)) return false;
 
     await changeClaim(client, schema, () => []);
     return true;

@@ -55,6 +55,7 @@ export function postgresStore(options: PostgresStoreOptions = {}): Store {
 
   const store: Store = {
     name: "postgres",
+    releaseCommand: `simurgh release-store --store postgres --prefix ${settings.prefix} --schema ${settings.schema}`,
     rooms: async (host) => new PostgresRooms(await Database.open(settings, host), settings, host),
 
     async history(host) {

@@ -35,6 +35,7 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
 
   const store: Store = {
     name: "redis",
+    releaseCommand: `simurgh release-store --store redis --prefix ${prefix}`,
     rooms: (host) => RedisRooms.open(servers, settings, host),
 
     // These are the streams of the engine. A Redis Cluster cannot keep them.
