@@ -26,7 +26,9 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
 
   // A name that is undefined, or a misspelt getter, must not become everyone.
-  const isForEveryone = issuedBefore !== undefined && Object.keys(withInherited(revocation)).length === 1;
+  const hasName = "user" in revocation || "socketId" in revocation || "tokenId" in revocation;
+  const isForEveryone =
+    issuedBefore !== undefined && !hasName && Object.keys(withInherited(revocation)).length === 1;
   if (kind === undefined && !isForEveryone)
     throw cannotRevoke("name what to revoke: user, socketId and tokenId are all undefined");
 

@@ -250,7 +250,12 @@ function withAllNames(revocation: Revocation): object {
   const sent = JSON.parse(JSON.stringify({ ...revocation, user, socketId, tokenId, issuedBefore }));
   if ((sent.user ?? sent.socketId ?? sent.tokenId) !== undefined) return sent;
 
-  const isOfClass = Object.getPrototypeOf(Object.getPrototypeOf(revocation) ?? Object.prototype) !== null;
-  const names = [...Object.keys(revocation), ...(isOfClass ? ["user"] : [])];
-  return Object.fromEntries(names.map((name) => [name, sent[name] ?? null]));
+  return Object.fromEntries(namesOf(revocation).map((name) => [name, sent[name] ?? null]));
+}
+
+/** Includes the getters of a class. */
+function namesOf(object: object): string[] {
+  const own = Object.getOwnPropertyNames(object).filter((name) => name !== "constructor");
+  const parent = Object.getPrototypeOf(object);
+  return parent && Object.getPrototypeOf(parent) ? [...own, ...namesOf(parent)] : own;
 }

@@ -4,7 +4,6 @@ import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js"
 import { phx } from "../channels/protocol/message.js";
 import { patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
-import { optionTables } from "../options/option-tables.js";
 import { withInherited } from "../options/read-options.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { type MaybePromise, Refuse } from "../shared/result.js";
@@ -161,7 +160,7 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
         throw invalid(
           `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
         );
-      if (isSocketAuth(Object(assigns).auth, parts))
+      if (isSocketAuth(Object(Object(assigns).auth)))
         throw invalid(`auth is not an option of the topic "${pattern}": use socket({ auth })`);
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
@@ -170,13 +169,9 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   };
 }
 
-/** The application may have an assign of its own with that name. On a socket that would stay open, a verifier in it is enough. */
-function isSocketAuth(value: unknown, { auth }: AnySocket): boolean {
-  const names = Object.keys(Object(value));
-  return (
-    names.includes("verifier") &&
-    (auth === undefined || names.every((name) => name in optionTables.socketAuth.defaults))
-  );
+/** The application may have an assign of its own with that name, such as a user with a list of permissions. */
+function isSocketAuth({ verifier, permissions }: Partial<SocketAuth>): boolean {
+  return verifier !== undefined || typeof permissions === "function";
 }
 
 function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {

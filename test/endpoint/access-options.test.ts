@@ -132,6 +132,11 @@ describe("the start is refused", () => {
       'auth is not an option of the topic "b": use socket({ auth })',
       () => call(app.channel, "b", channel().join(), { auth: { verifier, permission: "may" } }),
     ],
+    [
+      'auth is not an option of the topic "c": use socket({ auth })',
+      () =>
+        call(socket({ auth: { verifier } }).channel, "c", channel().join(), { auth: { permissions() {} } }),
+    ],
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.

@@ -476,17 +476,18 @@ class Misspelt {
   }
 }
 
-it.each([{ userId: undefined, issuedBefore: new Date() }, new Misspelt()])(
-  "a time with a name that JSON or a check would skip doesn't sign everyone out: %o",
-  async (revocation) => {
-    const node = await start();
-    const publisher = createPublisher({ url: `http://127.0.0.1:${node.port}/api`, key: KEY });
+it.each([
+  { userId: undefined, issuedBefore: new Date() },
+  new Misspelt(),
+  Object.defineProperty({ issuedBefore: new Date() }, "user", { value: undefined }),
+])("a time with a name that JSON or a check would skip doesn't sign everyone out: %o", async (revocation) => {
+  const node = await start();
+  const publisher = createPublisher({ url: `http://127.0.0.1:${node.port}/api`, key: KEY });
 
-    expect(() => node.endpoint.revoke(revocation)).toThrow("revocation_invalid");
-    await expect(publisher.revoke(revocation)).rejects.toMatchObject({ code: "revocation_invalid" });
-    expect(await node.statusOf(tokenOf({ iat: nowS() - 3_600 }))).toBe(200);
-  },
-);
+  expect(() => node.endpoint.revoke(revocation)).toThrow("revocation_invalid");
+  await expect(publisher.revoke(revocation)).rejects.toMatchObject({ code: "revocation_invalid" });
+  expect(await node.statusOf(tokenOf({ iat: nowS() - 3_600 }))).toBe(200);
+});
 
 it.each([
   [{ userId: "omar" }, "revoke().userId is not an option: use user"],
