@@ -3,8 +3,8 @@ import type { Clock } from "../../shared/clock.js";
 
 const TOPIC = "phx_room_waits";
 
-/** Longer than the pause between two attempts, so that two tasks needn't wait at the same moment. */
-const REMEMBER_MS = 120_000;
+/** A wait is told at least every second. One that has ended must not let a load overtake a save. */
+const REMEMBER_MS = 1_500;
 
 /** The calls of these final tasks wait for a load, which waits for those final tasks. */
 interface Wait {

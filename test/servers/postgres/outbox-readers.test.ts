@@ -270,6 +270,25 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     ]);
   });
 
+  it("are claimed after a release by a cluster that starts as the secondary", async () => {
+    const { url, client } = await newDatabase();
+    await (await start(url, { secretKeyBase: OLD.repeat(3) })).endpoint.stop();
+    await releaseOutbox({ url });
+
+    const options = {
+      sockets: { "/socket": withRooms },
+      store: postgresStore({ url }),
+      rooms: { acceptDataLoss: true },
+    };
+    const former = await start(url, options);
+    await start(url, { ...options, secretKeyBase: NEW.repeat(3) });
+    await former.endpoint.stop();
+
+    const claim = "select where obj_description('simurgh.rejected'::regclass) ~ '[0-9a-f]{16}'";
+    await until(async () => (await client.query(claim)).rowCount === 1, "the outbox is claimed");
+    await expect(start(url)).rejects.toThrow("belongs to a cluster");
+  });
+
   it.each(["the owner", "a role with the least grants"])("belong to one cluster, as %s", async (who) => {
     const database = await newDatabase();
     const url = who === "the owner" ? database.url : await asLeastRole(database);

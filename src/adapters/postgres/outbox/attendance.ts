@@ -32,6 +32,8 @@ export class StrangerRefusal extends OutboxRefusal {}
 /** What outlasts the connections of a relay. */
 export interface Standing {
   hasBeenMember: boolean;
+  /** Whether the claim has had this node's id. A secondary cluster is a member before that. */
+  hasJoined: boolean;
   /** Whether the last look has found readers that the engine doesn't reach. */
   hasStrangers: boolean;
 }
@@ -156,11 +158,12 @@ export class Attendance {
     const next = (claim: Claim): Claim => {
       requireMember(claim, this.#cluster.claimIds, this.#schema);
       if ((claim ?? []).length === 0 && !this.#cluster.mayClaim()) return undefined;
-      return nextClaim(claim, this.#cluster.claimIds, this.#standing.hasBeenMember);
+      return nextClaim(claim, this.#cluster.claimIds, this.#standing.hasJoined);
     };
 
     try {
-      if (next(seen) !== undefined) await changeClaim(this.#client, this.#schema, next);
+      const claim = next(seen) === undefined ? seen : await changeClaim(this.#client, this.#schema, next);
+      this.#standing.hasJoined ||= claim?.some((id) => id === this.#cluster.claimIds.own) === true;
       this.#standing.hasBeenMember = true;
     } catch (cause) {
       this.#admittedAtMs = undefined;

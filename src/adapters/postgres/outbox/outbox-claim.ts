@@ -54,10 +54,10 @@ export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void
 }
 
 /** The claim that a member should leave, or undefined to leave it as it is. */
-export function nextClaim(claim: Claim, ids: ClaimIds, hasBeenMember: boolean): Claim {
+export function nextClaim(claim: Claim, ids: ClaimIds, hasJoined: boolean): Claim {
   if (ids.own === undefined) return undefined;
 
-  if (!hasBeenMember) {
+  if (!hasJoined) {
     const next = claimAtStart(claim ?? [], ids);
     return next.join() === claim?.join() ? undefined : next;
   }
@@ -66,19 +66,20 @@ export function nextClaim(claim: Claim, ids: ClaimIds, hasBeenMember: boolean): 
   return isReleased || claim?.includes(ids.own) ? undefined : [...(claim ?? []), ids.own];
 }
 
-/** Changes the claim in a transaction. If this rejects, the caller MUST roll back or disconnect. */
+/** Changes the claim in a transaction, and resolves with the result. If this rejects, the caller MUST roll back or disconnect. */
 export async function changeClaim(
   client: Client,
   schema: string,
   change: (claim: Claim) => Claim,
-): Promise<void> {
+): Promise<Claim> {
   const session = sessionOf(client);
   const [row] = await session.query<{ claim: string | null; is_owner: string }>(`${beginAdmission(schema)};
     select ${claimSql(schema)} as claim, pg_has_role(relowner, 'usage') as is_owner
     from pg_class where oid = '${schema}.rejected'::regclass`);
 
-  const next = change(parseClaim(row?.claim));
-  if (next === undefined) return void (await session.query("commit"));
+  const claim = parseClaim(row?.claim);
+  const next = change(claim);
+  if (next === undefined) return session.query("commit").then(() => claim);
 
   const text = `'${[LABEL, ...next].join(" ")}'`;
   const write =
@@ -88,6 +89,7 @@ export async function changeClaim(
   // Under logical replication, a table of format 1 refuses even a deletion of nothing.
   const remove = `do $$ begin if exists (select from ${claimRow(schema)}) then delete from ${claimRow(schema)}; end if; end $$`;
   await session.query(`${remove}; ${write}; commit`);
+  return next;
 }
 
 /** Begins a transaction in which one node at a time decides whether it may read. */

@@ -87,7 +87,7 @@ class PostgresRelay implements OutboxRelay {
   #connection: ServerConnection<Link> | undefined;
   /** Undefined while there is no connection. */
   #link: Link | undefined;
-  readonly #standing: Standing = { hasBeenMember: false, hasStrangers: false };
+  readonly #standing: Standing = { hasBeenMember: false, hasJoined: false, hasStrangers: false };
   readonly #stopped = new AbortController();
   /** Waits for the end of the relay, for a limited time, and closes its connection. */
   #end: () => Promise<void> = async () => {};
