@@ -216,12 +216,12 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
   });
 
   it("with the least grants: one works, and a second is refused unless it's linked", async () => {
-    const faster = controlTime();
     const database = await newDatabase(readStored("0.7.0", "postgres-install.sql"));
     const url = await asLeastRole(database);
     const first = await start(url);
 
-    await faster(10, () => expect(start(url)).rejects.toThrow(/Another instance.*grant select/));
+    // In real time: a start goes on without a database that seems to take 5 s.
+    await expect(start(url)).rejects.toThrow(/Another instance.*grant select/);
     await send(database, 1);
     await expectAll([first], 1);
     await first.endpoint.stop();
