@@ -1,6 +1,7 @@
-import { checkOptionsOf, withInherited } from "../options/read-options.js";
+import { checkOptionsOf } from "../options/read-options.js";
 import { readId } from "../shared/json.js";
 import { cannotRevoke, type Revocation } from "./auth-options.js";
+import { givenNamesOf, REVOCATION_FIELDS } from "./revocation-names.js";
 import { type Revocations, revocationEntry, revocationKinds } from "./revocation-table.js";
 
 /** Maximum length of a subject, socket id or token id that can be revoked. */
@@ -9,8 +10,6 @@ const NAME_LENGTH_MAX = 512;
 /** Far more than the error of a synchronized clock. */
 const ISSUER_BEHIND_MS = 200;
 
-const FIELDS = { user: true, socketId: true, tokenId: true, issuedBefore: true } as const;
-
 export interface ReadRevocation extends Revocations {
   /** Tokens whose issue time is in whole seconds are valid again from this time. */
   readonly validFromMs: number;
@@ -18,7 +17,7 @@ export interface ReadRevocation extends Revocations {
 
 /** Reads the argument of `revoke`. Throws `revocation_invalid`. */
 export function readRevocation(revocation: Revocation, nowMs: number): ReadRevocation {
-  checkOptionsOf("revoke()", revocation, FIELDS, cannotRevoke);
+  checkOptionsOf("revoke()", revocation, REVOCATION_FIELDS, cannotRevoke);
 
   const { user, socketId, tokenId, issuedBefore } = revocation;
   const names = { user, socket: socketId, token: tokenId };
@@ -26,9 +25,7 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   if (another !== undefined) throw cannotRevoke("specify a user, a socket or a token, not several");
 
   // A name that is undefined, or a misspelt getter, must not become everyone.
-  const hasName = "user" in revocation || "socketId" in revocation || "tokenId" in revocation;
-  const isForEveryone =
-    issuedBefore !== undefined && !hasName && Object.keys(withInherited(revocation)).length === 1;
+  const isForEveryone = issuedBefore !== undefined && givenNamesOf(revocation).length === 1;
   if (kind === undefined && !isForEveryone)
     throw cannotRevoke("name what to revoke: user, socketId and tokenId are all undefined");
 

@@ -4,7 +4,7 @@ import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Revocation } from "./auth-options.js";
-import { Entrances } from "./entrances.js";
+import { Entrances, type Gaps, kindsOf } from "./entrances.js";
 import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
   allBuckets,
@@ -35,6 +35,8 @@ interface NodeRevocations {
   readonly isStopped: boolean;
   add(revocations: Revocations): boolean;
   share(revocations: Revocations): Promise<void>;
+  hearGaps(revocations: Revocations): Promise<void>;
+  tellGaps(): void;
 }
 
 /** The names that a socket or the HTTP API gives a client. */
@@ -44,10 +46,7 @@ interface NamesAt extends SocketNames {
 
 /** Turns the application's sign-outs into revocations, and applies them to a token at an entrance. */
 export class SignOuts {
-  /** Users may have been revoked before the first token without one arrives. */
-  readonly entrances = new Entrances(() =>
-    this.reportMissed({ entries: this.#auth.revocations.entriesOf(allBuckets) }),
-  );
+  readonly entrances: Entrances;
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
   /** What `#passOn` has added, and the other nodes don't have yet. */
@@ -56,6 +55,11 @@ export class SignOuts {
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
     this.#context = context;
+    this.entrances = new Entrances(context.clock, () => {
+      auth.tellGaps();
+      // Users may have been revoked before the first token without one arrives.
+      this.#reportOwnGap({ entries: auth.revocations.entriesOf(allBuckets) });
+    });
   }
 
   /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. Returns the error that it has reported, if it misses tokens. */
@@ -63,7 +67,7 @@ export class SignOuts {
     const read = this.#read(revocation);
     void this.#auth.share(read);
     this.#reportUnfitStore();
-    return this.reportMissed(read);
+    return this.#reportMissed(this.entrances.whyMissed(read.entries));
   }
 
   /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
@@ -71,9 +75,7 @@ export class SignOuts {
     const read = this.#read(revocation);
 
     const stored = this.#auth.share(read);
-    const [unfit, missed] = [this.#reportUnfitStore(), this.reportMissed(read)];
-
-    const done = this.#confirm(read, stored, missed ?? unfit);
+    const done = this.#confirm(read, stored, this.#reportUnfitStore());
     // The log has the failure.
     done.catch(() => {});
     return done;
@@ -82,17 +84,27 @@ export class SignOuts {
   async #confirm(
     read: ReadRevocation,
     stored: Promise<void>,
-    fault: SimurghError | undefined,
+    unfit: SimurghError | undefined,
   ): Promise<void> {
     const { clock } = this.#context;
+    const missed = this.#findMissed(read);
     try {
       await stored;
     } finally {
+      await missed;
       // The revocation is in effect either way, so the caller may go on to sign a token. This node signs by its own clock.
       const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
       if (leftMs > 0 && !this.#auth.isStopped) await pause(clock, leftMs);
     }
+
+    const fault = (await missed) ?? unfit;
     if (fault !== undefined) throw fault;
+  }
+
+  /** Other nodes may have other entrances and tokens than this one, which can be a worker without any. */
+  async #findMissed(read: Revocations): Promise<SimurghError | undefined> {
+    if (this.entrances.whyMissed(read.entries) === undefined) await this.#auth.hearGaps(read);
+    return this.#reportMissed(this.entrances.whyMissed(read.entries));
   }
 
   #read(revocation: Revocation): ReadRevocation {
@@ -102,9 +114,24 @@ export class SignOuts {
     return read;
   }
 
-  /** Tells the log and `onError` if an entrance cannot apply these revocations. */
-  reportMissed({ entries }: Pick<Revocations, "entries">): SimurghError | undefined {
-    const reason = this.entrances.whyMissed(entries);
+  /** Handles the revocations of another node, and answers if that node can't know that this one misses them. */
+  received(message: Revocations & { readonly gaps: Gaps }, isNew: boolean): void {
+    this.entrances.hear(message.gaps);
+    if (isNew) this.#reportOwnGap(message);
+
+    const { gaps } = this.entrances;
+    const isNews = (kind: keyof Gaps): boolean =>
+      gaps[kind] !== undefined && message.gaps[kind] === undefined;
+    if (kindsOf(message.entries).some(isNews)) this.#auth.tellGaps();
+  }
+
+  #reportOwnGap({ entries }: Pick<Revocations, "entries">): void {
+    const { gaps } = this.entrances;
+    for (const kind of kindsOf(entries)) this.#reportMissed(gaps[kind]);
+  }
+
+  /** Tells the log and `onError` why an entrance cannot apply a revocation, if so. */
+  #reportMissed(reason: string | undefined): SimurghError | undefined {
     if (reason === undefined) return undefined;
 
     return this.#report("a revocation misses tokens", new SimurghError("revocation_incomplete", reason));

@@ -59,7 +59,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
   const isUserEvent = (event: string, topic: string) => !isServerEvent(core.pubsub, topic, event);
 
   const { entrances } = core.auth.signOuts;
-  const entrance = entrances.add({ name: "the HTTP API", hasId: false, namesUsers: false });
+  const entrance = entrances.add({ name: "the HTTP API", id: undefined, namesUsers: false });
   const isRevocable = (token: TokenFacts | undefined): boolean =>
     token !== undefined && (Boolean(token.subject) || entrances.admitsWithoutSubject(entrance));
 

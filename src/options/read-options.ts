@@ -1,4 +1,5 @@
 import { isRecord } from "../shared/json.js";
+import { namesOf } from "../shared/names-of.js";
 import { isPromise } from "../shared/result.js";
 import { invalid, rangeFault } from "./option-checks.js";
 import { type OptionTable, optionTables, tokenTables } from "./option-tables.js";
@@ -62,11 +63,10 @@ export function checkOptionsOf<Options extends object>(
 
 /** Adds the methods of a class for `checkNames`, where a misspelt one would leave a socket open. */
 export function withInherited(options: object): object {
-  const parent = isRecord(options) && !isPromise(options) && Object.getPrototypeOf(options);
-  if (!parent || Object.getPrototypeOf(parent) === null) return options;
+  if (!isRecord(options) || isPromise(options)) return options;
 
-  const methods = Object.getOwnPropertyNames(parent).filter((name) => name !== "constructor");
-  return { ...withInherited(parent), ...Object.fromEntries(methods.map((name) => [name, true])), ...options };
+  const inherited = namesOf(Object.getPrototypeOf(options));
+  return { ...Object.fromEntries(inherited.map((name) => [name, true])), ...options };
 }
 
 function kindOf(value: unknown): string {

@@ -1,4 +1,5 @@
 import type { Revocation } from "../auth/auth-options.js";
+import { givenNamesOf } from "../auth/revocation-names.js";
 import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel-contract.js";
 import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
@@ -250,12 +251,5 @@ function withAllNames(revocation: Revocation): object {
   const sent = JSON.parse(JSON.stringify({ ...revocation, user, socketId, tokenId, issuedBefore }));
   if ((sent.user ?? sent.socketId ?? sent.tokenId) !== undefined) return sent;
 
-  return Object.fromEntries(namesOf(revocation).map((name) => [name, sent[name] ?? null]));
-}
-
-/** Includes the getters of a class. */
-function namesOf(object: object): string[] {
-  const own = Object.getOwnPropertyNames(object).filter((name) => name !== "constructor");
-  const parent = Object.getPrototypeOf(object);
-  return parent && Object.getPrototypeOf(parent) ? [...own, ...namesOf(parent)] : own;
+  return Object.fromEntries(givenNamesOf(revocation).map((name) => [name, sent[name] ?? null]));
 }

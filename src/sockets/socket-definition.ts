@@ -69,6 +69,8 @@ export interface AnySocket {
     | ((request: AuthenticatedRequest<VerifiedToken | undefined>) => MaybePromise<object>)
     | undefined;
   readonly id: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
+  /** @internal `id` as the application gave it. Sockets that share it have the same ids. */
+  readonly unboundId?: object | undefined;
   readonly user: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
   /** @internal */
   readonly routes: readonly (readonly [pattern: string, target: RouteTarget])[];
@@ -147,6 +149,7 @@ export function socket<Assigns extends object>(
     // The callbacks get the request and the assigns that their types promise.
     connect: options.connect?.bind(options) as AnySocket["connect"],
     id: options.id?.bind(options) as AnySocket["id"],
+    unboundId: options.id,
     user: options.user?.bind(options) as AnySocket["user"],
     routes: [],
   });
@@ -160,8 +163,11 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
         throw invalid(
           `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
         );
-      if (isSocketAuth(Object(Object(assigns).auth)))
-        throw invalid(`auth is not an option of the topic "${pattern}": use socket({ auth })`);
+      const misplaced = authOptionAmong(Object(assigns));
+      if (misplaced !== undefined) {
+        const fix = "use socket({ auth }), or give this assign another name";
+        throw invalid(`${misplaced} is not an option of the topic "${pattern}": ${fix}`);
+      }
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
@@ -169,9 +175,15 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   };
 }
 
-/** The application may have an assign of its own with that name, such as a user with a list of permissions. */
-function isSocketAuth({ verifier, permissions }: Partial<SocketAuth>): boolean {
-  return verifier !== undefined || typeof permissions === "function";
+/** An assign may have the name of an option, as a list of permissions does, unless it could also be that option's value. */
+function authOptionAmong(assigns: Readonly<Record<string, unknown>>): string | undefined {
+  const { auth, verifier, permissions, connect } = assigns;
+  const { verify, verifier: nested, permissions: permitted } = Object(auth);
+
+  if (typeof verify === "function" || nested !== undefined || typeof permitted === "function") return "auth";
+  if (typeof Object(verifier).verify === "function") return "verifier";
+  if (typeof permissions === "function") return "permissions";
+  return typeof connect === "function" ? "connect" : undefined;
 }
 
 function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {

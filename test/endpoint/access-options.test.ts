@@ -124,19 +124,18 @@ describe("the start is refused", () => {
       'the third argument for the topic "a" must be assigns: check clients in .join(…)',
       () => call(app.channel, "a", channel().join(), () => false),
     ],
-    [
-      'auth is not an option of the topic "a": use socket({ auth })',
-      () => call(app.channel, "a", channel().join(), { auth: { verifier } }),
-    ],
-    [
-      'auth is not an option of the topic "b": use socket({ auth })',
-      () => call(app.channel, "b", channel().join(), { auth: { verifier, permission: "may" } }),
-    ],
-    [
-      'auth is not an option of the topic "c": use socket({ auth })',
-      () =>
-        call(socket({ auth: { verifier } }).channel, "c", channel().join(), { auth: { permissions() {} } }),
-    ],
+    ...[
+      { auth: { verifier } },
+      { auth: { verifier, permission: "may" } },
+      { auth: { permissions() {} } },
+      { auth: verifier },
+      { verifier },
+      { permissions() {} },
+      { connect() {} },
+    ].map((assigns, topic): [string, () => unknown] => [
+      `${Object.keys(assigns)} is not an option of the topic "${topic}": use socket({ auth }), or give this assign another name`,
+      () => call(app.channel, String(topic), channel().join(), assigns),
+    ]),
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.
@@ -273,6 +272,12 @@ describe("the start is refused", () => {
     );
     expect(refusal).toBe(message);
   });
+});
+
+it("an assign may have the name of an option if it can't be that option", async () => {
+  const assigns = { auth: { permissions: ["read"] }, verifier: "ada", permissions: ["read"], connect: true };
+  const { port } = await mount({ socket: call(app.channel, "a", channel().join(), assigns) });
+  expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0")).status).toBe(101);
 });
 
 describe("the rights of authorize", () => {

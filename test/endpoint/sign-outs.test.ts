@@ -321,7 +321,8 @@ it.each([undefined, "kiosk"])(
 describe("a sign-out that an entrance cannot apply takes effect where it can, and fails", () => {
   const auth = { verifier: jsonVerifier };
   const plain = socket({ auth });
-  const withId = socket({ auth, id: () => "socket:ada" });
+  const id = () => "socket:ada";
+  const withId = socket({ auth, id });
   const withGuests = socket({ auth, user: () => null });
   const keys = [{ key: KEY }];
   const authorize = () => ({ token: { issuedAtS: nowS(), claims: {} }, actions: ["nodes"], topics: [] });
@@ -353,7 +354,19 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     ["a user, and a socket with guests", user, { "/socket": withGuests }, { keys }],
     ["an id, and a socket without ids", socketId, { "/socket": withId, "/b": plain }, { keys }, "/b has no"],
     ["an id, and the API", socketId, { "/socket": withId }, { keys, authorize }, "the HTTP API has no"],
-    ["an id, and sockets with ids", socketId, { "/socket": withId, "/b": withId, "/c": socket() }, { keys }],
+    [
+      "an id, and a socket with other ids",
+      socketId,
+      { "/socket": withId, "/b": socket({ auth, id: () => "b:ada" }) },
+      { keys },
+      "/b has another id function than /socket",
+    ],
+    [
+      "an id, and sockets with the same ids",
+      socketId,
+      { "/socket": withId, "/b": withId, "/c": socket(), "/d": socket({ auth, id }) },
+      { keys },
+    ],
   ])("%s", async (_what, revocation, sockets, api, cause) => {
     const [logger, reported] = [new MemoryLogger(), [] as unknown[]];
     const onError = (error: unknown) => reported.push(String(error));
@@ -373,21 +386,50 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     expect(results).toEqual(results.map(() => cause && "revocation_incomplete"));
   });
 
-  it.each([user, socketId])(
-    "and a node reports %j of a worker, also before its first token",
-    async (revocation) => {
-      const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
-      const reported: unknown[] = [];
-      const onError = (error: unknown) => reported.push(error);
-      const worker = await start({ sockets: {}, api: { keys }, pubsub: cluster.createAdapter() });
-      const node = await start({ sockets: { "/socket": plain }, onError, pubsub: cluster.createAdapter() });
+  async function startCluster(sockets: EndpointOptions["sockets"]) {
+    const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+    const reported: unknown[] = [];
+    const onError = (error: unknown) => reported.push(error);
+    const startNode = (options: NodeOptions) =>
+      start({ sockets: { "/socket": plain }, api: { keys }, pubsub: cluster.createAdapter(), ...options });
 
-      await worker.endpoint.revokeAndWait(revocation);
+    return { node: await startNode({ onError }), caller: await startNode({ sockets }), startNode, reported };
+  }
+
+  describe.each(["revokeAndWait", "POST /api/revoke?wait=true"])("%s", (way) => {
+    it.each<[string, Revocation, EndpointOptions["sockets"]]>([
+      ["a worker", user, {}],
+      ["a worker", socketId, {}],
+      ["a node that hasn't seen such a token", user, { "/socket": plain }],
+      ["a node with other sockets", socketId, { "/socket": withId }],
+    ])("on %s, for %j", async (_where, revocation, sockets) => {
+      const { node, caller, startNode } = await startCluster(sockets);
       await node.entrances.websocket(jsonToken({ user_id: 42 }));
-      await until(() => reported.length > 0, "the error is reported");
-      expect(reported[0]).toMatchObject({ code: "revocation_incomplete" });
-    },
-  );
+      const callers = [caller, await startNode({ sockets })];
+
+      const results = await Promise.all(callers.map((one) => ways[way]?.(one, revocation)));
+      expect(results).toEqual(["revocation_incomplete", "revocation_incomplete"]);
+    });
+  });
+
+  it("until the node with that entrance is gone", async () => {
+    speedUpTime(20);
+    const { node, caller } = await startCluster({});
+    await expect(caller.endpoint.revokeAndWait(socketId)).rejects.toThrow("/socket has no socket ids");
+
+    await node.endpoint.stop();
+    await lasting(13_000 / 20);
+    await caller.endpoint.revokeAndWait(socketId);
+  });
+
+  it("and a node reports an earlier sign-out at its first token of nobody", async () => {
+    const { node, caller, reported } = await startCluster({});
+    await caller.endpoint.revokeAndWait(user);
+    expect(reported).toEqual([]);
+
+    await node.entrances.websocket(jsonToken({ user_id: 42 }));
+    expect(reported).toMatchObject([{ code: "revocation_incomplete" }]);
+  });
 
   it("but not because of an expired token", async () => {
     const node = await start({ sockets: { "/socket": plain } });
@@ -480,6 +522,9 @@ it.each([
   { userId: undefined, issuedBefore: new Date() },
   new Misspelt(),
   Object.defineProperty({ issuedBefore: new Date() }, "user", { value: undefined }),
+  Object.defineProperty({ issuedBefore: new Date() }, "userId", { value: "omar" }),
+  Object.assign(Object.create({ __proto__: null, userId: "omar" }), { issuedBefore: new Date() }),
+  new Proxy({ issuedBefore: new Date() }, { has: (target, name) => name === "user" || name in target }),
 ])("a time with a name that JSON or a check would skip doesn't sign everyone out: %o", async (revocation) => {
   const node = await start();
   const publisher = createPublisher({ url: `http://127.0.0.1:${node.port}/api`, key: KEY });
