@@ -1,17 +1,15 @@
 import type { AttachedSession } from "../channels/attachment.js";
 import type { Broadcast } from "../channels/delivery/broadcast.js";
-import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
+import type { Subscriber } from "../channels/delivery/pubsub.js";
 import type { WorkQueue } from "../limits/work-queue.js";
 import type { EndpointAuthOptions } from "../options/option-groups.js";
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { SimurghError } from "../shared/errors.js";
-import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
 import { settlesWithin } from "../shared/settles-within.js";
 import type { AssignsHasher } from "./assigns-hash.js";
-import { kindsOf } from "./entrances.js";
 import {
   decodeMessage,
   encodeRevocations,
@@ -23,7 +21,6 @@ import { SessionAuth } from "./session-auth.js";
 import { type SignOutContext, SignOuts } from "./sign-outs.js";
 
 export interface EndpointAuthContext extends SignOutContext {
-  readonly pubsub: PubSub;
   readonly random: Random;
   /** Thousands of tokens may expire or be revoked at once. */
   readonly work: WorkQueue;
@@ -60,8 +57,6 @@ const DIGEST_JITTER_MS = 200;
 const STORE_FIRST_MS = 2_000;
 /** Enough for a digest, a request and the entries. */
 const ANSWER_MS_MAX = DIGEST_JITTER_MS + 300;
-/** How long a sign-out waits for nodes that cannot apply it. They answer at once. */
-const GAPS_ANSWER_MS = 200;
 /** Minimum milliseconds between two requests for the entries of other nodes. */
 const PULL_GAP_MS = 500;
 /** The same for nodes with different clocks, whose hashes are never equal. */
@@ -86,8 +81,6 @@ export class EndpointAuth implements Subscriber {
   readonly #context: EndpointAuthContext;
   readonly #storage: RevocationStorage | undefined;
   readonly #cancels: Cancel[] = [];
-  /** A stop ends them. */
-  readonly #gapWaits = new Set<AbortController>();
   #state: "idle" | "started" | "stopped" = "idle";
   /** Callbacks that will run soon. */
   readonly #scheduled = new Set<() => void>();
@@ -133,6 +126,7 @@ export class EndpointAuth implements Subscriber {
   async #join(): Promise<void> {
     if (this.#state !== "idle") return;
     this.#state = "started";
+    this.signOuts.peerGaps.start();
 
     const { pubsub, clock } = this.#context;
     this.#cancels.push(
@@ -168,7 +162,7 @@ export class EndpointAuth implements Subscriber {
   async stop(): Promise<void> {
     this.#state = "stopped";
     for (const cancel of this.#cancels.splice(0)) cancel();
-    for (const wait of this.#gapWaits) wait.abort();
+    this.signOuts.peerGaps.stop();
     this.#context.pubsub.unsubscribe(REVOCATION_TOPIC, this);
     await this.#storage?.stop();
   }
@@ -202,31 +196,6 @@ export class EndpointAuth implements Subscriber {
     return stored;
   }
 
-  /** Resolves when the other nodes have had time to say that they cannot apply revocations that were just shared. */
-  async hearGaps(revocations: Revocations): Promise<void> {
-    const { pubsub, clock } = this.#context;
-    if (pubsub.engine === "local" || this.isStopped || kindsOf(revocations.entries).length === 0) return;
-
-    // A node without `auth` subscribes at its first revocation, and may have missed the answers.
-    const subscribing = pubsub.subscribe(REVOCATION_TOPIC, this);
-    if (subscribing !== undefined && (await settlesWithin(clock, ANSWER_MS_MAX, subscribing)))
-      this.#sendEntries(revocations);
-    if (this.isStopped) return;
-
-    const wait = new AbortController();
-    this.#gapWaits.add(wait);
-    await pause(clock, GAPS_ANSWER_MS, wait.signal);
-    this.#gapWaits.delete(wait);
-  }
-
-  /** Tells the other nodes what this one cannot apply. */
-  tellGaps(): void {
-    this.#schedule(0, this.#sendGaps);
-  }
-
-  /** Every message has them. */
-  readonly #sendGaps = (): void => this.#publish("entries", {});
-
   receive(broadcast: Broadcast): void {
     const { logger, pubsub } = this.#context;
     const message = decodeMessage(broadcast);
@@ -249,8 +218,9 @@ export class EndpointAuth implements Subscriber {
       return;
     }
 
-    const isNew = isSkewed ? this.#addSkewed(message, aheadS) : this.add(message);
-    this.signOuts.received(message, isNew);
+    // The sender may have other entrances and tokens than this node.
+    if (isSkewed) this.#addSkewed(message, aheadS);
+    else if (this.add(message)) this.signOuts.reportOwnGaps(message);
     if (message.kind !== "digest") {
       // These may have been the entries that this node lacked.
       if (!this.admitsTokens()) this.#scheduleDigest();
@@ -262,7 +232,7 @@ export class EndpointAuth implements Subscriber {
   }
 
   /** Adds the revocations of a node whose clock is `aheadS` ahead of this one. */
-  #addSkewed({ sentS, everyoneBeforeS, entries }: RevocationMessage, aheadS: number): boolean {
+  #addSkewed({ sentS, everyoneBeforeS, entries }: RevocationMessage, aheadS: number): void {
     // A later time means "until now" on the sender's clock, and is moved to this clock. Earlier times may come from a third node.
     const latestUnchangedS = Math.min(sentS - SKEW_MAX_S, this.#nowS + 1 + SKEW_MAX_S);
     const onOwnClock = (second: number) => (second > latestUnchangedS ? second - aheadS : second);
@@ -271,7 +241,7 @@ export class EndpointAuth implements Subscriber {
       key,
       issuedBeforeS: onOwnClock(issuedBeforeS),
     }));
-    return this.add({ everyoneBeforeS: onOwnClock(everyoneBeforeS), entries: moved });
+    this.add({ everyoneBeforeS: onOwnClock(everyoneBeforeS), entries: moved });
   }
 
   get #nowS(): number {
@@ -362,8 +332,7 @@ export class EndpointAuth implements Subscriber {
     const { pubsub, logger } = this.#context;
     const { everyoneBeforeS = this.revocations.everyoneBeforeS, entries = [] } = content;
     const revocations = encodeRevocations({ everyoneBeforeS, entries });
-    const { gaps } = this.signOuts.entrances;
-    const message = { ...content, ...revocations, gaps, sentS: this.#nowS, from: pubsub.nodeName };
+    const message = { ...content, ...revocations, sentS: this.#nowS, from: pubsub.nodeName };
     try {
       pubsub.broadcast(REVOCATION_TOPIC, kind, message, this);
     } catch (cause) {

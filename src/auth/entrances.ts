@@ -1,4 +1,3 @@
-import type { Clock } from "../shared/clock.js";
 import { isApplicationKey, type RevocationEntry } from "./revocation-table.js";
 
 /** A socket with `auth`, or the HTTP API with `authorize`. */
@@ -11,28 +10,21 @@ export interface Entrance {
   readonly namesUsers: boolean;
 }
 
-export const gapKinds = ["user", "socket"] as const;
+const gapKinds = ["user", "socket"] as const;
 
 export type GapKind = (typeof gapKinds)[number];
 
 /** The kinds of revocations that an entrance of a node cannot apply, each with the cause and the fix. */
 export type Gaps = { readonly [Kind in GapKind]?: string | undefined };
 
-/** Longer than the time between two digests, which repeat the gaps of their sender. */
-const HEARD_MS = 12_000;
-
-/** Where the cluster accepts tokens. A user or a socket id can be revoked only if each of these places can compute it. */
+/** Where a node accepts tokens. A user or a socket id can be revoked only if each of these places can compute it. */
 export class Entrances {
   readonly #all: Entrance[] = [];
   /** One that has admitted a token without knowing its user. */
   #withUnknownUser: Entrance | undefined = undefined;
-  /** The latest gap of each kind on another node. */
-  readonly #heard = new Map<GapKind, { readonly reason: string; readonly untilMs: number }>();
-  readonly #clock: Clock;
   readonly #onFirstUnknownUser: () => void;
 
-  constructor(clock: Clock, onFirstUnknownUser: () => void) {
-    this.#clock = clock;
+  constructor(onFirstUnknownUser: () => void) {
     this.#onFirstUnknownUser = onFirstUnknownUser;
   }
 
@@ -57,7 +49,6 @@ export class Entrances {
     return true;
   }
 
-  /** Those of this node. */
   get gaps(): Gaps {
     return { user: this.#userGap(), socket: this.#socketGap() };
   }
@@ -66,7 +57,7 @@ export class Entrances {
     if (this.#withUnknownUser === undefined) return undefined;
 
     const fix = "sign them with sub, or give the socket a user function, which returns null for a guest";
-    return `${this.#withUnknownUser.name} accepts tokens that name no user, so this user's may still work: ${fix}`;
+    return `${this.#withUnknownUser.name} accepts tokens that name no user, so a sign-out can't tell which are this user's: ${fix}`;
   }
 
   #socketGap(): string | undefined {
@@ -74,30 +65,11 @@ export class Entrances {
     const other = this.#all.find(({ id }) => id === undefined || id !== withId?.id);
     if (other === undefined) return undefined;
 
-    const ids = other.id === undefined ? "no socket ids" : `another id function than ${withId?.name}`;
-    return `${other.name} has ${ids}, so this socket's tokens may still work there: revoke the user or the tokenId instead`;
-  }
+    const fix = "revoke the user or the tokenId instead";
+    if (other.id === undefined)
+      return `${other.name} has no socket ids, so this socket's tokens may still work there: ${fix}`;
 
-  /** Remembers the gaps of another node. */
-  hear(gaps: Gaps): void {
-    const untilMs = this.#clock.monotonic() + HEARD_MS;
-    for (const kind of gapKinds) {
-      const reason = gaps[kind];
-      if (reason !== undefined) this.#heard.set(kind, { reason, untilMs });
-    }
-  }
-
-  /** Undefined if the revocations hold everywhere, as far as this node knows. Otherwise the cause and the fix. */
-  whyMissed(entries: readonly RevocationEntry[]): string | undefined {
-    const { gaps } = this;
-    return kindsOf(entries)
-      .map((kind) => gaps[kind] ?? this.#heardGap(kind))
-      .find((reason) => reason !== undefined);
-  }
-
-  #heardGap(kind: GapKind): string | undefined {
-    const heard = this.#heard.get(kind);
-    return heard !== undefined && this.#clock.monotonic() < heard.untilMs ? heard.reason : undefined;
+    return `${other.name} has another id function than ${withId?.name}, so this socket's tokens may still work there: give both the same function, or ${fix}`;
   }
 }
 

@@ -106,7 +106,10 @@ export function mountAuth(
   const revokes = (credential: Credential, names: SocketNames | undefined): boolean =>
     // Without an expiry, the client has no token.
     credential.expiresAtS !== undefined &&
-    signOuts.isRevoked(credential, names && { path, id: names.id, userId: names.userId });
+    signOuts.isRevoked(
+      credential,
+      names && { path, namesUsers: naming.namesUsers, id: names.id, userId: names.userId },
+    );
 
   /** Checks the permissions and the revocation of a verified token, or of a client without one. */
   const check = async (

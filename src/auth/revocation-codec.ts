@@ -5,7 +5,6 @@
 
 import type { Broadcast } from "../channels/delivery/broadcast.js";
 import { isRecord } from "../shared/json.js";
-import { type Gaps, gapKinds } from "./entrances.js";
 import { isRevocationKey, type RevocationEntry, type Revocations } from "./revocation-table.js";
 
 export const REVOCATION_TOPIC = "phx_revocations";
@@ -17,8 +16,6 @@ export interface RevocationMessage extends Revocations {
   /** The name of the sender, and its clock. */
   readonly from: string;
   readonly sentS: number;
-  /** What the sender cannot apply. */
-  readonly gaps: Gaps;
   /** Of a digest: one hash for each bucket of the sender's table. */
   readonly hashes: readonly number[];
   /** Of a digest: whether that table includes the stored revocations. Undefined: the sender has no store, or doesn't say. */
@@ -77,15 +74,7 @@ export function decodeMessage({ event, payload }: Broadcast): RevocationMessage 
   if (!isNumbers(hashes) || !isNumbers(parts) || typeof to !== "string") return undefined;
 
   const hasStored = typeof payload.hasStored === "boolean" ? payload.hasStored : undefined;
-  const gaps = decodeGaps(payload.gaps);
-  return { kind: event, ...revocations, sentS, gaps, hashes, hasStored, parts, from, to };
-}
-
-function decodeGaps(value: unknown): Gaps {
-  const given = isRecord(value) ? value : {};
-  return Object.fromEntries(
-    gapKinds.flatMap((kind) => (typeof given[kind] === "string" ? [[kind, given[kind]]] : [])),
-  );
+  return { kind: event, ...revocations, sentS, hashes, hasStored, parts, from, to };
 }
 
 function isNumbers(value: unknown): value is number[] {

@@ -9,5 +9,5 @@ export function givenNamesOf(revocation: Revocation): string[] {
   const known = Object.keys(REVOCATION_FIELDS).filter(
     (name) => name in revocation || Reflect.get(revocation, name) !== undefined,
   );
-  return [...new Set([...known, ...namesOf(revocation)])];
+  return [...new Set([...known, ...Object.keys(revocation), ...namesOf(revocation)])];
 }

@@ -80,6 +80,9 @@ export function fingerprintKey({ fingerprint }: Revocable, path = ""): string {
   return FINGERPRINT + fingerprint + path;
 }
 
+/** The key of all tokens whose user no entrance can name. */
+export const UNNAMED_KEY = `${FINGERPRINT}unnamed`;
+
 export function isApplicationKey(kind: (typeof revocationKinds)[number], key: string): boolean {
   return key.startsWith(`${kind}:`) && !key.startsWith(FINGERPRINT);
 }
@@ -202,6 +205,10 @@ export class RevocationTable {
       (userId !== undefined && this.#covers(`user:${userId}`, token)) ||
       (id !== undefined && this.#covers(`socket:${id}`, token))
     );
+  }
+
+  revokesUnnamed(token: Revocable): boolean {
+    return this.#covers(UNNAMED_KEY, token);
   }
 
   #covers(key: string, token: Revocable): boolean {

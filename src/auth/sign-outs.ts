@@ -1,19 +1,23 @@
+import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { Clock } from "../shared/clock.js";
 import type { ReportError } from "../shared/error-hook.js";
 import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Revocation } from "./auth-options.js";
-import { Entrances, type Gaps, kindsOf } from "./entrances.js";
+import { type Entrance, Entrances, type GapKind, kindsOf } from "./entrances.js";
+import { PeerGaps } from "./peer-gaps.js";
 import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
   allBuckets,
   fingerprintKey,
+  isApplicationKey,
   type Revocable,
   type RevocationEntry,
   type Revocations,
   type RevocationTable,
   type SocketNames,
+  UNNAMED_KEY,
 } from "./revocation-table.js";
 
 /** A clock that differs by more must not revoke the tokens that other nodes sign next. */
@@ -22,6 +26,7 @@ const SMALL_LEAD_MS_MAX = 1_000;
 export interface SignOutContext {
   /** The time of the cluster, and how far the clock of this node is ahead of it. */
   readonly clock: Clock & { readonly aheadMs?: number };
+  readonly pubsub: PubSub;
   readonly logger: Logger;
   readonly reportError: ReportError;
   /** The cause and the fix, if a restart would undo a revocation and nobody has accepted that. */
@@ -35,31 +40,33 @@ interface NodeRevocations {
   readonly isStopped: boolean;
   add(revocations: Revocations): boolean;
   share(revocations: Revocations): Promise<void>;
-  hearGaps(revocations: Revocations): Promise<void>;
-  tellGaps(): void;
 }
 
 /** The names that a socket or the HTTP API gives a client. */
-interface NamesAt extends SocketNames {
+interface NamesAt extends SocketNames, Pick<Entrance, "namesUsers"> {
   readonly path: string;
 }
 
 /** Turns the application's sign-outs into revocations, and applies them to a token at an entrance. */
 export class SignOuts {
-  readonly entrances: Entrances;
+  readonly entrances = new Entrances(() => {
+    this.peerGaps.tell();
+    // Users may have been revoked before the first token without one arrives.
+    this.reportOwnGaps({ entries: this.#auth.revocations.entriesOf(allBuckets) });
+  });
+  readonly peerGaps: PeerGaps;
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
   /** What `#passOn` has added, and the other nodes don't have yet. */
   readonly #unshared: RevocationEntry[] = [];
+  /** The latest time of the users' sign-outs that wait for `#revokeUnnamed`. 0: none waits. */
+  #unnamedBeforeS = 0;
+  #unnamedStored = Promise.resolve();
 
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
     this.#context = context;
-    this.entrances = new Entrances(context.clock, () => {
-      auth.tellGaps();
-      // Users may have been revoked before the first token without one arrives.
-      this.#reportOwnGap({ entries: auth.revocations.entriesOf(allBuckets) });
-    });
+    this.peerGaps = new PeerGaps(context.pubsub, context.clock, () => this.entrances.gaps);
   }
 
   /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. Returns the error that it has reported, if it misses tokens. */
@@ -67,7 +74,11 @@ export class SignOuts {
     const read = this.#read(revocation);
     void this.#auth.share(read);
     this.#reportUnfitStore();
-    return this.#reportMissed(this.entrances.whyMissed(read.entries));
+
+    const missed = this.#reportMissed(read);
+    // The log has a failure.
+    if (missed === undefined) this.#holdOrFail(read).catch(() => {});
+    return missed;
   }
 
   /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
@@ -87,24 +98,39 @@ export class SignOuts {
     unfit: SimurghError | undefined,
   ): Promise<void> {
     const { clock } = this.#context;
-    const missed = this.#findMissed(read);
+    const known = this.#reportMissed(read);
+    let missed: SimurghError | undefined;
     try {
-      await stored;
+      [, missed] = await Promise.all([stored, known ?? this.#holdOrFail(read)]);
     } finally {
-      await missed;
       // The revocation is in effect either way, so the caller may go on to sign a token. This node signs by its own clock.
       const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
       if (leftMs > 0 && !this.#auth.isStopped) await pause(clock, leftMs);
     }
-
-    const fault = (await missed) ?? unfit;
-    if (fault !== undefined) throw fault;
+    if (missed !== undefined || unfit !== undefined) throw missed ?? unfit;
   }
 
-  /** Other nodes may have other entrances and tokens than this one, which can be a worker without any. */
-  async #findMissed(read: Revocations): Promise<SimurghError | undefined> {
-    if (this.entrances.whyMissed(read.entries) === undefined) await this.#auth.hearGaps(read);
-    return this.#reportMissed(this.entrances.whyMissed(read.entries));
+  /** Resolves with the error that it has reported, if another node can't apply a revocation. Rejects if the store fails. */
+  async #holdOrFail(read: Revocations): Promise<SimurghError | undefined> {
+    if (kindsOf(read.entries).length === 0) return undefined;
+
+    const ofUser = read.entries.find(({ key }) => isApplicationKey("user", key));
+    this.#unnamedBeforeS = Math.max(this.#unnamedBeforeS, ofUser?.issuedBeforeS ?? 0);
+    await this.peerGaps.heard();
+
+    const missed = this.#reportMissed(read);
+    if (missed === undefined && ofUser !== undefined && !this.#auth.isStopped) await this.#revokeUnnamed();
+    return missed;
+  }
+
+  /** No node has met a token without a user, so the sign-out doesn't fail. If one turns up, it may be that user's. */
+  #revokeUnnamed(): Promise<void> {
+    const entries = [{ key: UNNAMED_KEY, issuedBeforeS: this.#unnamedBeforeS }];
+    // Many sign-outs at once share one entry.
+    if (this.#unnamedBeforeS > 0) this.#unnamedStored = this.#auth.share({ everyoneBeforeS: 0, entries });
+
+    this.#unnamedBeforeS = 0;
+    return this.#unnamedStored;
   }
 
   #read(revocation: Revocation): ReadRevocation {
@@ -114,24 +140,23 @@ export class SignOuts {
     return read;
   }
 
-  /** Handles the revocations of another node, and answers if that node can't know that this one misses them. */
-  received(message: Revocations & { readonly gaps: Gaps }, isNew: boolean): void {
-    this.entrances.hear(message.gaps);
-    if (isNew) this.#reportOwnGap(message);
-
-    const { gaps } = this.entrances;
-    const isNews = (kind: keyof Gaps): boolean =>
-      gaps[kind] !== undefined && message.gaps[kind] === undefined;
-    if (kindsOf(message.entries).some(isNews)) this.#auth.tellGaps();
+  /** Tells the log and `onError` if an entrance of any node cannot apply these revocations. */
+  #reportMissed({ entries }: Revocations): SimurghError | undefined {
+    return this.#reportGap(kindsOf(entries).map((kind) => this.#gapOf(kind)));
   }
 
-  #reportOwnGap({ entries }: Pick<Revocations, "entries">): void {
-    const { gaps } = this.entrances;
-    for (const kind of kindsOf(entries)) this.#reportMissed(gaps[kind]);
+  #gapOf(kind: GapKind): string | undefined {
+    return this.entrances.gaps[kind] ?? this.peerGaps.find(kind);
   }
 
-  /** Tells the log and `onError` why an entrance cannot apply a revocation, if so. */
-  #reportMissed(reason: string | undefined): SimurghError | undefined {
+  /** The same for revocations that this node hasn't made, and only its own entrances. */
+  reportOwnGaps({ entries }: Pick<Revocations, "entries">): void {
+    const { gaps } = this.entrances;
+    this.#reportGap(kindsOf(entries).map((kind) => gaps[kind]));
+  }
+
+  #reportGap(reasons: readonly (string | undefined)[]): SimurghError | undefined {
+    const reason = reasons.find((one) => one !== undefined);
     if (reason === undefined) return undefined;
 
     return this.#report("a revocation misses tokens", new SimurghError("revocation_incomplete", reason));
@@ -162,6 +187,7 @@ export class SignOuts {
     const { revocations } = this.#auth;
     if (revocations.revokes(token)) return true;
     if (at === undefined) return false;
+    if (!token.subject && !at.namesUsers && revocations.revokesUnnamed(token)) return true;
 
     if (revocations.revokesAt(at, token)) {
       this.#passOn(token, at.path);

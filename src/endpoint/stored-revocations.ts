@@ -1,4 +1,5 @@
 import type { EndpointAuth, RevocationStorage } from "../auth/endpoint-auth.js";
+import { bucketCount } from "../auth/revocation-table.js";
 import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
 import { commitsTopic } from "../rooms/cluster/wire.js";
@@ -18,8 +19,8 @@ import { RevocationRecords } from "./revocation-records.js";
 
 /** How often a node looks for revocations that it has not saved. The store is asked only if there are some. */
 const TICK_MS = 1_000;
-/** How often a connected node reads the store while other nodes may be running out of its reach. */
-const APART_READ_MS = 5_000;
+/** How often a connected node reads the store. A revocation may come from a process that its engine doesn't reach. */
+const READ_MS = 5_000;
 /** A node that was lost counts as dead after this time. */
 const LOST_MS_MAX = 86_400_000;
 
@@ -58,7 +59,7 @@ interface Caller {
 
 /**
  * Decides when a node syncs its revocations with the store. Every node saves all that it knows, whichever node has revoked it: that node
- * may have died first. The store is read at the start, and whenever a broadcast may have been lost, or cannot arrive.
+ * may have died first. The store is read at the start, regularly, and whenever a broadcast may have been lost.
  */
 export class StoredRevocations implements RevocationStorage, Subscriber {
   hasLoaded = false;
@@ -127,8 +128,9 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
 
     // A lost node may be cut off, and still revoke tokens. A node of the mesh that is alone may have started behind a partition.
     const mayBeApart = this.#lostNodes.size > 0 || (pubsub.engine === "mesh" && pubsub.nodes().length === 0);
-    const isDue = nowMs >= this.#loadedAtMs + Math.max(APART_READ_MS, pubsub.idlePeriodMs);
-    if (!pubsub.healthy || (mayBeApart && isDue)) this.#mustLoad = true;
+    // A metered store counts each bucket as a request.
+    const idleMs = pubsub.idlePeriodMs * (mayBeApart ? 1 : bucketCount);
+    if (!pubsub.healthy || nowMs >= this.#loadedAtMs + Math.max(READ_MS, idleMs)) this.#mustLoad = true;
 
     if (this.#callers.size > 0 || nowMs >= this.#refusedAtMs + REFUSED_PAUSE_MS) void this.#sync();
   }

@@ -159,15 +159,7 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   return {
     ...parts,
     channel: (pattern, channel, assigns) => {
-      if (typeof assigns === "function")
-        throw invalid(
-          `the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`,
-        );
-      const misplaced = authOptionAmong(Object(assigns));
-      if (misplaced !== undefined) {
-        const fix = "use socket({ auth }), or give this assign another name";
-        throw invalid(`${misplaced} is not an option of the topic "${pattern}": ${fix}`);
-      }
+      requireOnlyAssigns(pattern, Object(assigns));
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
@@ -175,15 +167,25 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
   };
 }
 
-/** An assign may have the name of an option, as a list of permissions does, unless it could also be that option's value. */
-function authOptionAmong(assigns: Readonly<Record<string, unknown>>): string | undefined {
-  const { auth, verifier, permissions, connect } = assigns;
-  const { verify, verifier: nested, permissions: permitted } = Object(auth);
+/** Where the options belong that could be taken for those of a topic. */
+const SOCKET_OPTIONS = { auth: "auth", verifier: "auth", permissions: "auth", connect: "connect" };
 
-  if (typeof verify === "function" || nested !== undefined || typeof permitted === "function") return "auth";
-  if (typeof Object(verifier).verify === "function") return "verifier";
-  if (typeof permissions === "function") return "permissions";
-  return typeof connect === "function" ? "connect" : undefined;
+/** An assign may have the name of an option, as a list of permissions does, unless it looks like a check of clients. */
+function requireOnlyAssigns(pattern: string, assigns: Readonly<Record<string, unknown>>): void {
+  if (isCheck(assigns))
+    throw invalid(`the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`);
+
+  for (const [name, place] of Object.entries(SOCKET_OPTIONS)) {
+    const { verifier, permissions } = Object(assigns[name]);
+    if (!isCheck(assigns[name]) && verifier === undefined && !isCheck(permissions)) continue;
+
+    const fix = `use socket({ ${place} }), or give this assign another name`;
+    throw invalid(`${name} is not an option of the topic "${pattern}": ${fix}`);
+  }
+}
+
+function isCheck(value: unknown): boolean {
+  return typeof value === "function" || typeof Object(value).verify === "function";
 }
 
 function callbacksOf(pattern: string, channel: unknown): RouteTarget["callbacks"] {

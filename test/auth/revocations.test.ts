@@ -150,7 +150,8 @@ describe("a revocation", () => {
     await clock.advance(1_000);
     clock.skip(14 * 86_400_000 - 60_000);
     await clock.advance(5_000);
-    expect(nodes.map(({ core }) => core.auth.revocations.size)).toEqual([1, 1]);
+    // The user, and the tokens that name none.
+    expect(nodes.map(({ core }) => core.auth.revocations.size)).toEqual([2, 2]);
     clock.skip(60_000);
     await clock.advance(5_001);
     expect(nodes.map(({ core }) => core.auth.revocations.size)).toEqual([0, 0]);
@@ -239,7 +240,7 @@ describe("a node that missed a revocation", () => {
     await clock.advance(20_000);
     const late = await start("late");
     await clock.advance(1_000);
-    expect(late.core.auth.revocations.size).toBe(500);
+    expect(late.core.auth.revocations.size).toBe(501);
     await expect(late.connect(ada(clock, { iat: clock.now() / 1_000 - 120 }))).rejects.toThrow("401");
   });
 

@@ -179,7 +179,7 @@ describe("a stored revocation", () => {
     expect(await (await start()).statusOf({ iat })).toBe(101);
   });
 
-  it("costs no request while nothing changes, and none for a token", async () => {
+  it("costs one request every five seconds while nothing changes, and none for a token", async () => {
     const { pass, control, start } = await setUp();
     const node = await start();
     await node.revokeAndStore({ user: "ada" });
@@ -187,7 +187,7 @@ describe("a stored revocation", () => {
 
     await pass(8_000);
     expect([await node.statusOf(), await node.statusOf({ sub: "omar" })]).toEqual([401, 101]);
-    expect(control.requests).toBe(requests);
+    expect(control.requests).toBe(requests + 1);
   });
 
   it("shares the connection of the rooms, and is released at the stop", async () => {
@@ -306,8 +306,8 @@ describe("in a cluster with stored revocations", () => {
     cluster.publishedBytes = 0;
     const status = join().then((node) => node.statusOf());
     await pass(1_600);
-    // The whole table is 50 KB.
-    expect(cluster.publishedBytes).toBeLessThan(15_000);
+    // The whole table is 50 KB. Two buckets are unstored: the user's, and that of the tokens without one.
+    expect(cluster.publishedBytes).toBeLessThan(16_000);
     expect(await status).toBe(401);
   });
 

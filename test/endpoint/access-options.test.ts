@@ -124,6 +124,14 @@ describe("the start is refused", () => {
       'the third argument for the topic "a" must be assigns: check clients in .join(…)',
       () => call(app.channel, "a", channel().join(), () => false),
     ],
+    [
+      'the third argument for the topic "b" must be assigns: check clients in .join(…)',
+      () => call(app.channel, "b", channel().join(), verifier),
+    ],
+    [
+      'connect is not an option of the topic "a": use socket({ connect }), or give this assign another name',
+      () => call(app.channel, "a", channel().join(), { connect() {} }),
+    ],
     ...[
       { auth: { verifier } },
       { auth: { verifier, permission: "may" } },
@@ -131,7 +139,9 @@ describe("the start is refused", () => {
       { auth: verifier },
       { verifier },
       { permissions() {} },
-      { connect() {} },
+      { auth() {} },
+      { verifier() {} },
+      { permissions: verifier },
     ].map((assigns, topic): [string, () => unknown] => [
       `${Object.keys(assigns)} is not an option of the topic "${topic}": use socket({ auth }), or give this assign another name`,
       () => call(app.channel, String(topic), channel().join(), assigns),

@@ -148,7 +148,11 @@ describe("an endpoint", () => {
     adapter.published.length = 0;
     adapter.host?.changed({ type: "engine_up" });
     await clock.advance(200);
-    expect(adapter.published.map(({ topic }) => topic)).toEqual(["phx_presence:presence", "phx_revocations"]);
+    expect(adapter.published.map(({ topic }) => topic)).toEqual([
+      "phx_entrances",
+      "phx_presence:presence",
+      "phx_revocations",
+    ]);
   });
 
   it("has no timers and no topics after its stop", async () => {

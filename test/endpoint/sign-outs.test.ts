@@ -412,24 +412,49 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     });
   });
 
+  it("for many first calls of a worker, which leave the tokens of nobody alone", async () => {
+    const { node, caller } = await startCluster({});
+    const ofNobody = jsonToken({ user_id: 42, iat: nowS() - 5 });
+    await node.entrances.websocket(ofNobody);
+
+    const calls = Array.from({ length: 100 }, (_, n) => caller.endpoint.revokeAndWait({ user: `user ${n}` }));
+    const results = await Promise.allSettled(calls);
+    expect(results.filter(({ status }) => status === "fulfilled")).toEqual([]);
+    expect(await node.entrances.websocket(ofNobody)).toBe(200);
+  });
+
   it("until the node with that entrance is gone", async () => {
     speedUpTime(20);
     const { node, caller } = await startCluster({});
     await expect(caller.endpoint.revokeAndWait(socketId)).rejects.toThrow("/socket has no socket ids");
 
     await node.endpoint.stop();
-    await lasting(13_000 / 20);
+    await lasting(5_500 / 20);
     await caller.endpoint.revokeAndWait(socketId);
   });
 
-  it("and a node reports an earlier sign-out at its first token of nobody", async () => {
-    const { node, caller, reported } = await startCluster({});
-    await caller.endpoint.revokeAndWait(user);
-    expect(reported).toEqual([]);
+  it.each(["websocket", "api"] as const)(
+    "or holds at the %s, if no token of nobody has come yet",
+    async (entrance) => {
+      const { store } = await faultyStore();
+      const reported: unknown[] = [];
+      const startNode = () =>
+        start({ sockets: { "/socket": plain }, store, onError: (error) => reported.push(error) });
+      const before = jsonToken({ user_id: 42, iat: nowS() - 5 });
+      await (await startNode()).endpoint.revokeAndWait(user);
 
-    await node.entrances.websocket(jsonToken({ user_id: 42 }));
-    expect(reported).toMatchObject([{ code: "revocation_incomplete" }]);
-  });
+      const node = await startNode();
+      const after = jsonToken({ user_id: 42, iat: nowS() });
+      expect([await node.entrances[entrance](before), await node.entrances[entrance](after)]).toEqual([
+        401, 200,
+      ]);
+      expect(reported).toMatchObject([{ code: "revocation_incomplete" }]);
+
+      // From now on, sign-outs fail, and leave such tokens alone.
+      await expect(node.endpoint.revokeAndWait({ user: "omar" })).rejects.toThrow("revocation_incomplete");
+      expect(await node.entrances[entrance](after)).toBe(200);
+    },
+  );
 
   it("but not because of an expired token", async () => {
     const node = await start({ sockets: { "/socket": plain } });
@@ -520,6 +545,7 @@ class Misspelt {
 
 it.each([
   { userId: undefined, issuedBefore: new Date() },
+  { userId: "omar", isPrototypeOf: 1, issuedBefore: new Date() },
   new Misspelt(),
   Object.defineProperty({ issuedBefore: new Date() }, "user", { value: undefined }),
   Object.defineProperty({ issuedBefore: new Date() }, "userId", { value: "omar" }),
@@ -680,7 +706,7 @@ describe("a stored revocation", () => {
     },
   );
 
-  it.each(["has lost its broker", "has lost another node", "is alone on the mesh"])(
+  it.each(["has lost its broker", "has lost another node", "is alone on the mesh", "is healthy"])(
     "reaches a running node that %s",
     async (how) => {
       const { withFault, cluster, statuses, revokeElsewhere } = await setUp();

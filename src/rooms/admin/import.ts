@@ -1,4 +1,4 @@
-import type { Revocations } from "../../auth/revocation-table.js";
+import { type Revocations, UNNAMED_KEY } from "../../auth/revocation-table.js";
 import { matches } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { isLastRecord } from "../instances.js";
@@ -92,7 +92,7 @@ export class Import {
     const host = this.#host;
     await (host.auth === undefined ? storeRevocations(host, revocations) : host.auth.share(revocations));
 
-    this.#revoked.count += revocations.entries.length;
+    this.#revoked.count += revocations.entries.filter(({ key }) => key !== UNNAMED_KEY).length;
     this.#revoked.allBeforeMs = Math.max(
       this.#revoked.allBeforeMs,
       Math.round(revocations.everyoneBeforeS * 1_000),
