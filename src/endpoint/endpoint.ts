@@ -65,7 +65,7 @@ import type { ClusterIdentity } from "../system/cluster-id.js";
 import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
-import { claimCheck, openStores, type StoreWait } from "./open-stores.js";
+import { claimCheck, claimLook, openStores, type StoreWait } from "./open-stores.js";
 import { NodeOutbox } from "./outbox-node.js";
 import type { OutboxRelay } from "./outbox-relay.js";
 import { StoredRevocations } from "./stored-revocations.js";
@@ -275,11 +275,16 @@ export class EndpointCore {
     // The history comes last, so that a node of another cluster touches nothing.
     const checksClaim =
       rooms ?? (pubsub.history && store?.history && claim && claimCheck(store, claim, context));
-    const storeUsers = [outbox, checksClaim, pubsub.history].filter((user) => user !== undefined);
+    const storeUsers = () => {
+      // A node that accepts tokens checks the claim when it reads the revocations. The default folder has none.
+      const mayLook = store && claim && !this.#acceptsTokens && options.claimsStore !== false;
+      const first = checksClaim ?? (mayLook ? claimLook(store, claim, context) : undefined);
+      return [outbox, first, pubsub.history].filter((user) => user !== undefined);
+    };
     const isStarting = () => this.#state === "starting";
     // Not the throttled logger, because each reason is logged once.
     const storeContext = { clock, random, logger: options.logger, wait: options.storeWait, isStarting };
-    this.#openStores = () => openStores(storeUsers, storeContext);
+    this.#openStores = () => openStores(storeUsers(), storeContext);
 
     this.outbox = options.outbox;
     this.nodeOutbox = outbox;
@@ -439,9 +444,10 @@ export class EndpointCore {
     return this.statuses === undefined || !mayRefuseTokens(this.statuses);
   }
 
-  /** Whether the node is fenced off from the cluster's rooms, or still waits for the stored revocations. */
+  /** Whether the node is fenced off from the cluster's rooms or from its outbox, or still waits for the stored revocations. */
   get #lacksStore(): boolean {
-    return this.rooms?.served?.isFenced === true || (this.#acceptsTokens && !this.auth.admitsTokens());
+    const isFenced = this.rooms?.served?.isFenced === true || this.outbox?.isRefused === true;
+    return isFenced || (this.#acceptsTokens && !this.auth.admitsTokens());
   }
 
   get #acceptsTokens(): boolean {

@@ -8,8 +8,12 @@ import { isStoreUnreachable, plainMessageOf } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
+import { resultWithin } from "../shared/settles-within.js";
 
 const CLAIM_REQUEST_MS = 5_000;
+
+/** How long a node that can do without its store waits for the claim. */
+const CLAIM_LOOK_MS = 2_000;
 
 /** Rooms or history. */
 export interface StoreUser {
@@ -44,6 +48,28 @@ export function claimCheck(
     async openStore() {
       const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
       await claim.join(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());
+    },
+    async closeStore() {},
+  };
+}
+
+/** For a node that needs its store only once it revokes a token, such as a worker. Only another cluster's claim stops its start. */
+export function claimLook(
+  store: Store,
+  claim: StoreClaim,
+  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+): StoreUser {
+  async function read(): Promise<void> {
+    const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
+    await claim.read(withTimeouts(rooms, clock, CLAIM_LOOK_MS)).finally(() => rooms.close());
+  }
+
+  return {
+    async openStore() {
+      await resultWithin(clock, CLAIM_LOOK_MS, read()).catch((cause: unknown) =>
+        logger.info("starting without the store", { reason: plainMessageOf(cause) }),
+      );
+      claim.requireMember();
     },
     async closeStore() {},
   };

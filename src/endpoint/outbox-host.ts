@@ -108,6 +108,7 @@ export function outboxHost(parts: Parts): OutboxHost {
       linksLate: pubsub.engine === "mesh",
       reaches: (reader) => peers.reaches(reader),
       ask: () => peers.ask(),
+      tellGap: () => pubsub.history?.tellGap(),
       sendHere: (message) => send(message, "node"),
     },
   };

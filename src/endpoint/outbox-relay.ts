@@ -46,14 +46,16 @@ export interface OutboxCluster {
   reaches(readerId: string): boolean;
   /** Asks the readers that the engine reaches to identify themselves. */
   ask(): void;
+  /** Tells this node's clients in topics with history that they may have missed messages. */
+  tellGap(): void;
   /** Like `send`, for a message that another reader has sent without reaching this node. */
   sendHere(message: OutboxMessage): Promise<string | undefined>;
 }
 
 /** What a relay knows of its node before that has started. */
-export interface OutboxNode extends Pick<OutboxHost, "nodeName" | "clock" | "logger"> {
-  readonly claimIds: ClaimIds;
-}
+export interface OutboxNode
+  extends Pick<OutboxHost, "nodeName" | "clock" | "logger">,
+    Pick<OutboxCluster, "readerId" | "claimIds"> {}
 
 /** The database of an outbox, while its node starts. */
 export interface OpenedOutbox {
@@ -78,6 +80,8 @@ export interface OutboxRelay {
   start(host: OutboxHost): Promise<void>;
   /** Ends the current batch. Other nodes relay the rest. */
   stop(): Promise<void>;
+  /** Whether the node has found out after its start that it may not read the outbox. It isn't ready then. */
+  readonly isRefused?: boolean;
   /** Undefined until the database was reached. */
   readonly stats: OutboxStats | undefined;
 }

@@ -10,19 +10,24 @@ import { isRecord } from "../shared/json.js";
 import { type Call, idempotencyKeyOf, objectBody, topicInPath } from "./call.js";
 import { ApiFailure, badBody, forbidden } from "./failure.js";
 
+/** More than a topic, and the name and key of a task. */
+const TASK_ID_LENGTH_MAX = 10_000;
+
 /** `POST /call/TOPIC` */
 export async function callAction(call: Call): Promise<HttpAnswer> {
   const { rooms, topic } = admit(call, "call");
 
-  const { action, payload, assigns = {}, only } = objectBody(call);
+  const { action, payload, assigns = {}, only, finalTask } = objectBody(call);
   if (typeof action !== "string" || action === "") throw badBody("action must be the name of an action");
   if (!isRecord(assigns)) throw badBody("assigns must be a JSON object");
   if (only !== undefined && only !== "new" && only !== "existing")
     throw badBody('only must be "new" or "existing"');
+  if (finalTask !== undefined && (typeof finalTask !== "string" || finalTask.length > TASK_ID_LENGTH_MAX))
+    throw badBody("finalTask is set by the publisher: leave it out");
   if (!call.caller.allowsEvent(action, topic)) throw forbidden(`the action ${action}`);
 
   const id = idOf(call, action);
-  const reply = await rooms.call(topic, { id, name: action, payload, assigns, only });
+  const reply = await rooms.call(topic, { id, name: action, payload, assigns, only, finalTask });
 
   if (reply === failures.unknownAction) {
     throw new ApiFailure(404, "no_action", `the room has no action ${JSON.stringify(action)}`);

@@ -5,6 +5,7 @@ import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
+import { callingTask } from "../shared/calling-task.js";
 import { withoutErrors } from "../shared/json-errors.js";
 import { OptionalPromise } from "../shared/optional-promise.js";
 import { PublishError } from "./publish-error.js";
@@ -162,7 +163,9 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions): Publis
     ) {
       binaryFields.check("call", action, payload);
 
-      const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only };
+      // The room's load would otherwise wait for the final task that waits for this call.
+      const finalTask = callingTask.get();
+      const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only, finalTask };
       const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
       const path = topicPath("call", topic);
       return request({ path, body, ...retries, resultField: "status", signal });

@@ -1,5 +1,6 @@
-import { channel, memoryStore, type TaskOptions } from "simurgh";
-import { describe, expect, it, vi } from "vitest";
+import { channel, createEndpoint, memoryStore, socket, type TaskOptions } from "simurgh";
+import { createPublisher } from "simurgh/publisher";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { call, stateAt } from "../support/rooms/room-calls.js";
 import {
@@ -10,6 +11,7 @@ import {
   settled,
   useRoomCluster,
 } from "../support/rooms/room-cluster.js";
+import { deferred } from "../support/wait.js";
 
 const cluster = useRoomCluster();
 const topic = "room:1";
@@ -253,6 +255,7 @@ describe("a load doesn't wait", () => {
       expect(await settled(Promise.resolve(nodes[0]?.endpoint.room(name).state()))).toEqual({
         items: ["Ann", "closed"],
       });
+    expect(nodes.flatMap(({ log }) => log).join()).toContain("they wait for each other");
   });
 
   it.each([
@@ -284,6 +287,29 @@ describe("a load doesn't wait", () => {
 
     await pass(1_000);
     expect(await stateAt(a)).toEqual({ items: expect.arrayContaining(["Ann", "mailed", "saved"]) });
+  });
+
+  it("for a final task that calls it through a publisher", async () => {
+    vi.useRealTimers();
+    const key = "the-key-of-the-application";
+    const app = new App();
+    const endpoint = createEndpoint({
+      sockets: { "/socket": socket().channel("room:*", app.channel()) },
+      api: { keys: [{ key, actions: ["call"] }] },
+      logger: false,
+    });
+    onTestFinished(() => endpoint.stop());
+    const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    const room = createPublisher({ url: `http://127.0.0.1:${port}`, key }).room(topic);
+
+    const saved = deferred();
+    app.isDown = false;
+    app.afterSave = () => room.call("add", "saved").then(() => saved.resolve());
+    await room.call("add", "Ann");
+    await room.call("close");
+
+    await saved.promise;
+    expect(await endpoint.room(topic).state()).toEqual({ items: ["Ann", "saved"] });
   });
 });
 

@@ -67,7 +67,7 @@ describe("a node", () => {
 
   it.each([
     ["once if a channel has state", counter, ["open", "close"]],
-    ["not at all if no channel has state", chat, []],
+    ["once, for its claim, if no channel has state", chat, ["open", "close"]],
   ])("opens and closes the rooms of its store %s", async (_when, room, expected) => {
     const calls: string[] = [];
     const store: Store = {

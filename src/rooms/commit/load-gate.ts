@@ -58,6 +58,7 @@ export class LoadGate {
     );
     if (awaited?.length === 0) {
       this.#closedSinceMs = undefined;
+      this.#logCircle(this.#check.tasks?.find(({ id }) => !callers.has(id)));
       return "open";
     }
 
@@ -103,6 +104,20 @@ export class LoadGate {
       storeHealth.failed(cause);
       finish(undefined);
     });
+  }
+
+  /** `overtaken` waits for a caller, so one of the two must go ahead. */
+  #logCircle(overtaken: UnfinishedTask | undefined): void {
+    if (overtaken === undefined) return;
+
+    this.#host.context.logger.warn(
+      "a room loads before a final task has finished, because they wait for each other",
+      {
+        topic: this.#topic,
+        name: overtaken.name,
+        fix: "make that task save before it calls a room, or the room may load an old state",
+      },
+    );
   }
 
   #logWait({ name, attempts }: UnfinishedTask): void {

@@ -1,6 +1,7 @@
 /** Tells which final task makes a call, so that the call doesn't wait for that task. Only the async context links the two. */
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import { callingTask } from "../../shared/calling-task.js";
 import type { Job } from "../record.js";
 import { idOf } from "./attempts.js";
 
@@ -13,6 +14,7 @@ export function finalTaskIdOf(room: string, job: Pick<Job, "name" | "key">): str
 }
 
 export async function runAsFinalTask(id: string, run: () => unknown): Promise<void> {
+  callingTask.get = callingFinalTask;
   runningCount++;
   try {
     await current.run(id, run);

@@ -35,7 +35,7 @@ export class StoreClaim {
 
   /** Writes nothing. Rejects with `store_unusable` if the store belongs to another cluster, or doesn't say. */
   async check(store: RoomStore): Promise<void> {
-    await this.#read(store).catch((cause: unknown) => {
+    await this.read(store).catch((cause: unknown) => {
       const message = `the store ${this.#context.store.name} doesn't tell which cluster it belongs to: ${plainMessageOf(cause)}`;
       if (!isStoreRefusal(cause) && !(cause instanceof SyntaxError))
         throw new StoreUnreachableError(message, cause);
@@ -44,6 +44,11 @@ export class StoreClaim {
       throw new SimurghError("store_unusable", `${message}. ${fix}`, { cause });
     });
 
+    this.requireMember();
+  }
+
+  /** Throws `store_unusable` if the last `read` has found another cluster. */
+  requireMember(): void {
     if (!this.#isMember) throw new SimurghError("store_unusable", this.#refusal);
   }
 
@@ -65,7 +70,7 @@ export class StoreClaim {
   /** Sets `isExcluded`. Linked nodes are one cluster, also while a deploy gives it its first secret. Rejects if the store fails. */
   async look(store: RoomStore, hasLinksToOtherSecrets: boolean): Promise<void> {
     const wasExcluded = this.isExcluded;
-    await this.#read(store);
+    await this.read(store);
     this.isExcluded = !this.#isMember && !hasLinksToOtherSecrets;
 
     if (this.isExcluded && !wasExcluded)
@@ -78,7 +83,7 @@ export class StoreClaim {
     if (claimIds.own === undefined) return;
 
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
-      if (attempt > 0) await this.#read(store);
+      if (attempt > 0) await this.read(store);
 
       const stored = this.#stored;
       const claim = stored?.value ?? [];
@@ -98,7 +103,7 @@ export class StoreClaim {
     throw new Error(`other nodes keep changing ${CLAIM_KEY}`);
   }
 
-  async #read(store: RoomStore): Promise<void> {
+  async read(store: RoomStore): Promise<void> {
     this.#stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
   }
 

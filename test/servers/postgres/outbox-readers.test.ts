@@ -1,5 +1,6 @@
 /** Several readers of one outbox: each way in which they can be linked or not, the claim, and dropped connections. */
 
+import pg from "pg";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { local } from "../../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../../src/adapters/mesh/mesh.js";
@@ -8,8 +9,11 @@ import type { EndpointOptions } from "../../../src/endpoint/endpoint-types.js";
 import { channel, socket } from "../../../src/index.js";
 import { postgres, postgresEngine, postgresStore } from "../../../src/postgres.js";
 import { useEndpoints } from "../../support/channels/endpoints.js";
+import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { controlTime } from "../../support/fast-time.js";
+import { lasting } from "../../support/lasting.js";
 import { dropOnce, leastRole } from "../../support/postgres/outbox-faults.js";
+import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { readStored } from "../../support/releases/releases.js";
 import { releaseVariants } from "../../support/rounds.js";
@@ -51,8 +55,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     return database;
   }
 
-  async function asLeastRole({ url, client }: TestDatabase): Promise<string> {
-    const role = `least_${client.database}`;
+  async function asLeastRole({ url, client }: TestDatabase, name = "least"): Promise<string> {
+    const role = `${name}_${client.database}`;
     await client.query(leastRole(role));
     return url.replace("postgres@", `${role}@`);
   }
@@ -61,7 +65,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     const errors: string[] = [];
     const error = (message: string, fields?: object) => void errors.push(JSON.stringify([message, fields]));
     const logger = { debug() {}, info() {}, warn() {}, error };
-    const { endpoint } = await startEndpoint({
+    const { endpoint, port } = await startEndpoint({
       sockets: { "/socket": app },
       outbox: postgres({ url }),
       logger,
@@ -74,7 +78,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await endpoint.history("room:1");
     // On the engine of PostgreSQL, a subscription takes an exchange.
     await until(() => !endpoint.stats().pubsub.queued_bytes, "the node has subscribed");
-    return { endpoint, received, errors };
+    return { endpoint, port, received, errors };
   }
   type Node = Awaited<ReturnType<typeof start>>;
 
@@ -220,7 +224,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     const url = await asLeastRole(database);
     const first = await start(url);
 
-    // In real time: a start goes on without a database that seems to take 5 s.
+    // In real time: a start goes on without a database that seems to take too long.
     await expect(start(url)).rejects.toThrow(/Another instance.*grant select/);
     await send(database, 1);
     await expectAll([first], 1);
@@ -240,6 +244,127 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     const second = await start(url);
     await sendSlowly(database, 1, 20);
     await expectAll([first, second], 20);
+  });
+
+  async function asFullRole(database: TestDatabase, name: string): Promise<string> {
+    const url = await asLeastRole(database, name);
+    await database.client.query(`grant all on all tables in schema simurgh to ${new URL(url).username}`);
+    return url;
+  }
+
+  const roles = { least: asLeastRole, full: asFullRole };
+
+  it.each([
+    ["least", "least"],
+    ["least", "full"],
+    ["full", "least"],
+  ] as const)("with two roles, of the %s and the %s grants: a second is refused", async (first, second) => {
+    const database = await newDatabase();
+    const node = await start(`${await roles[first](database, "first")}&application_name=${"x".repeat(70)}`);
+
+    await expect(start(await roles[second](database, "second"))).rejects.toThrow("Another instance");
+    await sendSlowly(database, 1, 10);
+    await expectAll([node], 10);
+  });
+
+  it("with the least grants: a second is refused behind a busy pooler", async () => {
+    const database = await newDatabase();
+    const role = new URL(await asLeastRole(database)).username;
+    const pooled = `${database.client.database} = host=${database.folder} user=${role}`;
+    const bouncer = await startPgBouncer(requireServer("pgbouncer"), database, "transaction", [
+      `[databases]\n${pooled}`,
+    ]);
+    const url = `${database.url}&port=${bouncer.port}`;
+    const first = await start(url);
+
+    const application = new pg.Client(url);
+    await application.connect();
+    const timer = setInterval(() => void application.query("select"), 4);
+    try {
+      await expect(start(url)).rejects.toThrow("Another instance");
+    } finally {
+      clearInterval(timer);
+      await application.query("select");
+      await Promise.all([application.end(), first.endpoint.stop()]);
+      await bouncer.end();
+    }
+  });
+
+  async function setLogin({ client }: TestDatabase, url: string, mayLogIn: boolean): Promise<void> {
+    const role = new URL(url).username;
+    await client.query(`alter role ${role} ${mayLogIn ? "login" : "nologin"}`);
+    if (!mayLogIn)
+      await client.query(`select pg_terminate_backend(pid) from pg_stat_activity where usename = '${role}'`);
+  }
+
+  it.each(["since before its start", "since later"])(
+    "with the least grants: one that was without the database %s isn't ready while another reads",
+    async (when) => {
+      const database = await newDatabase();
+      const url = await asLeastRole(database);
+      if (when !== "since later") await setLogin(database, url, false);
+      const away = await start(url);
+      await setLogin(database, url, false);
+      const other = await start(await asLeastRole(database, "other"));
+
+      await setLogin(database, url, true);
+      await until(() => !away.endpoint.ready, "the node is refused", 15_000);
+      await sendSlowly(database, 1, 10);
+      await expectAll([other], 10);
+
+      await other.endpoint.stop();
+      await until(() => away.endpoint.ready, "the node reads");
+    },
+  );
+
+  it("with the least grants: messages wait while the mesh is split", async () => {
+    const database = await newDatabase();
+    const url = await asLeastRole(database);
+    const [left, right] = [newMesh(), newMesh()];
+    const first = await start(url, { name: "a", pubsub: left });
+    const starting = start(url, { name: "b", pubsub: right });
+    await until(() => right.address, "the second node listens");
+    const link = () => left.connect(`127.0.0.1:${right.address?.port}`);
+    link();
+    const nodes = [first, await starting];
+    // A reader looks for others once a second.
+    await lasting(1_200);
+
+    left.disconnect("b");
+    await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 0), "the split");
+    await sendSlowly(database, 1, 10);
+    await until(() => nodes.every(({ errors }) => errors.join().includes("Another instance")), "the errors");
+    expect(await waiting(database)).toBe(20);
+
+    link();
+    for (const { received } of nodes) {
+      await until(() => received.plain.includes(10), "the last message");
+      expect(received.plain).toEqual(upTo(10));
+    }
+  });
+
+  it("tell their clients if they have lost their copies", async () => {
+    const database = await newDatabase();
+    const url = await asFullRole(database, "away");
+    const away = await start(url, { pubsub: local() });
+    await send(database, 1);
+    await expectAll([away], 1);
+    const { position } = await away.endpoint.history("room:1");
+    const client = await openWire(away.port, "/socket/websocket?vsn=2.0.0");
+    onTestFinished(() => client.close());
+    await sendJson(client, ["1", "1", "room:1", "phx_join", { since: position }]);
+    await nextJson(client);
+
+    await setLogin(database, url, false);
+    await database.client.query("delete from simurgh.outbox_readers");
+    const other = await start(database.url, { pubsub: local() });
+    await send(database, 2);
+    await until(() => other.received.kept.includes(2), "the other reader has taken the message");
+    await setLogin(database, url, true);
+
+    await until(() => away.errors.join().includes("may have missed"), "the error");
+    await until(async () => JSON.stringify(await nextJson(client)).includes('"recovered":false'), "the gap");
+    expect(await away.endpoint.history("room:1", position)).toMatchObject({ recovered: false });
   });
 
   it("without a secret: production doesn't hear a laptop's broadcasts", async () => {
@@ -323,7 +448,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await sendSlowly(database, 1, 10);
     await expectAll([production], 10);
     await until(() => laptop.errors.join().includes("belongs to a cluster"), "the error");
-    expect(laptop.received.plain).toEqual([]);
+    expect([laptop.received.plain, laptop.endpoint.ready]).toEqual([[], false]);
 
     await releaseOutbox({ url: database.url });
     await start(database.url, { secretKeyBase: NEW.repeat(3) });

@@ -111,6 +111,7 @@ for (const store of lastingStores) {
       const before = await server.dump();
       const laptop = await start([main, "dev", app, "--port", "0"], { ...env, STATE_VERSION: "2" });
       expect(laptop.result).toEqual(isRefused);
+      expect((await start(node, { ...env, SIMURGH_SECRET: OTHER, NO_ROOMS: "1" })).result).toEqual(isRefused);
       // The clocks of these servers expire entries, and NATS tells the time by a message.
       if (store.name === "files" || store.name === "postgres") expect(await server.dump()).toBe(before);
 
@@ -145,6 +146,11 @@ describe("on PostgreSQL", () => {
       "started",
     );
     expect((await start(node, staging)).result).toEqual(isRefused);
+  });
+
+  it("a node without rooms starts while its store is away", async () => {
+    const env = { SIMURGH_STORE: "postgres", DATABASE_URL: "postgresql://127.0.0.1:1/none", NO_ROOMS: "1" };
+    expect((await start(node, env)).result).toBe("started");
   });
 
   it("a copy of the database still belongs to its cluster", async () => {

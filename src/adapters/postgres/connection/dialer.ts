@@ -31,9 +31,10 @@ export async function loadPg(): Promise<typeof import("pg").default> {
 export class Dialer {
   readonly access: PostgresAccess;
   readonly #name: string;
-  readonly #sessions = new OwnSessions();
+  readonly #sessions: OwnSessions;
 
-  constructor(access: PostgresAccess, name: string) {
+  constructor(access: PostgresAccess, name: string, sessionId?: string) {
+    this.#sessions = new OwnSessions(sessionId);
     this.access = access;
     this.#name = name;
   }

@@ -1,6 +1,6 @@
 import type { Client } from "pg";
 import type { OutboxCluster, OutboxHost } from "../../../endpoint/outbox-relay.js";
-import { pause, pauseWhile } from "../../../shared/pause.js";
+import { pauseWhile } from "../../../shared/pause.js";
 import { installCommand } from "../connection/postgres-errors.js";
 import {
   type Claim,
@@ -23,6 +23,9 @@ const silentS = { blocking: 5, max: 30 };
 /** A running reader has shown itself after this time. */
 const presentS = 2;
 
+/** A new reader looks for unlisted ones until it has seen none for a while, or must give up. */
+export const watchMs = { quiet: renewMs + 100, max: 4_000 };
+
 /** How long a new reader waits for the others to answer, and then for the messages that they have just sent. */
 const meetingMs = { answers: 250, messages: 100 };
 
@@ -31,6 +34,8 @@ export class StrangerRefusal extends OutboxRefusal {}
 
 /** What outlasts the connections of a relay. */
 export interface Standing {
+  /** Whether the node has started, so that it can have clients. */
+  isServing: boolean;
   hasBeenMember: boolean;
   /** Whether the claim has had this node's id. A secondary cluster is a member before that. */
   hasJoined: boolean;
@@ -49,7 +54,7 @@ export interface Share {
  *
  * Each reader has a row. Whoever deletes a message leaves a copy for each stranger: a reader that its engine doesn't reach. A reader
  * has at most one batch of copies, so a history that it shares with the sender still knows their ids. A role that can't use these
- * tables is admitted only while there is no stranger.
+ * tables reads only while there is no stranger.
  */
 export class Attendance {
   readonly tables: ReaderTables;
@@ -63,6 +68,8 @@ export class Attendance {
   #nextRenewalMs = 0;
   #holdsUntilMs = 0;
   #hasCopies = false;
+  /** The other readers, if this role can leave no copies for them, and when each was last seen. */
+  readonly #unlisted = new Map<string, number>();
 
   constructor(client: Client, host: OutboxHost, cluster: OutboxCluster, standing: Standing, schema: string) {
     this.tables = new ReaderTables(client, schema, cluster.readerId);
@@ -83,7 +90,9 @@ export class Attendance {
 
     const { claim, readers } = await this.tables.renew();
     await this.#keepClaim(claim);
-    if (this.tables.isListed) await this.#review(readers);
+    for (const [id, seenAtMs] of this.#unlisted)
+      if (seenAtMs < nowMs - presentS * 1_000) this.#unlisted.delete(id);
+    await (this.tables.isListed ? this.#review(readers) : this.#noteUnlisted(nowMs));
     this.#nextRenewalMs = nowMs + renewMs;
   }
 
@@ -117,7 +126,8 @@ export class Attendance {
       (one) =>
         one.copies > 0 && (one.id === readerId || (!strangers.includes(one) && one.silentS <= presentS)),
     );
-    const mustWait = wouldOvertake || this.#host.clock.monotonic() < this.#holdsUntilMs;
+    const wouldTakeAway = [...this.#unlisted.keys()].some((id) => !this.#cluster.reaches(id));
+    const mustWait = wouldOvertake || wouldTakeAway || this.#host.clock.monotonic() < this.#holdsUntilMs;
     const room = this.#host.batchMax - Math.max(0, ...strangers.map(({ copies }) => copies));
 
     return {
@@ -127,31 +137,36 @@ export class Attendance {
   }
 
   async #admit(): Promise<void> {
-    const isFirst = !this.#standing.hasBeenMember;
     requireMember(await readClaim(this.#client, this.#schema), this.#cluster.claimIds, this.#schema);
 
     // Later, missing tables mean that a restore is running.
-    await this.tables.inspect(isFirst);
-    if (isFirst) await this.#requireNoStranger();
+    await this.tables.inspect(!this.#standing.hasBeenMember);
+    await this.#requireNoStranger();
     this.#admittedAtMs = this.#host.clock.monotonic();
   }
 
-  /** It waits, because behind a pooler a reader that has just stopped looks like one that runs. */
+  /**
+   * One look isn't enough behind a pooler. There, a reader that has just stopped looks like one that runs, and one that runs shows only
+   * until another client gets its session.
+   */
   async #requireNoStranger(): Promise<void> {
     const { clock } = this.#host;
-    const untilMs = clock.monotonic() + (presentS + 0.5) * 1_000;
+    // Otherwise, a reader lacks its row only for a moment after its role has got the grants.
+    const quietMs = (await this.tables.mayHaveUnlisted()) ? watchMs.quiet : 0;
+    const sinceMs = clock.monotonic();
 
-    for (;;) {
+    for (let seenAtMs = sinceMs; seenAtMs < sinceMs + watchMs.max - watchMs.quiet; ) {
       // Two readers with rows leave copies for each other.
-      const listed = this.tables.isListed ? (await this.tables.renew()).readers.map(({ id }) => id) : [];
-      if (await this.tables.enterUnless((id) => !this.#cluster.reaches(id) && !listed.includes(id), presentS))
-        return;
+      const listed = this.tables.isListed ? (await this.tables.roster()).readers.map(({ id }) => id) : [];
+      const isRival = (id: string): boolean => !this.#cluster.reaches(id) && !listed.includes(id);
+      const enters = clock.monotonic() >= seenAtMs + quietMs;
 
-      if (clock.monotonic() >= untilMs) throw new StrangerRefusal(strangerMessage(this.#schema));
-
-      this.#cluster.ask();
-      await pause(clock, 100);
+      if (await this.tables.findRival(isRival, presentS, enters)) {
+        seenAtMs = clock.monotonic();
+        this.#cluster.ask();
+      } else if (enters) return;
     }
+    throw new StrangerRefusal(strangerMessage(this.#schema));
   }
 
   async #keepClaim(seen: Claim): Promise<void> {
@@ -173,7 +188,7 @@ export class Attendance {
   }
 
   async #review(readers: readonly Reader[]): Promise<void> {
-    const { clock, logger, batchMax } = this.#host;
+    const { clock, batchMax } = this.#host;
     const { readerId } = this.#cluster;
     const hadStrangers = this.#standing.hasStrangers;
     const isMissing = !readers.some(({ id }) => id === readerId);
@@ -182,14 +197,9 @@ export class Attendance {
     if (isMissing) {
       await this.#meet(readers);
       await this.tables.add();
-      if (hadStrangers) {
-        // A crash of the database empties the list, so the others need time to return.
-        this.#holdsUntilMs = clock.monotonic() + presentS * 1_000;
-        logger.error("this node may have missed messages of the outbox", {
-          reason: "it lost its place among the readers while one of them wasn't linked to it",
-          fix: "connect all nodes that read this outbox with one engine",
-        });
-      }
+      // A crash of the database empties the list, so the others need time to return.
+      if (hadStrangers) this.#holdsUntilMs = clock.monotonic() + presentS * 1_000;
+      if (this.#standing.isServing && (hadStrangers || this.#standing.hasStrangers)) this.#reportGap();
     }
 
     // After an outage of the database, all readers look silent.
@@ -199,6 +209,25 @@ export class Attendance {
       const isGone = reader.id !== readerId && Math.min(reader.silentS, connectedS) > limitS;
       if (isGone) await this.tables.remove(reader.id, limitS);
     }
+  }
+
+  /** A mesh can split after both readers were admitted. The messages then wait, and the node keeps its clients. */
+  async #noteUnlisted(nowMs: number): Promise<void> {
+    const ids = await this.tables.activeIds(presentS);
+    const strangers = ids.filter((id) => !this.#cluster.reaches(id));
+
+    if (strangers.length > 0) this.#cluster.ask();
+    if (strangers.some((id) => this.#unlisted.has(id)))
+      this.#host.logger.error("outbox not relayed", { reason: strangerMessage(this.#schema) });
+    for (const id of ids) this.#unlisted.set(id, nowMs);
+  }
+
+  #reportGap(): void {
+    this.#host.logger.error("this node may have missed messages of the outbox", {
+      reason: "it had no place among the readers while one of them wasn't linked to it",
+      fix: "connect all nodes that read this outbox with one engine",
+    });
+    this.#cluster.tellGap();
   }
 
   /** Until two linked readers have heard each other, each would leave copies for the other, and both would relay. */

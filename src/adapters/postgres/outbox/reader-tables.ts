@@ -4,11 +4,10 @@ import { type Session, sessionOf } from "../connection/session.js";
 import { installReadersSql } from "../install-sql.js";
 import { beginAdmission, type Claim, claimSql, parseClaim } from "./outbox-claim.js";
 import type { Row } from "./outbox-tables.js";
-import { mayUseSql } from "./readers-sql.js";
+import { activeReadersSql, hasUnlistedRoleSql, markOf, otherRolesReadersSql } from "./reader-sessions.js";
+import { mayListSql } from "./readers-sql.js";
 
 const SETTINGS = `set transaction isolation level read committed; ${limitLockWait}`;
-
-const MARK = "simurgh outbox reader";
 
 export interface Reader {
   readonly id: string;
@@ -59,13 +58,8 @@ export class ReaderTables {
   /** Sets `isListed`. With `mayCreate`, the owner of the outbox adds the tables if they are missing. */
   async inspect(mayCreate: boolean): Promise<void> {
     const schema = this.#schema;
-    const mayUse = mayUseSql(
-      schema,
-      ["outbox_readers", "outbox_copies"],
-      ["select", "insert", "update", "delete"],
-    );
     const [row] = await this.#session.query<{ may_use: string; can_create: string }>(`
-      select ${mayUse} as may_use, to_regclass('${this.#copies}') is null and pg_has_role(relowner, 'usage')
+      select ${mayListSql(schema)} as may_use, to_regclass('${this.#copies}') is null and pg_has_role(relowner, 'usage')
         and has_schema_privilege(relnamespace, 'create') as can_create
       from pg_class where oid = '${schema}.outbox'::regclass`);
 
@@ -76,21 +70,39 @@ export class ReaderTables {
     await this.inspect(false);
   }
 
-  /** Marks this session as a reader's, unless a reader that is active within `withinS` is a rival. Resolves with whether it has. */
-  async enterUnless(isRival: (readerId: string) => boolean, withinS: number): Promise<boolean> {
-    const active = await this.#session.query<{ id: string }>(`${beginAdmission(this.#schema)};
-      select split_part(query, ' ', 6) as id from pg_stat_activity
-      where datname = current_database() and starts_with(query, '/* ${MARK} ${this.#schema} ')
-        and state_change > clock_timestamp() - interval '${withinS} s'`);
-
-    const mayEnter = !active.some(({ id }) => id !== this.#id && isRival(id));
-    await this.#session.query(mayEnter ? `${this.mark} commit` : "rollback");
-    return mayEnter;
+  /** Whether a reader can be running without a row. */
+  async mayHaveUnlisted(): Promise<boolean> {
+    return (await this.#session.query(`select where ${hasUnlistedRoleSql(this.#schema)}`)).length > 0;
   }
 
-  /** Begins the statements of an admitted reader. It shows in `pg_stat_activity`, which needs no grant and no session of one's own. */
+  /**
+   * Resolves with whether a reader that is active within `withinS` is a rival. If none is, `enters` marks this session as a reader's in the
+   * same step.
+   */
+  async findRival(
+    isRival: (readerId: string) => boolean,
+    withinS: number,
+    enters: boolean,
+  ): Promise<boolean> {
+    // A pooler may have given this client the rival's last session. While this one holds it, the rival shows in another.
+    const active = await this.#session.query<{ id: string }>(
+      `${beginAdmission(this.#schema)}; select pg_sleep(0.03);
+      ${activeReadersSql(this.#schema, withinS)} union ${otherRolesReadersSql(this.#schema)}`,
+    );
+
+    const hasRival = active.some(({ id }) => id !== this.#id && isRival(id));
+    await this.#session.query(enters && !hasRival ? `${this.mark} commit` : "rollback");
+    return hasRival;
+  }
+
+  /** The other readers of this role that are active within `withinS`. */
+  async activeIds(withinS: number): Promise<string[]> {
+    const active = await this.#run<{ id: string }>(activeReadersSql(this.#schema, withinS));
+    return active.map(({ id }) => id).filter((id) => id !== this.#id);
+  }
+
   get mark(): string {
-    return `/* ${MARK} ${this.#schema} ${this.#id} */`;
+    return markOf(this.#schema, this.#id);
   }
 
   /** Renews this reader's row, and reads the roster. If the row is missing, so is this reader in the result. */
@@ -99,6 +111,12 @@ export class ReaderTables {
     const [row] = await this.#run<{ v: string }>(
       `${this.isListed ? renew : ""} select ${this.rosterSql} as v`,
     );
+    return parseRoster(row?.v);
+  }
+
+  /** For a reader that isn't admitted yet, so without its mark. */
+  async roster(): Promise<Roster> {
+    const [row] = await this.#session.query<{ v: string }>(`${SETTINGS}; select ${this.rosterSql} as v`);
     return parseRoster(row?.v);
   }
 

@@ -18,11 +18,12 @@ import type { PostgresClientOptions } from "../connection/access.js";
 import { Dialer, loadPg } from "../connection/dialer.js";
 import { errorClassOf, faultOf, unwrapped } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
-import { Attendance, renewMs, type Standing, StrangerRefusal } from "./attendance.js";
+import { Attendance, renewMs, type Standing, StrangerRefusal, watchMs } from "./attendance.js";
 import { databaseLink } from "./database-link.js";
 import { OutboxRefusal, readClaim, requireMember } from "./outbox-claim.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
+import { sessionIdOf } from "./reader-sessions.js";
 
 const defaults = {
   /** `postgresql://user:password@host:5432/database`. Default: the variables `PGHOST`, `PGUSER` and so on, as for `psql`. */
@@ -71,9 +72,13 @@ function errorClassInRelay(cause: unknown): ErrorClass {
 }
 
 /** Waits for a step of the start. Only a refusal ends the start: the relay meets any other failure again, and logs it. */
-async function unlessUnavailable<Result>(clock: Clock, step: Promise<Result>): Promise<Result | undefined> {
+async function unlessUnavailable<Result>(
+  clock: Clock,
+  limitMs: number,
+  step: Promise<Result>,
+): Promise<Result | undefined> {
   try {
-    return await resultWithin(clock, startMs, step);
+    return await resultWithin(clock, limitMs, step);
   } catch (cause) {
     const reason = unwrapped(cause);
     if (reason instanceof OutboxRefusal) throw reason;
@@ -83,11 +88,17 @@ async function unlessUnavailable<Result>(clock: Clock, step: Promise<Result>): P
 
 /** Keeps a connection to PostgreSQL, and decides when to look for messages. A batch is a transaction, so a pool would not serve. */
 class PostgresRelay implements OutboxRelay {
+  isRefused = false;
   readonly #options: typeof defaults;
   #connection: ServerConnection<Link> | undefined;
   /** Undefined while there is no connection. */
   #link: Link | undefined;
-  readonly #standing: Standing = { hasBeenMember: false, hasJoined: false, hasStrangers: false };
+  readonly #standing: Standing = {
+    isServing: false,
+    hasBeenMember: false,
+    hasJoined: false,
+    hasStrangers: false,
+  };
   readonly #stopped = new AbortController();
   /** Waits for the end of the relay, for a limited time, and closes its connection. */
   #end: () => Promise<void> = async () => {};
@@ -108,7 +119,7 @@ class PostgresRelay implements OutboxRelay {
     const { schema } = this.#options;
 
     // The relay keeps this connection, so that the engine and the history can't take the last one that its role may have.
-    const connection = this.#connectionFor(node);
+    const connection = this.#connectionFor(node, node.readerId);
     const close = (): void => {
       connection.close();
       this.#connection = undefined;
@@ -120,7 +131,7 @@ class PostgresRelay implements OutboxRelay {
     });
 
     try {
-      return { link: await unlessUnavailable(node.clock, inspection), close };
+      return { link: await unlessUnavailable(node.clock, startMs, inspection), close };
     } catch (cause) {
       close();
       throw cause;
@@ -129,7 +140,7 @@ class PostgresRelay implements OutboxRelay {
 
   async start(host: OutboxHost): Promise<void> {
     await loadPg();
-    const connection = this.#connectionFor(host);
+    const connection = this.#connectionFor(host, host.cluster?.readerId);
     let ended = Promise.resolve();
 
     this.#end = async () => {
@@ -138,15 +149,19 @@ class PostgresRelay implements OutboxRelay {
       connection.close();
     };
 
+    // The watch for other readers is no sign of a slow database.
+    const limitMs = startMs + (this.#link === undefined ? 0 : watchMs.max);
+
     // The other readers must know of this one before it has clients.
     const checkedIn = host.cluster && this.#use(host, connection, async (work) => work.attendance?.checkIn());
     try {
-      if (checkedIn !== undefined) await unlessUnavailable(host.clock, checkedIn);
+      if (checkedIn !== undefined) await unlessUnavailable(host.clock, limitMs, checkedIn);
     } catch (cause) {
       // A fleet may link this node only after its start. Until then, it reads nothing.
       if (!(host.cluster?.linksLate && cause instanceof StrangerRefusal)) throw cause;
     }
 
+    this.#standing.isServing = true;
     // A slow check-in still has the connection.
     ended = Promise.allSettled([checkedIn]).then(() => this.#run(host, connection));
   }
@@ -156,8 +171,15 @@ class PostgresRelay implements OutboxRelay {
     return this.#end();
   }
 
-  #connectionFor({ nodeName, clock }: Pick<OutboxHost, "nodeName" | "clock">): ServerConnection<Link> {
-    const dialer = new Dialer(this.#options, nodeName);
+  #connectionFor(
+    { nodeName, clock }: Pick<OutboxHost, "nodeName" | "clock">,
+    readerId: string | undefined,
+  ): ServerConnection<Link> {
+    const dialer = new Dialer(
+      this.#options,
+      nodeName,
+      readerId && sessionIdOf(this.#options.schema, readerId),
+    );
     const connect = async (_request: unknown, dropped: AbortSignal): Promise<Link> => {
       const destroy = (): void => {
         if (this.#link === link) this.#link = undefined;
@@ -200,6 +222,7 @@ class PostgresRelay implements OutboxRelay {
         link.work ??= this.#createWork(host, link.client);
         return await step(link.work);
       } catch (cause) {
+        if (cause instanceof OutboxRefusal) this.isRefused = true;
         // PostgreSQL itself ends the transaction of a connection that is dropped.
         if (errorClassInRelay(cause) !== "unreachable") await link.client.query("rollback");
         throw cause;
@@ -218,6 +241,7 @@ class PostgresRelay implements OutboxRelay {
   async #poll(host: OutboxHost, work: Work): Promise<number> {
     const { clock } = host;
     await work.attendance?.checkIn();
+    this.isRefused = false;
     if (await work.attendance?.sendCopies()) return 0;
 
     let pauseMs = work.nextLookMs - clock.monotonic();
