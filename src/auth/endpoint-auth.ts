@@ -160,6 +160,9 @@ export class EndpointAuth implements Subscriber {
 
   /** Never rejects. */
   async stop(): Promise<void> {
+    // A script may stop right after a sign-out, which then still has to hold or fail.
+    if (this.signOuts.undecidedCount > 0) await this.signOuts.peerGaps.heard();
+
     this.#state = "stopped";
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.signOuts.peerGaps.stop();

@@ -23,6 +23,9 @@ import {
 /** A clock that differs by more must not revoke the tokens that other nodes sign next. */
 const SMALL_LEAD_MS_MAX = 1_000;
 
+const NO_ENTRANCES =
+  "no node has told this process where tokens are accepted, so this socket's may still work: revoke the user or the tokenId instead, or use a publisher";
+
 export interface SignOutContext {
   /** The time of the cluster, and how far the clock of this node is ahead of it. */
   readonly clock: Clock & { readonly aheadMs?: number };
@@ -55,6 +58,8 @@ export class SignOuts {
     this.reportOwnGaps({ entries: this.#auth.revocations.entriesOf(allBuckets) });
   });
   readonly peerGaps: PeerGaps;
+  /** The sign-outs that wait for `peerGaps.heard`. */
+  undecidedCount = 0;
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
   /** What `#passOn` has added, and the other nodes don't have yet. */
@@ -66,7 +71,9 @@ export class SignOuts {
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
     this.#context = context;
-    this.peerGaps = new PeerGaps(context.pubsub, context.clock, () => this.entrances.gaps);
+    this.peerGaps = new PeerGaps(context.pubsub, context.clock, () =>
+      this.entrances.count > 0 ? this.entrances.gaps : undefined,
+    );
   }
 
   /** Revokes tokens on all nodes at once. Throws `revocation_invalid`. Returns the error that it has reported, if it misses tokens. */
@@ -116,11 +123,16 @@ export class SignOuts {
 
     const ofUser = read.entries.find(({ key }) => isApplicationKey("user", key));
     this.#unnamedBeforeS = Math.max(this.#unnamedBeforeS, ofUser?.issuedBeforeS ?? 0);
+    this.undecidedCount++;
     await this.peerGaps.heard();
+    this.undecidedCount--;
 
     const missed = this.#reportMissed(read);
-    if (missed === undefined && ofUser !== undefined && !this.#auth.isStopped) await this.#revokeUnnamed();
-    return missed;
+    if (missed !== undefined) return missed;
+
+    if (ofUser !== undefined) return this.#revokeUnnamed().then(() => undefined);
+    const knowsEntrances = this.entrances.count > 0 || this.peerGaps.all().length > 0;
+    return this.#reportGap([knowsEntrances ? undefined : NO_ENTRANCES]);
   }
 
   /** No node has met a token without a user, so the sign-out doesn't fail. If one turns up, it may be that user's. */
@@ -146,7 +158,7 @@ export class SignOuts {
   }
 
   #gapOf(kind: GapKind): string | undefined {
-    return this.entrances.gaps[kind] ?? this.peerGaps.find(kind);
+    return [this.entrances.gaps, ...this.peerGaps.all()].find((gaps) => gaps[kind] !== undefined)?.[kind];
   }
 
   /** The same for revocations that this node hasn't made, and only its own entrances. */

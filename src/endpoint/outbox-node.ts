@@ -25,6 +25,7 @@ export class NodeOutbox implements StoreUser {
   staysAlone = false;
   readonly #relay: OutboxRelay;
   readonly #node: OutboxNode;
+  readonly #readerId: string;
   readonly #engine: OutboxEngine | undefined;
   #opened: OpenedOutbox | undefined = undefined;
   #peers: OutboxPeers | undefined = undefined;
@@ -33,13 +34,13 @@ export class NodeOutbox implements StoreUser {
     const { adapter, store } = options;
     const claimIds = options.cluster?.claimIds ?? { own: undefined, known: [] };
     this.#relay = relay;
-    const readerId = randomText(options.random, 8, "hex");
+    this.#readerId = randomText(options.random, 8, "hex");
 
     // Rooms depend on who is linked: a node whose rooms are in memory would stand back for an older one.
     const links = options.lacksEngine === true && relay.open !== undefined && !hasRooms(options);
     // Nodes that expect to be alone can have the same name, such as the default of `simurgh node`.
-    this.nodeName = links ? `${options.name}-${readerId.slice(0, 8)}` : options.name;
-    this.#node = { nodeName: this.nodeName, clock, logger, readerId, claimIds };
+    this.nodeName = links ? `${options.name}-${this.#readerId.slice(0, 8)}` : options.name;
+    this.#node = { nodeName: this.nodeName, clock, logger, claimIds };
     this.#engine = links ? new OutboxEngine(adapter) : undefined;
     this.adapter = this.#engine ?? adapter;
     this.store =
@@ -59,12 +60,13 @@ export class NodeOutbox implements StoreUser {
 
   /** Call it last, because it broadcasts at once. `messagesKept` is the history's limit. */
   async start(pubsub: PubSub<NodeHistory>, messagesKept: number, mayClaim: () => boolean): Promise<void> {
-    const peers = new OutboxPeers(pubsub, this.#node.readerId, this.#node.clock);
+    const readerId = this.#readerId;
+    const peers = new OutboxPeers(pubsub, readerId, this.#node.clock);
     this.#peers = peers;
 
     await peers.start();
     if (this.#peers === peers)
-      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, mayClaim }));
+      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, readerId, mayClaim }));
   }
 
   async stop(): Promise<void> {

@@ -53,9 +53,9 @@ export interface OutboxCluster {
 }
 
 /** What a relay knows of its node before that has started. */
-export interface OutboxNode
-  extends Pick<OutboxHost, "nodeName" | "clock" | "logger">,
-    Pick<OutboxCluster, "readerId" | "claimIds"> {}
+export interface OutboxNode extends Pick<OutboxHost, "nodeName" | "clock" | "logger"> {
+  readonly claimIds: ClaimIds;
+}
 
 /** The database of an outbox, while its node starts. */
 export interface OpenedOutbox {

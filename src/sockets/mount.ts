@@ -81,7 +81,7 @@ export function mountSocket(
     socket.routes.map(([pattern, target]) => [pattern, routeOf(node, pattern, target)]),
   );
   node.pubsub.names.addSocket(routes);
-  const naming = { id: socket.unboundId ?? socket.id, namesUsers: socket.user !== undefined };
+  const naming = { id: socket.idSource ?? socket.id, namesUsers: socket.user !== undefined };
 
   return {
     ...node,

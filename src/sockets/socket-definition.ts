@@ -69,8 +69,8 @@ export interface AnySocket {
     | ((request: AuthenticatedRequest<VerifiedToken | undefined>) => MaybePromise<object>)
     | undefined;
   readonly id: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
-  /** @internal `id` as the application gave it. Sockets that share it have the same ids. */
-  readonly unboundId?: object | undefined;
+  /** @internal The `id` function, or the instance whose method it is. Sockets that share it have the same ids. */
+  readonly idSource?: object | undefined;
   readonly user: ((socket: { readonly assigns: object }) => string | null | undefined) | undefined;
   /** @internal */
   readonly routes: readonly (readonly [pattern: string, target: RouteTarget])[];
@@ -149,7 +149,7 @@ export function socket<Assigns extends object>(
     // The callbacks get the request and the assigns that their types promise.
     connect: options.connect?.bind(options) as AnySocket["connect"],
     id: options.id?.bind(options) as AnySocket["id"],
-    unboundId: options.id,
+    idSource: Object.hasOwn(options, "id") ? options.id : options.id && options,
     user: options.user?.bind(options) as AnySocket["user"],
     routes: [],
   });

@@ -23,9 +23,11 @@ const routes = users.channel(
 );
 type Node = Awaited<ReturnType<typeof startNodeOn>>;
 
-const running: { readonly core: FakeNode["core"] }[] = [];
+const running: { readonly core: FakeNode["core"]; readonly clock: FakeClock }[] = [];
 afterEach(async () => {
-  for (const { core } of running.splice(0)) await core.stop();
+  // A stop waits for a sign-out from the node's first second.
+  for (const { core, clock } of running.splice(0))
+    await Promise.all([core.stop(), clock.advance(1_200, turn)]);
 });
 
 async function startCluster(names: readonly string[], entriesMax = 1_000) {
@@ -147,7 +149,7 @@ describe("a revocation", () => {
   it("is kept until the tokens have expired", async () => {
     const { nodes, clock } = await startCluster(["a", "b"]);
     for (const node of nodes) node.core.revoke({ user: "ada" });
-    await clock.advance(1_000);
+    await clock.advance(1_200, turn);
     clock.skip(14 * 86_400_000 - 60_000);
     await clock.advance(5_000);
     // The user, and the tokens that name none.

@@ -200,8 +200,9 @@ describe("a stored revocation", () => {
   });
 
   it("is stored by a stop that follows at once", async () => {
-    const { start } = await setUp();
+    const { pass, start } = await setUp();
     const { core } = await start(withRooms);
+    await pass(1_000);
     core.revoke({ user: "ada" });
     await core.stop();
 
@@ -365,12 +366,12 @@ describe("while the store is down", () => {
   });
 
   it("a stop rejects the callers, and leaves no timer", async () => {
-    const { clock, control, start } = await setUp();
+    const { clock, pass, control, start } = await setUp();
     const { core } = await start();
     control.fault = "unreachable";
 
     const saved = core.revokeAndWait({ user: "ada" });
-    await clock.advance(100);
+    await pass(1_300);
     await core.stop();
     await expect(saved).rejects.toMatchObject({ code: "revocation_not_stored" });
     expect(clock.pending).toBe(0);
@@ -406,7 +407,7 @@ describe("while the store is down", () => {
 
     control.fault = "unreachable";
     first.core.revoke({ user: "ada" });
-    await pass(100);
+    await pass(1_200);
     await first.core.stop();
     expect(first.logger.at("warn")).toContain("stopped with revocations that are not stored");
 

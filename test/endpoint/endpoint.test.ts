@@ -149,8 +149,8 @@ describe("an endpoint", () => {
     adapter.host?.changed({ type: "engine_up" });
     await clock.advance(200);
     expect(adapter.published.map(({ topic }) => topic)).toEqual([
-      "phx_entrances",
       "phx_presence:presence",
+      "phx_entrances",
       "phx_revocations",
     ]);
   });

@@ -393,7 +393,13 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     const startNode = (options: NodeOptions) =>
       start({ sockets: { "/socket": plain }, api: { keys }, pubsub: cluster.createAdapter(), ...options });
 
-    return { node: await startNode({ onError }), caller: await startNode({ sockets }), startNode, reported };
+    return {
+      cluster,
+      node: await startNode({ onError }),
+      caller: await startNode({ sockets }),
+      startNode,
+      reported,
+    };
   }
 
   describe.each(["revokeAndWait", "POST /api/revoke?wait=true"])("%s", (way) => {
@@ -423,14 +429,40 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     expect(await node.entrances.websocket(ofNobody)).toBe(200);
   });
 
-  it("until the node with that entrance is gone", async () => {
-    speedUpTime(20);
-    const { node, caller } = await startCluster({});
-    await expect(caller.endpoint.revokeAndWait(socketId)).rejects.toThrow("/socket has no socket ids");
+  it("for a worker that stops at once", async () => {
+    const { caller } = await startCluster({});
+    const [result] = await Promise.allSettled([
+      caller.endpoint.revokeAndWait(socketId),
+      caller.endpoint.stop(),
+    ]);
+    expect(result).toMatchObject({ reason: { code: "revocation_incomplete" } });
+  });
 
+  it("for a socket id on a worker that reaches no node", async () => {
+    const { endpoint } = await start({ sockets: {}, api: { keys } });
+    await expect(endpoint.revokeAndWait(socketId)).rejects.toThrow("no node has told this process");
+  });
+
+  it("also while the node with that entrance is lost, but not once it has left", async () => {
+    speedUpTime(20);
+    const { cluster, node, caller } = await startCluster({ "/socket": withId });
+    const fails = () => expect(caller.endpoint.revokeAndWait(socketId)).rejects.toThrow("has no socket ids");
+    await fails();
+
+    cluster.cutOff([node.endpoint.name]);
+    await lasting(10_000 / 20);
+    await fails();
+
+    cluster.heal();
     await node.endpoint.stop();
-    await lasting(5_500 / 20);
     await caller.endpoint.revokeAndWait(socketId);
+  });
+
+  it("or holds, if a worker stops right after revoke", async () => {
+    const { node, caller } = await startCluster({});
+    caller.endpoint.revoke(user);
+    await caller.endpoint.stop();
+    expect(await node.entrances.websocket(jsonToken({ user_id: 42, iat: nowS() - 5 }))).toBe(401);
   });
 
   it.each(["websocket", "api"] as const)(

@@ -11,7 +11,6 @@ import { postgres, postgresEngine, postgresStore } from "../../../src/postgres.j
 import { useEndpoints } from "../../support/channels/endpoints.js";
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { controlTime } from "../../support/fast-time.js";
-import { lasting } from "../../support/lasting.js";
 import { dropOnce, leastRole } from "../../support/postgres/outbox-faults.js";
 import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
@@ -260,7 +259,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     ["full", "least"],
   ] as const)("with two roles, of the %s and the %s grants: a second is refused", async (first, second) => {
     const database = await newDatabase();
-    const node = await start(`${await roles[first](database, "first")}&application_name=${"x".repeat(70)}`);
+    const node = await start(await roles[first](database, "first"));
 
     await expect(start(await roles[second](database, "second"))).rejects.toThrow("Another instance");
     await sendSlowly(database, 1, 10);
@@ -304,6 +303,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
       const url = await asLeastRole(database);
       if (when !== "since later") await setLogin(database, url, false);
       const away = await start(url);
+      const { position } = await away.endpoint.history("room:1");
       await setLogin(database, url, false);
       const other = await start(await asLeastRole(database, "other"));
 
@@ -314,34 +314,42 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
 
       await other.endpoint.stop();
       await until(() => away.endpoint.ready, "the node reads");
+      await until(
+        async () => !(await away.endpoint.history("room:1", position)).recovered,
+        "the gap is told",
+      );
     },
   );
 
-  it("with the least grants: messages wait while the mesh is split", async () => {
-    const database = await newDatabase();
-    const url = await asLeastRole(database);
-    const [left, right] = [newMesh(), newMesh()];
-    const first = await start(url, { name: "a", pubsub: left });
-    const starting = start(url, { name: "b", pubsub: right });
-    await until(() => right.address, "the second node listens");
-    const link = () => left.connect(`127.0.0.1:${right.address?.port}`);
-    link();
-    const nodes = [first, await starting];
-    // A reader looks for others once a second.
-    await lasting(1_200);
+  it.each(["least", "full"] as const)(
+    "with the least and the %s grants: messages wait while the mesh is split",
+    async (role) => {
+      const database = await newDatabase();
+      const url = await asLeastRole(database);
+      const [left, right] = [newMesh(), newMesh()];
+      const first = await start(url, { name: "a", pubsub: left });
+      const starting = start(await roles[role](database, "second"), { name: "b", pubsub: right });
+      await until(() => right.address, "the second node listens");
+      const link = () => left.connect(`127.0.0.1:${right.address?.port}`);
+      link();
+      const nodes = [first, await starting];
 
-    left.disconnect("b");
-    await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 0), "the split");
-    await sendSlowly(database, 1, 10);
-    await until(() => nodes.every(({ errors }) => errors.join().includes("Another instance")), "the errors");
-    expect(await waiting(database)).toBe(20);
+      left.disconnect("b");
+      await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 0), "the split");
+      await sendSlowly(database, 1, 10);
+      await until(
+        () => nodes.every(({ errors }) => errors.join().includes("Another instance")),
+        "the errors",
+      );
+      expect(await waiting(database)).toBe(20);
 
-    link();
-    for (const { received } of nodes) {
-      await until(() => received.plain.includes(10), "the last message");
-      expect(received.plain).toEqual(upTo(10));
-    }
-  });
+      link();
+      for (const { received } of nodes) {
+        await until(() => received.plain.includes(10), "the last message");
+        expect(received.plain).toEqual(upTo(10));
+      }
+    },
+  );
 
   it("tell their clients if they have lost their copies", async () => {
     const database = await newDatabase();
@@ -365,6 +373,9 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await until(() => away.errors.join().includes("may have missed"), "the error");
     await until(async () => JSON.stringify(await nextJson(client)).includes('"recovered":false'), "the gap");
     expect(await away.endpoint.history("room:1", position)).toMatchObject({ recovered: false });
+
+    const after = await away.endpoint.history("room:1");
+    expect(await away.endpoint.history("room:1", after.position)).toMatchObject({ recovered: true });
   });
 
   it("without a secret: production doesn't hear a laptop's broadcasts", async () => {

@@ -31,10 +31,9 @@ export async function loadPg(): Promise<typeof import("pg").default> {
 export class Dialer {
   readonly access: PostgresAccess;
   readonly #name: string;
-  readonly #sessions: OwnSessions;
+  readonly #sessions = new OwnSessions();
 
-  constructor(access: PostgresAccess, name: string, sessionId?: string) {
-    this.#sessions = new OwnSessions(sessionId);
+  constructor(access: PostgresAccess, name: string) {
     this.access = access;
     this.#name = name;
   }

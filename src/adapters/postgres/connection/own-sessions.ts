@@ -8,25 +8,20 @@ const STUCK_MAX = 1;
 /** More than one link has at a time. */
 const CLOSED_PIDS_MAX = 8;
 
-/** PostgreSQL keeps this many bytes of `application_name`. */
-const NAME_LENGTH_MAX = 63;
+/** PostgreSQL keeps 63 bytes of `application_name`, and the id needs 9. */
+const NAME_LENGTH_MAX = 54;
 
 /**
  * The sessions of one part of a node, such as its engine, as the server sees them. A session outlives its connection if it waits, for
  * example for a synchronous standby, or if the network has dropped the connection in silence. Only the server can tell which has happened.
  */
 export class OwnSessions {
-  readonly #id: string;
+  readonly #id = randomBytes(4).toString("hex");
   #closedPids: readonly number[] = [];
-
-  /** `id` MUST be unique, and have only letters, digits and colons. */
-  constructor(id = randomBytes(4).toString("hex")) {
-    this.#id = id;
-  }
 
   /** The `application_name` of these sessions. PgBouncer passes it on to the server. */
   nameFor(name: string): string {
-    return `${name.replace(/[^ -~]/g, "?").slice(0, NAME_LENGTH_MAX - 1 - this.#id.length)} ${this.#id}`;
+    return `${name.replace(/[^ -~]/g, "?").slice(0, NAME_LENGTH_MAX)} ${this.#id}`;
   }
 
   /** A pooler makes its process ids up, so its sessions are never ended. */

@@ -1,7 +1,6 @@
 import type { Client } from "pg";
 import type { OutboxCluster, OutboxHost } from "../../../endpoint/outbox-relay.js";
 import { pauseWhile } from "../../../shared/pause.js";
-import { installCommand } from "../connection/postgres-errors.js";
 import {
   type Claim,
   changeClaim,
@@ -13,6 +12,8 @@ import {
 import { batchBytesMax, type Row } from "./outbox-tables.js";
 import { parseRoster, type Reader, ReaderTables } from "./reader-tables.js";
 import { sendBatch } from "./send-batch.js";
+import { SoleReaders } from "./sole-readers.js";
+import { SpareList } from "./spare-list.js";
 
 /** How often a reader renews its row, and checks the claim. */
 export const renewMs = 1_000;
@@ -23,19 +24,15 @@ const silentS = { blocking: 5, max: 30 };
 /** A running reader has shown itself after this time. */
 const presentS = 2;
 
-/** A new reader looks for unlisted ones until it has seen none for a while, or must give up. */
-export const watchMs = { quiet: renewMs + 100, max: 4_000 };
-
 /** How long a new reader waits for the others to answer, and then for the messages that they have just sent. */
 const meetingMs = { answers: 250, messages: 100 };
 
-/** A reader that the engine doesn't reach is running, and no copies can be left for it. */
-export class StrangerRefusal extends OutboxRefusal {}
-
 /** What outlasts the connections of a relay. */
 export interface Standing {
-  /** Whether the node has started, so that it can have clients. */
+  /** Whether the node has been ready, so that it can have clients. */
   isServing: boolean;
+  /** Whether it has found out that it may not read the outbox. */
+  isRefused: boolean;
   hasBeenMember: boolean;
   /** Whether the claim has had this node's id. A secondary cluster is a member before that. */
   hasJoined: boolean;
@@ -68,11 +65,11 @@ export class Attendance {
   #nextRenewalMs = 0;
   #holdsUntilMs = 0;
   #hasCopies = false;
-  /** The other readers, if this role can leave no copies for them, and when each was last seen. */
-  readonly #unlisted = new Map<string, number>();
+  readonly #sole: SoleReaders;
 
   constructor(client: Client, host: OutboxHost, cluster: OutboxCluster, standing: Standing, schema: string) {
     this.tables = new ReaderTables(client, schema, cluster.readerId);
+    this.#sole = new SoleReaders(new SpareList(client, schema, cluster.readerId), host, cluster, schema);
     this.#client = client;
     this.#host = host;
     this.#cluster = cluster;
@@ -88,15 +85,15 @@ export class Attendance {
     // The role may have got its grants, so that a second instance can start.
     else if (!this.tables.isListed) await this.tables.inspect(false);
 
-    const { claim, readers } = await this.tables.renew();
+    const { claim, readers, spare } = await this.tables.renew();
     await this.#keepClaim(claim);
-    for (const [id, seenAtMs] of this.#unlisted)
-      if (seenAtMs < nowMs - presentS * 1_000) this.#unlisted.delete(id);
-    await (this.tables.isListed ? this.#review(readers) : this.#noteUnlisted(nowMs));
+    if (this.tables.isListed) await this.#review(readers);
+    if (!(await this.#sole.renew(spare, this.tables.isListed))) await this.#admit();
     this.#nextRenewalMs = nowMs + renewMs;
   }
 
   async leave(): Promise<void> {
+    await this.#sole.leave();
     if (this.tables.isListed) await this.tables.remove(this.#cluster.readerId);
   }
 
@@ -117,7 +114,7 @@ export class Attendance {
   /** Decides by the roster in the batch's first row. Throws an {@link OutboxRefusal}. */
   share(rows: readonly Row[]): Share {
     const { readerId, claimIds } = this.#cluster;
-    const { claim, readers } = parseRoster(rows[0]?.roster);
+    const { claim, readers, spare } = parseRoster(rows[0]?.roster);
     requireMember(claim, claimIds, this.#schema);
 
     const strangers = this.#note(readers);
@@ -126,7 +123,7 @@ export class Attendance {
       (one) =>
         one.copies > 0 && (one.id === readerId || (!strangers.includes(one) && one.silentS <= presentS)),
     );
-    const wouldTakeAway = [...this.#unlisted.keys()].some((id) => !this.#cluster.reaches(id));
+    const wouldTakeAway = this.#sole.hasRival(spare, this.tables.isListed);
     const mustWait = wouldOvertake || wouldTakeAway || this.#host.clock.monotonic() < this.#holdsUntilMs;
     const room = this.#host.batchMax - Math.max(0, ...strangers.map(({ copies }) => copies));
 
@@ -137,36 +134,18 @@ export class Attendance {
   }
 
   async #admit(): Promise<void> {
+    const standing = this.#standing;
+    this.#admittedAtMs = undefined;
     requireMember(await readClaim(this.#client, this.#schema), this.#cluster.claimIds, this.#schema);
 
     // Later, missing tables mean that a restore is running.
-    await this.tables.inspect(!this.#standing.hasBeenMember);
-    await this.#requireNoStranger();
+    await this.tables.inspect(!standing.hasBeenMember);
+    const keptPlace = await this.#sole.admit(this.tables.isListed);
+    if (standing.isServing && (standing.isRefused || (standing.hasBeenMember && !keptPlace)))
+      this.#reportGap();
+
+    standing.isRefused = false;
     this.#admittedAtMs = this.#host.clock.monotonic();
-  }
-
-  /**
-   * One look isn't enough behind a pooler. There, a reader that has just stopped looks like one that runs, and one that runs shows only
-   * until another client gets its session.
-   */
-  async #requireNoStranger(): Promise<void> {
-    const { clock } = this.#host;
-    // Otherwise, a reader lacks its row only for a moment after its role has got the grants.
-    const quietMs = (await this.tables.mayHaveUnlisted()) ? watchMs.quiet : 0;
-    const sinceMs = clock.monotonic();
-
-    for (let seenAtMs = sinceMs; seenAtMs < sinceMs + watchMs.max - watchMs.quiet; ) {
-      // Two readers with rows leave copies for each other.
-      const listed = this.tables.isListed ? (await this.tables.roster()).readers.map(({ id }) => id) : [];
-      const isRival = (id: string): boolean => !this.#cluster.reaches(id) && !listed.includes(id);
-      const enters = clock.monotonic() >= seenAtMs + quietMs;
-
-      if (await this.tables.findRival(isRival, presentS, enters)) {
-        seenAtMs = clock.monotonic();
-        this.#cluster.ask();
-      } else if (enters) return;
-    }
-    throw new StrangerRefusal(strangerMessage(this.#schema));
   }
 
   async #keepClaim(seen: Claim): Promise<void> {
@@ -211,17 +190,6 @@ export class Attendance {
     }
   }
 
-  /** A mesh can split after both readers were admitted. The messages then wait, and the node keeps its clients. */
-  async #noteUnlisted(nowMs: number): Promise<void> {
-    const ids = await this.tables.activeIds(presentS);
-    const strangers = ids.filter((id) => !this.#cluster.reaches(id));
-
-    if (strangers.length > 0) this.#cluster.ask();
-    if (strangers.some((id) => this.#unlisted.has(id)))
-      this.#host.logger.error("outbox not relayed", { reason: strangerMessage(this.#schema) });
-    for (const id of ids) this.#unlisted.set(id, nowMs);
-  }
-
   #reportGap(): void {
     this.#host.logger.error("this node may have missed messages of the outbox", {
       reason: "it had no place among the readers while one of them wasn't linked to it",
@@ -250,13 +218,4 @@ export class Attendance {
     this.#hasCopies ||= readers.some(({ id, copies }) => id === cluster.readerId && copies > 0);
     return strangers;
   }
-}
-
-function strangerMessage(schema: string): string {
-  return [
-    `Another instance reads the outbox in the schema ${schema}. It isn't linked to this one, so each would get only some messages.`,
-    "Their role may not use the tables that pass messages between them.",
-    `Run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`,
-    "Or stop the other instance, and give all instances the same engine.",
-  ].join(" ");
 }

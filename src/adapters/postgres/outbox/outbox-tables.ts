@@ -45,11 +45,8 @@ export class OutboxTables {
   readonly #outbox: string;
   readonly #committed: string;
   readonly #rejected: string;
-  readonly #mark: string;
 
-  /** `mark` is a comment, by which other readers recognize the statements of this one. */
-  constructor(client: Client, schema: string, mark = "") {
-    this.#mark = mark;
+  constructor(client: Client, schema: string) {
     this.#client = client;
     this.#outbox = `${schema}.outbox`;
     this.#committed = `${schema}.committed`;
@@ -124,12 +121,12 @@ export class OutboxTables {
 
   /** Ends the transaction of a batch without a change. */
   async giveBack(): Promise<void> {
-    await this.#client.query(`${this.#mark} rollback`);
+    await this.#client.query("rollback");
   }
 
   /** Tells PostgreSQL that this node still works on its batch. */
   async keepAlive(): Promise<void> {
-    await this.#client.query(`${this.#mark} select 1`);
+    await this.#client.query("select 1");
   }
 
   /** Deletes messages, sets the rejected ones among them aside, and commits. Returns the id of the transaction. */
@@ -217,13 +214,13 @@ export class OutboxTables {
   }
 
   async #read(statement: string): Promise<QueryResult["rows"]> {
-    return rowsOfLast(await this.#client.query(`${this.#mark} ${limitLockWait}; ${statement}`));
+    return rowsOfLast(await this.#client.query(`${limitLockWait}; ${statement}`));
   }
 
   /** Runs several statements in one query. */
   async #lastTwoResults(statements: string): Promise<readonly [QueryResult, QueryResult]> {
     // The types of `pg` do not know that several statements have a list of results.
-    const results = (await this.#client.query(`${this.#mark} ${statements}`)) as unknown as QueryResult[];
+    const results = (await this.#client.query(statements)) as unknown as QueryResult[];
     return results.slice(-2) as [QueryResult, QueryResult];
   }
 }

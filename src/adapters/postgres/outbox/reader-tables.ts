@@ -2,10 +2,10 @@ import type { Client } from "pg";
 import { limitLockWait } from "../connection/lock-timeout.js";
 import { type Session, sessionOf } from "../connection/session.js";
 import { installReadersSql } from "../install-sql.js";
-import { beginAdmission, type Claim, claimSql, parseClaim } from "./outbox-claim.js";
+import { type Claim, claimSql, parseClaim } from "./outbox-claim.js";
 import type { Row } from "./outbox-tables.js";
-import { activeReadersSql, hasUnlistedRoleSql, markOf, otherRolesReadersSql } from "./reader-sessions.js";
-import { mayListSql } from "./readers-sql.js";
+import { mayUseSql } from "./readers-sql.js";
+import { type SpareEntry, spareListSql } from "./spare-list.js";
 
 const SETTINGS = `set transaction isolation level read committed; ${limitLockWait}`;
 
@@ -20,13 +20,16 @@ export interface Reader {
 export interface Roster {
   readonly claim: Claim;
   readonly readers: readonly Reader[];
+  readonly spare: readonly SpareEntry[];
 }
 
 export function parseRoster(text: string | null | undefined): Roster {
-  const [claim, readers]: [string | null, [string, number, number][] | null] = JSON.parse(text ?? "[]");
+  const [claim, readers, spare = []]: [string | null, [string, number, number][] | null, SpareEntry[]?] =
+    JSON.parse(text ?? "[]");
   return {
     claim: parseClaim(claim),
     readers: (readers ?? []).map(([id, silentS, copies]) => ({ id, silentS, copies })),
+    spare,
   };
 }
 
@@ -52,14 +55,19 @@ export class ReaderTables {
   get rosterSql(): string {
     const readers = `select json_agg(json_build_array(id, extract(epoch from clock_timestamp() - seen_at)::int,
       (select count(*) from ${this.#copies} where reader = r.id))) from ${this.#readers} r`;
-    return `json_build_array(${claimSql(this.#schema)}, (${this.isListed ? readers : "null"}))::text`;
+    return `json_build_array(${claimSql(this.#schema)}, (${this.isListed ? readers : "null"}), ${spareListSql(this.#schema)})::text`;
   }
 
   /** Sets `isListed`. With `mayCreate`, the owner of the outbox adds the tables if they are missing. */
   async inspect(mayCreate: boolean): Promise<void> {
     const schema = this.#schema;
+    const mayUse = mayUseSql(
+      schema,
+      ["outbox_readers", "outbox_copies"],
+      ["select", "insert", "update", "delete"],
+    );
     const [row] = await this.#session.query<{ may_use: string; can_create: string }>(`
-      select ${mayListSql(schema)} as may_use, to_regclass('${this.#copies}') is null and pg_has_role(relowner, 'usage')
+      select ${mayUse} as may_use, to_regclass('${this.#copies}') is null and pg_has_role(relowner, 'usage')
         and has_schema_privilege(relnamespace, 'create') as can_create
       from pg_class where oid = '${schema}.outbox'::regclass`);
 
@@ -70,53 +78,12 @@ export class ReaderTables {
     await this.inspect(false);
   }
 
-  /** Whether a reader can be running without a row. */
-  async mayHaveUnlisted(): Promise<boolean> {
-    return (await this.#session.query(`select where ${hasUnlistedRoleSql(this.#schema)}`)).length > 0;
-  }
-
-  /**
-   * Resolves with whether a reader that is active within `withinS` is a rival. If none is, `enters` marks this session as a reader's in the
-   * same step.
-   */
-  async findRival(
-    isRival: (readerId: string) => boolean,
-    withinS: number,
-    enters: boolean,
-  ): Promise<boolean> {
-    // A pooler may have given this client the rival's last session. While this one holds it, the rival shows in another.
-    const active = await this.#session.query<{ id: string }>(
-      `${beginAdmission(this.#schema)}; select pg_sleep(0.03);
-      ${activeReadersSql(this.#schema, withinS)} union ${otherRolesReadersSql(this.#schema)}`,
-    );
-
-    const hasRival = active.some(({ id }) => id !== this.#id && isRival(id));
-    await this.#session.query(enters && !hasRival ? `${this.mark} commit` : "rollback");
-    return hasRival;
-  }
-
-  /** The other readers of this role that are active within `withinS`. */
-  async activeIds(withinS: number): Promise<string[]> {
-    const active = await this.#run<{ id: string }>(activeReadersSql(this.#schema, withinS));
-    return active.map(({ id }) => id).filter((id) => id !== this.#id);
-  }
-
-  get mark(): string {
-    return markOf(this.#schema, this.#id);
-  }
-
   /** Renews this reader's row, and reads the roster. If the row is missing, so is this reader in the result. */
   async renew(): Promise<Roster> {
     const renew = `with renewed as (update ${this.#readers} set seen_at = clock_timestamp() where id = '${this.#id}')`;
     const [row] = await this.#run<{ v: string }>(
       `${this.isListed ? renew : ""} select ${this.rosterSql} as v`,
     );
-    return parseRoster(row?.v);
-  }
-
-  /** For a reader that isn't admitted yet, so without its mark. */
-  async roster(): Promise<Roster> {
-    const [row] = await this.#session.query<{ v: string }>(`${SETTINGS}; select ${this.rosterSql} as v`);
     return parseRoster(row?.v);
   }
 
@@ -135,7 +102,7 @@ export class ReaderTables {
   /** Call it in the transaction of the batch, before its messages are deleted. */
   async copy(rows: readonly Row[], readerIds: readonly string[]): Promise<void> {
     await this.#session.query(
-      `${this.mark} insert into ${this.#copies} (reader, key, topic, event, payload)
+      `insert into ${this.#copies} (reader, key, topic, event, payload)
       select reader, key, topic, event, payload::text
       from unnest($1::bigint[], $2::text[]) with ordinality as sent (id, key, place) join ${this.#schema}.outbox using (id),
         (select id as reader from ${this.#readers} where id = any ($3) for key share) readers
@@ -158,6 +125,6 @@ export class ReaderTables {
   }
 
   #run<Result extends object>(statement: string): Promise<Result[]> {
-    return this.#session.query<Result>(`${this.mark} ${SETTINGS}; ${statement}`);
+    return this.#session.query<Result>(`${SETTINGS}; ${statement}`);
   }
 }

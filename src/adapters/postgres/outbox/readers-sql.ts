@@ -19,23 +19,8 @@ if to_regclass('${schema}.outbox_copies') is null then
 end if;`;
 }
 
-/** A condition: these tables exist, and the role has each of these privileges on them. `role` is an expression. */
-export function mayUseSql(
-  schema: string,
-  tables: readonly string[],
-  privileges: readonly string[],
-  role = "current_user",
-): string {
-  return `(select bool_and(coalesce(has_table_privilege(${role}, to_regclass('${schema}.' || name), privilege), false))
+/** A condition: these tables exist, and the role has each of these privileges on them. */
+export function mayUseSql(schema: string, tables: readonly string[], privileges: readonly string[]): string {
+  return `(select bool_and(coalesce(has_table_privilege(to_regclass('${schema}.' || name), privilege), false))
     from unnest('{${tables.join()}}'::text[]) name, unnest('{${privileges.join()}}'::text[]) privilege)`;
-}
-
-/** A condition: the role can list itself among the readers. */
-export function mayListSql(schema: string, role?: string): string {
-  return mayUseSql(
-    schema,
-    ["outbox_readers", "outbox_copies"],
-    ["select", "insert", "update", "delete"],
-    role,
-  );
 }

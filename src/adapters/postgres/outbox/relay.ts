@@ -18,12 +18,12 @@ import type { PostgresClientOptions } from "../connection/access.js";
 import { Dialer, loadPg } from "../connection/dialer.js";
 import { errorClassOf, faultOf, unwrapped } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
-import { Attendance, renewMs, type Standing, StrangerRefusal, watchMs } from "./attendance.js";
+import { Attendance, renewMs, type Standing } from "./attendance.js";
 import { databaseLink } from "./database-link.js";
 import { OutboxRefusal, readClaim, requireMember } from "./outbox-claim.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
-import { sessionIdOf } from "./reader-sessions.js";
+import { admissionMs, StrangerRefusal } from "./sole-readers.js";
 
 const defaults = {
   /** `postgresql://user:password@host:5432/database`. Default: the variables `PGHOST`, `PGUSER` and so on, as for `psql`. */
@@ -88,13 +88,13 @@ async function unlessUnavailable<Result>(
 
 /** Keeps a connection to PostgreSQL, and decides when to look for messages. A batch is a transaction, so a pool would not serve. */
 class PostgresRelay implements OutboxRelay {
-  isRefused = false;
   readonly #options: typeof defaults;
   #connection: ServerConnection<Link> | undefined;
   /** Undefined while there is no connection. */
   #link: Link | undefined;
   readonly #standing: Standing = {
     isServing: false,
+    isRefused: false,
     hasBeenMember: false,
     hasJoined: false,
     hasStrangers: false,
@@ -110,6 +110,10 @@ class PostgresRelay implements OutboxRelay {
     requireSchema(this.#options.schema);
   }
 
+  get isRefused(): boolean {
+    return this.#standing.isRefused;
+  }
+
   get stats(): OutboxStats | undefined {
     return this.#link?.work?.reader.stats;
   }
@@ -119,7 +123,7 @@ class PostgresRelay implements OutboxRelay {
     const { schema } = this.#options;
 
     // The relay keeps this connection, so that the engine and the history can't take the last one that its role may have.
-    const connection = this.#connectionFor(node, node.readerId);
+    const connection = this.#connectionFor(node);
     const close = (): void => {
       connection.close();
       this.#connection = undefined;
@@ -140,7 +144,7 @@ class PostgresRelay implements OutboxRelay {
 
   async start(host: OutboxHost): Promise<void> {
     await loadPg();
-    const connection = this.#connectionFor(host, host.cluster?.readerId);
+    const connection = this.#connectionFor(host);
     let ended = Promise.resolve();
 
     this.#end = async () => {
@@ -149,8 +153,8 @@ class PostgresRelay implements OutboxRelay {
       connection.close();
     };
 
-    // The watch for other readers is no sign of a slow database.
-    const limitMs = startMs + (this.#link === undefined ? 0 : watchMs.max);
+    // The wait for other readers is no sign of a slow database.
+    const limitMs = startMs + (this.#link === undefined ? 0 : admissionMs.max);
 
     // The other readers must know of this one before it has clients.
     const checkedIn = host.cluster && this.#use(host, connection, async (work) => work.attendance?.checkIn());
@@ -161,7 +165,7 @@ class PostgresRelay implements OutboxRelay {
       if (!(host.cluster?.linksLate && cause instanceof StrangerRefusal)) throw cause;
     }
 
-    this.#standing.isServing = true;
+    this.#standing.isServing = !this.isRefused;
     // A slow check-in still has the connection.
     ended = Promise.allSettled([checkedIn]).then(() => this.#run(host, connection));
   }
@@ -171,15 +175,8 @@ class PostgresRelay implements OutboxRelay {
     return this.#end();
   }
 
-  #connectionFor(
-    { nodeName, clock }: Pick<OutboxHost, "nodeName" | "clock">,
-    readerId: string | undefined,
-  ): ServerConnection<Link> {
-    const dialer = new Dialer(
-      this.#options,
-      nodeName,
-      readerId && sessionIdOf(this.#options.schema, readerId),
-    );
+  #connectionFor({ nodeName, clock }: Pick<OutboxHost, "nodeName" | "clock">): ServerConnection<Link> {
+    const dialer = new Dialer(this.#options, nodeName);
     const connect = async (_request: unknown, dropped: AbortSignal): Promise<Link> => {
       const destroy = (): void => {
         if (this.#link === link) this.#link = undefined;
@@ -222,7 +219,7 @@ class PostgresRelay implements OutboxRelay {
         link.work ??= this.#createWork(host, link.client);
         return await step(link.work);
       } catch (cause) {
-        if (cause instanceof OutboxRefusal) this.isRefused = true;
+        if (cause instanceof OutboxRefusal) this.#standing.isRefused = true;
         // PostgreSQL itself ends the transaction of a connection that is dropped.
         if (errorClassInRelay(cause) !== "unreachable") await link.client.query("rollback");
         throw cause;
@@ -233,7 +230,7 @@ class PostgresRelay implements OutboxRelay {
   #createWork(host: OutboxHost, client: Client): Work {
     const { schema } = this.#options;
     const attendance = host.cluster && new Attendance(client, host, host.cluster, this.#standing, schema);
-    const tables = new OutboxTables(client, schema, attendance?.tables.mark);
+    const tables = new OutboxTables(client, schema);
     return { reader: new OutboxReader(host, tables, attendance), attendance, nextLookMs: 0 };
   }
 
@@ -241,7 +238,7 @@ class PostgresRelay implements OutboxRelay {
   async #poll(host: OutboxHost, work: Work): Promise<number> {
     const { clock } = host;
     await work.attendance?.checkIn();
-    this.isRefused = false;
+    this.#standing.isServing = true;
     if (await work.attendance?.sendCopies()) return 0;
 
     let pauseMs = work.nextLookMs - clock.monotonic();
