@@ -2,7 +2,7 @@ import type { PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 import type { PubSubEvent } from "../cluster/pubsub-adapter.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import { pause } from "../shared/pause.js";
-import type { Gaps } from "./entrances.js";
+import type { GapKind, Gaps } from "./entrances.js";
 
 const TOPIC = "phx_entrances";
 
@@ -10,8 +10,8 @@ const TOPIC = "phx_entrances";
 const NOTICE_GAP_MS = 50;
 
 /**
- * How long a new node listens: at least until it knows the other nodes, and longer if one of them is silent. It counts steps, because a busy
- * node reads no answers meanwhile.
+ * How long a new node listens. A worker listens longer, until any node with entrances has answered. It counts steps, because a busy node
+ * reads no answers meanwhile.
  */
 const LISTEN = { stepMs: 100, stepsMin: 10, stepsMax: 50 };
 
@@ -73,19 +73,25 @@ export class PeerGaps implements Subscriber {
   async #listen(): Promise<void> {
     if (this.#state !== "started") return;
 
-    const isSilent = (node: string): boolean => !this.#byNode.has(node);
     const pastSteps = Math.max(this.#clock.monotonic() - this.#askedAtMs, 0) / LISTEN.stepMs;
 
     for (let step = pastSteps; step < LISTEN.stepsMax; step++) {
-      if (step >= LISTEN.stepsMin && !this.#pubsub.nodes().some(isSilent)) return;
+      if (step >= LISTEN.stepsMin && (this.knowsEntrances || this.#pubsub.nodes().length === 0)) return;
       await pause(this.#clock, LISTEN.stepMs);
     }
   }
 
-  /** The gaps of each running node that has entrances. */
-  all(): Gaps[] {
+  /** Whether this node has entrances, or has heard of another node's. */
+  get knowsEntrances(): boolean {
+    return this.#ownGaps() !== undefined || [...this.#byNode.values()].some(({ gaps }) => gaps !== undefined);
+  }
+
+  /** The cause and the fix, if a node that is running or was just lost has such a gap. */
+  find(kind: GapKind): string | undefined {
     this.#forgetLost();
-    return [...this.#byNode.values()].flatMap(({ gaps }) => gaps ?? []);
+    for (const [node, { gaps }] of this.#byNode)
+      if (gaps?.[kind] !== undefined) return `on ${node}, ${gaps[kind]}`;
+    return undefined;
   }
 
   /** Tells the other nodes of this one's gaps. */

@@ -131,8 +131,7 @@ export class SignOuts {
     if (missed !== undefined) return missed;
 
     if (ofUser !== undefined) return this.#revokeUnnamed().then(() => undefined);
-    const knowsEntrances = this.entrances.count > 0 || this.peerGaps.all().length > 0;
-    return this.#reportGap([knowsEntrances ? undefined : NO_ENTRANCES]);
+    return this.#reportGap([this.peerGaps.knowsEntrances ? undefined : NO_ENTRANCES]);
   }
 
   /** No node has met a token without a user, so the sign-out doesn't fail. If one turns up, it may be that user's. */
@@ -158,7 +157,7 @@ export class SignOuts {
   }
 
   #gapOf(kind: GapKind): string | undefined {
-    return [this.entrances.gaps, ...this.peerGaps.all()].find((gaps) => gaps[kind] !== undefined)?.[kind];
+    return this.entrances.gaps[kind] ?? this.peerGaps.find(kind);
   }
 
   /** The same for revocations that this node hasn't made, and only its own entrances. */
