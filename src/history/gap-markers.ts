@@ -15,11 +15,13 @@ export function isGapMarker({ id }: { readonly id: string }): boolean {
 export class GapMarkers {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  readonly #append: (marker: Broadcast, id: string) => unknown;
+  readonly #append: (marker: Broadcast, id: string) => Promise<unknown>;
   /** Until then, a topic that isn't open may have messages from before the gap. Monotonic. */
   #gap: { readonly id: string; readonly untilMs: number } | undefined = undefined;
+  /** The markers that are on their way, by topic. They never reject. */
+  readonly pending = new Map<string, Promise<unknown>>();
 
-  constructor(clock: Clock, ttlMs: number, append: (marker: Broadcast, id: string) => unknown) {
+  constructor(clock: Clock, ttlMs: number, append: (marker: Broadcast, id: string) => Promise<unknown>) {
     this.#clock = clock;
     this.#ttlMs = ttlMs;
     this.#append = append;
@@ -32,7 +34,12 @@ export class GapMarkers {
 
   /** Call it whenever a topic opens. The history keeps only one message with the same id. */
   mark(topic: string): void {
-    if (this.#gap !== undefined && this.#clock.monotonic() < this.#gap.untilMs)
-      this.#append(Broadcast.of(topic, "phx_gap", {}), this.#gap.id);
+    if (this.#gap === undefined || this.#clock.monotonic() >= this.#gap.untilMs) return;
+
+    const appended = this.#append(Broadcast.of(topic, "phx_gap", {}), this.#gap.id);
+    this.pending.set(
+      topic,
+      appended.finally(() => this.pending.delete(topic)),
+    );
   }
 }

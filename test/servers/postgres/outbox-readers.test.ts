@@ -351,6 +351,40 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     },
   );
 
+  it.each([
+    ["least", "least"],
+    ["least", "full"],
+    ["full", "least"],
+  ] as const)(
+    "with the %s grants: one tells its clients that another with the %s has read in its place",
+    async (own, other) => {
+      const database = await newDatabase();
+      const url = await roles[own](database, "away");
+      const away = await start(url, { pubsub: local() });
+      const { position } = await away.endpoint.history("room:1");
+
+      await setLogin(database, url, false);
+      const visitor = await start(await roles[other](database, "visitor"));
+      await send(database, 1);
+      await expectAll([visitor], 1);
+      await visitor.endpoint.stop();
+      await setLogin(database, url, true);
+
+      await until(
+        async () => !(await away.endpoint.history("room:1", position)).recovered,
+        "the gap is told",
+      );
+      const fresh = await away.endpoint.history("room:2", "");
+      expect(await away.endpoint.history("room:2", fresh.position)).toMatchObject({ recovered: true });
+    },
+  );
+
+  it("with the least grants: one that can't write its row is refused", async () => {
+    const database = await newDatabase();
+    await database.client.query("alter table simurgh.rejected enable row level security");
+    await expect(start(await asLeastRole(database))).rejects.toThrow(/row-level security.*grant select/);
+  });
+
   it("tell their clients if they have lost their copies", async () => {
     const database = await newDatabase();
     const url = await asFullRole(database, "away");

@@ -13,10 +13,10 @@ import { batchBytesMax, type Row } from "./outbox-tables.js";
 import { parseRoster, type Reader, ReaderTables } from "./reader-tables.js";
 import { sendBatch } from "./send-batch.js";
 import { SoleReaders } from "./sole-readers.js";
-import { SpareList } from "./spare-list.js";
+import { type SpareEntry, SpareList } from "./spare-list.js";
 
 /** How often a reader renews its row, and checks the claim. */
-export const renewMs = 1_000;
+const renewMs = 1_000;
 
 /** A silent reader is removed after the first time if it holds up the others, and otherwise after the second. */
 const silentS = { blocking: 5, max: 30 };
@@ -33,6 +33,8 @@ export interface Standing {
   isServing: boolean;
   /** Whether it has found out that it may not read the outbox. */
   isRefused: boolean;
+  /** When it last renewed its place, or else when it started. Monotonic. */
+  renewedAtMs: number;
   hasBeenMember: boolean;
   /** Whether the claim has had this node's id. A secondary cluster is a member before that. */
   hasJoined: boolean;
@@ -87,9 +89,30 @@ export class Attendance {
 
     const { claim, readers, spare } = await this.tables.renew();
     await this.#keepClaim(claim);
-    if (this.tables.isListed) await this.#review(readers);
-    if (!(await this.#sole.renew(spare, this.tables.isListed))) await this.#admit();
-    this.#nextRenewalMs = nowMs + renewMs;
+
+    const standing = this.#standing;
+    const { isListed } = this.tables;
+    const wasReplaced = this.#sole.wasReplaced(
+      spare,
+      isListed,
+      (this.#host.clock.monotonic() - standing.renewedAtMs) / 1_000,
+    );
+    // A node that was frozen finds out only here that another reader has taken its place.
+    if (wasReplaced && this.#sole.hasRival(spare, isListed)) await this.#admit();
+
+    if (isListed) await this.#review(readers);
+    await this.#sole.renew(spare, isListed);
+    if (standing.isServing && (wasReplaced || standing.isRefused)) this.#reportGap();
+
+    standing.isRefused = false;
+    standing.renewedAtMs = this.#host.clock.monotonic();
+    this.#nextRenewalMs = standing.renewedAtMs + renewMs;
+  }
+
+  /** Milliseconds until `checkIn` is due. */
+  get dueInMs(): number {
+    // A timer can fire a little early.
+    return Math.max(this.#nextRenewalMs - this.#host.clock.monotonic(), 0) + 2;
   }
 
   async leave(): Promise<void> {
@@ -140,11 +163,7 @@ export class Attendance {
 
     // Later, missing tables mean that a restore is running.
     await this.tables.inspect(!standing.hasBeenMember);
-    const keptPlace = await this.#sole.admit(this.tables.isListed);
-    if (standing.isServing && (standing.isRefused || (standing.hasBeenMember && !keptPlace)))
-      this.#reportGap();
-
-    standing.isRefused = false;
+    await this.#sole.admit(this.tables.isListed, standing.hasBeenMember && !standing.isRefused);
     this.#admittedAtMs = this.#host.clock.monotonic();
   }
 
@@ -178,7 +197,8 @@ export class Attendance {
       await this.tables.add();
       // A crash of the database empties the list, so the others need time to return.
       if (hadStrangers) this.#holdsUntilMs = clock.monotonic() + presentS * 1_000;
-      if (this.#standing.isServing && (hadStrangers || this.#standing.hasStrangers)) this.#reportGap();
+      const hasRunningStranger = this.#note(readers).some(({ silentS }) => silentS <= presentS);
+      if (this.#standing.isServing && (hadStrangers || hasRunningStranger)) this.#reportGap();
     }
 
     // After an outage of the database, all readers look silent.

@@ -18,7 +18,7 @@ import type { PostgresClientOptions } from "../connection/access.js";
 import { Dialer, loadPg } from "../connection/dialer.js";
 import { errorClassOf, faultOf, unwrapped } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
-import { Attendance, renewMs, type Standing } from "./attendance.js";
+import { Attendance, type Standing } from "./attendance.js";
 import { databaseLink } from "./database-link.js";
 import { OutboxRefusal, readClaim, requireMember } from "./outbox-claim.js";
 import { OutboxReader } from "./outbox-reader.js";
@@ -95,6 +95,7 @@ class PostgresRelay implements OutboxRelay {
   readonly #standing: Standing = {
     isServing: false,
     isRefused: false,
+    renewedAtMs: 0,
     hasBeenMember: false,
     hasJoined: false,
     hasStrangers: false,
@@ -145,6 +146,7 @@ class PostgresRelay implements OutboxRelay {
   async start(host: OutboxHost): Promise<void> {
     await loadPg();
     const connection = this.#connectionFor(host);
+    this.#standing.renewedAtMs = host.clock.monotonic();
     let ended = Promise.resolve();
 
     this.#end = async () => {
@@ -249,7 +251,11 @@ class PostgresRelay implements OutboxRelay {
     }
 
     // Also a node that stands by gets copies from the readers that don't reach it.
-    return Math.min(pauseMs, renewMs, this.#standing.hasStrangers ? this.#options.pollMs : renewMs);
+    return Math.min(
+      pauseMs,
+      work.attendance?.dueInMs ?? pauseMs,
+      this.#standing.hasStrangers ? this.#options.pollMs : pauseMs,
+    );
   }
 
   /** The first node by name relays. The others stand by, in case that it cannot. Resolves with the pause before the next look. */

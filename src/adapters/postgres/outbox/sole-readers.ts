@@ -1,14 +1,13 @@
 import type { OutboxCluster, OutboxHost } from "../../../endpoint/outbox-relay.js";
 import { pause } from "../../../shared/pause.js";
-import { installCommand } from "../connection/postgres-errors.js";
 import { OutboxRefusal } from "./outbox-claim.js";
-import type { SpareEntry, SpareList, SpareState } from "./spare-list.js";
+import { grantsFix, type SpareEntry, type SpareList, type SpareState } from "./spare-list.js";
 
-/** A running reader renews its row every second. */
+/** A running reader shows itself within this time, because it renews or answers every second. */
 const presentS = 2.5;
 
-/** How often a new reader looks, how long an unlisted one gives the listed ones to answer, and when it gives up. */
-export const admissionMs = { gap: 250, answers: 1_500, max: 3_500 };
+/** How often a new reader looks, and when it gives up. */
+export const admissionMs = { gap: 250, max: 3_500 };
 
 /** A reader that the engine doesn't reach is running, and no copies can be left for it. */
 export class StrangerRefusal extends OutboxRefusal {}
@@ -19,7 +18,8 @@ export class SoleReaders {
   readonly #host: OutboxHost;
   readonly #cluster: OutboxCluster;
   readonly #schema: string;
-  #hasRow = false;
+  /** What this reader's row says. Undefined: it has none, or has left. */
+  #state: SpareState | undefined = undefined;
   /** Since when a rival is present. Monotonic. */
   #rivalSinceMs: number | undefined = undefined;
 
@@ -32,67 +32,71 @@ export class SoleReaders {
 
   /** Whether a reader is running from which this one would take messages away. */
   hasRival(entries: readonly SpareEntry[], isListed: boolean): boolean {
-    return this.#others(entries).some(
-      ({ id, state }) =>
-        (state === "unlisted" || (state === "listed" && !isListed)) && !this.#cluster.reaches(id),
+    return entries.some((entry) => this.#isPresent(entry) && this.#isRival(entry, isListed));
+  }
+
+  /** Whether such a reader may have taken this one's place during the `awayS` since its last renewal. */
+  wasReplaced(entries: readonly SpareEntry[], isListed: boolean, awayS: number): boolean {
+    return (
+      awayS > presentS && entries.some((entry) => entry.silentS < awayS && this.#isRival(entry, isListed))
     );
   }
 
-  #others(entries: readonly SpareEntry[]): SpareEntry[] {
-    return entries.filter(({ id, silentS }) => id !== this.#cluster.readerId && silentS <= presentS);
+  #isRival({ id, state }: SpareEntry, isListed: boolean): boolean {
+    const getsNoCopies = state === "unlisted" || (state === "listed" && !isListed);
+    return getsNoCopies && id !== this.#cluster.readerId && !this.#cluster.reaches(id);
+  }
+
+  #isPresent({ id, hasLeft, silentS }: SpareEntry): boolean {
+    return id !== this.#cluster.readerId && !hasLeft && silentS <= presentS;
   }
 
   /**
-   * Rejects with a {@link StrangerRefusal}. Resolves with false if this reader is unlisted and has no row, so that a stranger may have
-   * read in its place.
+   * Rejects with an {@link OutboxRefusal}. A reader that `returns` from an outage goes first. A new one waits for answers, and for a rival
+   * to fall silent, because one that was just killed looks like one that runs.
    */
-  async admit(isListed: boolean): Promise<boolean> {
+  async admit(isListed: boolean, returns: boolean): Promise<void> {
     const entries = await this.#list.read();
-    this.#hasRow = entries.some(({ id, state }) => id === this.#cluster.readerId && state !== "waiting");
-    if (this.#hasRow || (isListed && entries.length === 0)) return true;
+    const needsAnswers =
+      !returns && (!isListed || entries.some((one) => one.state === "unlisted" && !one.hasLeft));
+    if (!needsAnswers && !this.hasRival(entries, isListed)) return;
 
-    await this.#waitForTurn(isListed);
-    return isListed || this.#others(entries).some(({ id }) => this.#cluster.reaches(id));
-  }
-
-  /** It waits, because a reader that was just killed looks like one that runs. */
-  async #waitForTurn(isListed: boolean): Promise<void> {
     const { clock } = this.#host;
     const sinceMs = clock.monotonic();
-    const decide = (entries: readonly SpareEntry[]): SpareState => {
-      const hasAnswers = isListed || clock.monotonic() >= sinceMs + admissionMs.answers;
-      if (!hasAnswers || this.hasRival(entries, isListed)) return "waiting";
+    const decide = (latest: readonly SpareEntry[]): SpareState => {
+      const lacksAnswers = needsAnswers && clock.monotonic() < sinceMs + presentS * 1_000;
+      if (lacksAnswers || this.hasRival(latest, isListed)) return "waiting";
       return isListed ? "listed" : "unlisted";
     };
 
-    this.#hasRow = true;
-    while ((await this.#list.apply(decide, presentS)) === "waiting") {
+    for (;;) {
+      this.#state = await this.#list.apply(decide);
+      if (this.#state !== "waiting") return;
+
       if (clock.monotonic() >= sinceMs + admissionMs.max) {
         await this.leave();
         throw new StrangerRefusal(strangerMessage(this.#schema));
       }
-
       this.#cluster.ask();
       await pause(clock, admissionMs.gap);
     }
   }
 
-  /** Call it every second. Resolves with false if this reader must be admitted again. */
-  async renew(entries: readonly SpareEntry[], isListed: boolean): Promise<boolean> {
+  /** Call it every second. */
+  async renew(entries: readonly SpareEntry[], isListed: boolean): Promise<void> {
     this.#followRivals(this.hasRival(entries, isListed));
 
-    if (isListed && this.#others(entries).every(({ state }) => state === "listed")) {
-      await this.leave();
-      return true;
-    }
+    const isAsked = entries.some((entry) => this.#isPresent(entry) && entry.state !== "listed");
+    if (isListed && !isAsked) return this.leave();
 
-    this.#hasRow = true;
-    return this.#list.renew(isListed ? "listed" : "unlisted");
+    this.#state = isListed ? "listed" : "unlisted";
+    await this.#list.write(this.#state, false);
   }
 
   async leave(): Promise<void> {
-    if (this.#hasRow) await this.#list.leave();
-    this.#hasRow = false;
+    if (this.#state === "waiting") await this.#list.remove();
+    else if (this.#state !== undefined) await this.#list.write(this.#state, true);
+    this.#state = undefined;
   }
 
   /** A mesh can split after both readers were admitted. The messages then wait, and the node keeps its clients. */
@@ -111,7 +115,7 @@ function strangerMessage(schema: string): string {
   return [
     `Another instance reads the outbox in the schema ${schema}. It isn't linked to this one, so each would get only some messages.`,
     "Their role may not use the tables that pass messages between them.",
-    `Run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`,
+    grantsFix(schema),
     "Or stop the other instance, and give all instances the same engine.",
   ].join(" ");
 }

@@ -4,9 +4,11 @@
  */
 
 import type { Client } from "pg";
+import { plainMessageOf } from "../../../shared/errors.js";
 import { limitLockWait } from "../connection/lock-timeout.js";
+import { hasCode, installCommand, sqlStates } from "../connection/postgres-errors.js";
 import { type Session, sessionOf } from "../connection/session.js";
-import { beginAdmission } from "./outbox-claim.js";
+import { beginAdmission, OutboxRefusal } from "./outbox-claim.js";
 
 /** `waiting`: it isn't admitted yet. The others say whether it has a row in the list of readers too. */
 export type SpareState = "waiting" | "listed" | "unlisted";
@@ -14,7 +16,16 @@ export type SpareState = "waiting" | "listed" | "unlisted";
 export interface SpareEntry {
   readonly id: string;
   readonly state: SpareState;
+  /** The row stays, to show a reader that was away that another one has read meanwhile. */
+  readonly hasLeft: boolean;
   readonly silentS: number;
+}
+
+const NO_REPLICA_IDENTITY = "55000";
+
+/** How a role gets to use the list of readers. */
+export function grantsFix(schema: string): string {
+  return `Run "${installCommand(schema)}" and then: grant select, insert, update, delete, truncate on all tables in schema ${schema} to ROLE.`;
 }
 
 const SETTINGS = `set transaction isolation level read committed; ${limitLockWait}`;
@@ -22,10 +33,10 @@ const SETTINGS = `set transaction isolation level read committed; ${limitLockWai
 const rowsOf = (schema: string): string =>
   `${schema}.rejected where id = 0 and topic = 'phx_outbox' and event = 'reader'`;
 
-/** An expression for a JSON list of {@link SpareEntry}. */
+/** An expression for a JSON list of the latest {@link SpareEntry}s. */
 export function spareListSql(schema: string): string {
-  return `(select coalesce(json_agg(json_build_object('id', reason, 'state', payload ->> 'state',
-    'silentS', extract(epoch from clock_timestamp() - at))), '[]') from ${rowsOf(schema)})`;
+  return `(select coalesce(json_agg(payload || jsonb_build_object('id', reason, 'silentS', extract(epoch from clock_timestamp() - at))), '[]')
+    from (select * from ${rowsOf(schema)} order by at desc limit 200) latest)`;
 }
 
 /** The statements about the spare list, on one connection. The role may lack `update`, so a row is replaced instead. */
@@ -46,35 +57,36 @@ export class SpareList {
     return this.#read(SETTINGS);
   }
 
-  /**
-   * Writes the state that `decide` returns, while no other reader decides. A reader that enters removes the rows that are silent for
-   * `silentS`. If this rejects, the caller MUST roll back or disconnect.
-   */
-  async apply(decide: (entries: readonly SpareEntry[]) => SpareState, silentS: number): Promise<SpareState> {
-    const silent = `${rowsOf(this.#schema)} and at < clock_timestamp() - interval '${silentS} s'`;
-    // First, so that a reader that renews its row at this moment either loses it, or is seen.
-    const entries = await this.#read(`${beginAdmission(this.#schema)}; delete from ${silent}`);
-    const state = decide(entries);
+  /** Writes the state that `decide` returns, while no other reader decides. If this rejects, the caller MUST roll back or disconnect. */
+  async apply(decide: (entries: readonly SpareEntry[]) => SpareState): Promise<SpareState> {
+    const state = decide(await this.#read(beginAdmission(this.#schema)));
 
-    await this.#session.query(`delete from ${this.#ownRow}; ${this.#insert(state)}; commit`);
+    const old = `${rowsOf(this.#schema)} and at < clock_timestamp() - interval '1 day'`;
+    await this.#change(`delete from ${old}; ${this.#replace(state, false)}; commit`);
     return state;
   }
 
-  /** Renews this reader's row. Resolves with false if an unlisted reader has lost it, and must be admitted again. */
-  async renew(state: "listed" | "unlisted"): Promise<boolean> {
-    const rows = await this.#session.query(`${SETTINGS};
-      with old as (delete from ${this.#ownRow} returning 1)
-      ${this.#insert(state)} where ${state === "listed"} or exists (select from old) returning 1`);
-    return rows.length > 0;
+  write(state: SpareState, hasLeft: boolean): Promise<void> {
+    return this.#change(`${SETTINGS}; ${this.#replace(state, hasLeft)}`);
   }
 
-  async leave(): Promise<void> {
-    await this.#session.query(`${SETTINGS}; delete from ${this.#ownRow}`);
+  remove(): Promise<void> {
+    return this.#change(`${SETTINGS}; delete from ${this.#ownRow}`);
   }
 
-  #insert(state: SpareState): string {
-    return `insert into ${this.#schema}.rejected (id, topic, event, payload, reason)
-      select 0, 'phx_outbox', 'reader', '{"state":"${state}"}', '${this.#id}'`;
+  #replace(state: SpareState, hasLeft: boolean): string {
+    return `delete from ${this.#ownRow}; insert into ${this.#schema}.rejected (id, topic, event, payload, reason)
+      values (0, 'phx_outbox', 'reader', '${JSON.stringify({ state, hasLeft })}', '${this.#id}')`;
+  }
+
+  /** Row-level security can forbid a change, and so does a publication if the table has no primary key yet. */
+  async #change(statements: string): Promise<void> {
+    await this.#session.query(statements).catch((cause: unknown) => {
+      if (!hasCode([sqlStates.notPermitted, NO_REPLICA_IDENTITY], cause)) throw cause;
+
+      const reason = `This node can't tell other readers of the outbox that it's running: ${plainMessageOf(cause)}.`;
+      throw new OutboxRefusal(`${reason} ${grantsFix(this.#schema)}`);
+    });
   }
 
   async #read(before: string): Promise<SpareEntry[]> {
