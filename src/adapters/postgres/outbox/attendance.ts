@@ -13,7 +13,7 @@ import { batchBytesMax, type Row } from "./outbox-tables.js";
 import { parseRoster, type Reader, ReaderTables } from "./reader-tables.js";
 import { sendBatch } from "./send-batch.js";
 import { SoleReaders } from "./sole-readers.js";
-import { type SpareEntry, SpareList } from "./spare-list.js";
+import { SpareList } from "./spare-list.js";
 
 /** How often a reader renews its row, and checks the claim. */
 const renewMs = 1_000;
