@@ -252,19 +252,23 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
   }
 
   const roles = { least: asLeastRole, full: asFullRole };
-
-  it.each([
-    ["least", "least"],
-    ["least", "full"],
+  type Pair = [keyof typeof roles, keyof typeof roles];
+  const pairsOfRoles: Pair[] = [
     ["full", "least"],
-  ] as const)("with two roles, of the %s and the %s grants: a second is refused", async (first, second) => {
-    const database = await newDatabase();
-    const node = await start(await roles[first](database, "first"));
+    ...releaseVariants<Pair>(["least", "least"], ["least", "full"]),
+  ];
 
-    await expect(start(await roles[second](database, "second"))).rejects.toThrow("Another instance");
-    await sendSlowly(database, 1, 10);
-    await expectAll([node], 10);
-  });
+  it.each(pairsOfRoles)(
+    "with two roles, of the %s and the %s grants: a second is refused",
+    async (first, second) => {
+      const database = await newDatabase();
+      const node = await start(await roles[first](database, "first"));
+
+      await expect(start(await roles[second](database, "second"))).rejects.toThrow("Another instance");
+      await sendSlowly(database, 1, 10);
+      await expectAll([node], 10);
+    },
+  );
 
   it("with the least grants: a second is refused behind a busy pooler", async () => {
     const database = await newDatabase();
@@ -296,7 +300,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
       await client.query(`select pg_terminate_backend(pid) from pg_stat_activity where usename = '${role}'`);
   }
 
-  it.each(["since before its start", "since later"])(
+  it.each(["since later", ...releaseVariants("since before its start")])(
     "with the least grants: one that was without the database %s isn't ready while another reads",
     async (when) => {
       const database = await newDatabase();
@@ -321,7 +325,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     },
   );
 
-  it.each(["least", "full"] as const)(
+  it.each(["full" as const, ...releaseVariants("least" as const)])(
     "with the least and the %s grants: messages wait while the mesh is split",
     async (role) => {
       const database = await newDatabase();
@@ -351,11 +355,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     },
   );
 
-  it.each([
-    ["least", "least"],
-    ["least", "full"],
-    ["full", "least"],
-  ] as const)(
+  it.each(pairsOfRoles)(
     "with the %s grants: one tells its clients that another with the %s has read in its place",
     async (own, other) => {
       const database = await newDatabase();
@@ -378,6 +378,21 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
       expect(await away.endpoint.history("room:2", fresh.position)).toMatchObject({ recovered: true });
     },
   );
+
+  it("with the least grants: one that returns takes nothing from the owner that has replaced it", async () => {
+    const database = await newDatabase();
+    const url = await asLeastRole(database);
+    const away = await start(url);
+    await setLogin(database, url, false);
+    const owner = await start(database.url, { pubsub: local() });
+    const silent = 'select from simurgh.rejected where payload @> \'{"state": "listed", "hasLeft": true}\'';
+    await until(async () => (await database.client.query(silent)).rowCount === 1, "nobody asks the owner");
+
+    await setLogin(database, url, true);
+    let count = 0;
+    await until(() => send(database, ++count).then(() => !away.endpoint.ready), "the node is refused");
+    await expectAll([owner], count);
+  });
 
   it("with the least grants: one that can't write its row is refused", async () => {
     const database = await newDatabase();

@@ -83,7 +83,9 @@ export class Attendance {
   async checkIn(): Promise<void> {
     const nowMs = this.#host.clock.monotonic();
     if (this.#admittedAtMs !== undefined && nowMs < this.#nextRenewalMs) return;
-    if (this.#admittedAtMs === undefined) await this.#admit();
+
+    const wasAdmitted = this.#admittedAtMs !== undefined;
+    if (!wasAdmitted) await this.#admit();
     // The role may have got its grants, so that a second instance can start.
     else if (!this.tables.isListed) await this.tables.inspect(false);
 
@@ -92,21 +94,23 @@ export class Attendance {
 
     const standing = this.#standing;
     const { isListed } = this.tables;
-    const wasReplaced = this.#sole.wasReplaced(
-      spare,
-      isListed,
-      (this.#host.clock.monotonic() - standing.renewedAtMs) / 1_000,
-    );
+    const wasReplaced = this.#sole.wasReplaced(spare, isListed, this.#awayS);
     // A node that was frozen finds out only here that another reader has taken its place.
-    if (wasReplaced && this.#sole.hasRival(spare, isListed)) await this.#admit();
+    if (wasReplaced && (wasAdmitted || this.#sole.hasRival(spare, isListed))) await this.#admit();
 
+    // Before the writes, because a stall in them is time away too.
+    const renewedAtMs = this.#host.clock.monotonic();
     if (isListed) await this.#review(readers);
     await this.#sole.renew(spare, isListed);
     if (standing.isServing && (wasReplaced || standing.isRefused)) this.#reportGap();
 
     standing.isRefused = false;
-    standing.renewedAtMs = this.#host.clock.monotonic();
-    this.#nextRenewalMs = standing.renewedAtMs + renewMs;
+    standing.renewedAtMs = renewedAtMs;
+    this.#nextRenewalMs = renewedAtMs + renewMs;
+  }
+
+  get #awayS(): number {
+    return (this.#host.clock.monotonic() - this.#standing.renewedAtMs) / 1_000;
   }
 
   /** Milliseconds until `checkIn` is due. */
@@ -163,7 +167,10 @@ export class Attendance {
 
     // Later, missing tables mean that a restore is running.
     await this.tables.inspect(!standing.hasBeenMember);
-    await this.#sole.admit(this.tables.isListed, standing.hasBeenMember && !standing.isRefused);
+    await this.#sole.admit(
+      this.tables.isListed,
+      standing.hasBeenMember && !standing.isRefused ? this.#awayS : undefined,
+    );
     this.#admittedAtMs = this.#host.clock.monotonic();
   }
 

@@ -52,13 +52,14 @@ export class SoleReaders {
   }
 
   /**
-   * Rejects with an {@link OutboxRefusal}. A reader that `returns` from an outage goes first. A new one waits for answers, and for a rival
-   * to fall silent, because one that was just killed looks like one that runs.
+   * Rejects with an {@link OutboxRefusal}. A reader that returns after `awayS` goes first, unless it was replaced. A new one waits for
+   * answers, and for a rival to fall silent, because one that was just killed looks like one that runs.
    */
-  async admit(isListed: boolean, returns: boolean): Promise<void> {
+  async admit(isListed: boolean, awayS: number | undefined): Promise<void> {
     const entries = await this.#list.read();
+    const goesFirst = awayS !== undefined && !this.wasReplaced(entries, isListed, awayS);
     const needsAnswers =
-      !returns && (!isListed || entries.some((one) => one.state === "unlisted" && !one.hasLeft));
+      !goesFirst && (!isListed || entries.some((one) => one.state === "unlisted" && !one.hasLeft));
     if (!needsAnswers && !this.hasRival(entries, isListed)) return;
 
     const { clock } = this.#host;
