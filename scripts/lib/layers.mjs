@@ -62,6 +62,7 @@ export const longFiles = [
   "test/servers/balancers/deploy-shipped.test.ts",
   "test/servers/cli/up-hangs.test.ts",
   "test/servers/engines/engine-postgres.test.ts",
+  "test/servers/postgres/outbox-readers.test.ts",
 ];
 
 export const layers = [...basicLayers, ...addedLayers];

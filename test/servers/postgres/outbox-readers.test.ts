@@ -255,7 +255,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
   type Pair = [keyof typeof roles, keyof typeof roles];
   const pairsOfRoles: Pair[] = [
     ["full", "least"],
-    ...releaseVariants<Pair>(["least", "least"], ["least", "full"]),
+    ...releaseVariants<Pair[]>(["least", "least"], ["least", "full"]),
   ];
 
   it.each(pairsOfRoles)(
