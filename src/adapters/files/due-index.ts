@@ -1,6 +1,14 @@
-import { link, readFile } from "node:fs/promises";
+import { link } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { inFolder, list, removeFile, removeIfEmpty, syncFolder, unlessMissing } from "./disk.js";
+import {
+  inFolder,
+  list,
+  readFirstLine,
+  removeFile,
+  removeIfEmpty,
+  syncFolder,
+  unlessMissing,
+} from "./disk.js";
 import { formatName, parseName, type RecordName } from "./records.js";
 
 /** The times that the folders of each level span: about a day, five minutes and a second. So no folder is large. */
@@ -45,8 +53,8 @@ export class DueIndex {
 
   /** The topic of the room. Undefined if the link is gone. */
   async roomOf({ key, name }: DueRecord): Promise<string | undefined> {
-    const content = await unlessMissing(() => readFile(this.#pathOf(key, name) ?? "", "utf8"));
-    return content && JSON.parse(content.slice(0, content.indexOf("\n")));
+    const line = await unlessMissing(() => readFirstLine(this.#pathOf(key, name) ?? ""));
+    return line && JSON.parse(line);
   }
 
   /** The records between two times, the earliest first. Removes empty folders on its way. */
