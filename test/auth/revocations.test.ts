@@ -23,11 +23,9 @@ const routes = users.channel(
 );
 type Node = Awaited<ReturnType<typeof startNodeOn>>;
 
-const running: { readonly core: FakeNode["core"]; readonly clock: FakeClock }[] = [];
+const running: { readonly core: FakeNode["core"] }[] = [];
 afterEach(async () => {
-  // A stop waits for a sign-out from the node's first second.
-  for (const { core, clock } of running.splice(0))
-    await Promise.all([core.stop(), clock.advance(1_200, turn)]);
+  for (const { core } of running.splice(0)) await core.stop();
 });
 
 async function startCluster(names: readonly string[], entriesMax = 1_000) {
