@@ -6,9 +6,11 @@ export class Relay {
   readonly address: string;
   readonly #server: net.Server;
   readonly #pairs = new Set<readonly [net.Socket, net.Socket]>();
-  /** Where new connections go, as `host:port`. */
+  /** Where new connections go, as `host:port` or the path of a Unix socket. */
   target: string;
   #silent = false;
+  #stallText: string | undefined = undefined;
+  #stalled: (() => void)[] | undefined = undefined;
   #answersLeft = Number.POSITIVE_INFINITY;
   /** All connections so far. */
   accepted = 0;
@@ -28,7 +30,10 @@ export class Relay {
 
     server.on("connection", (near) => {
       const [host, port] = this.target.split(":");
-      this.#join(near, net.connect({ host, port: Number(port) }));
+      this.#join(
+        near,
+        net.connect(port === undefined ? { path: this.target } : { host, port: Number(port) }),
+      );
     });
   }
 
@@ -53,6 +58,20 @@ export class Relay {
   /** Becomes silent when the target answers again after this many answers. An answer is what one read of the socket gives. */
   silenceAfterAnswers(count: number): void {
     this.#answersLeft = count;
+  }
+
+  /** Holds all data from the next request that includes a text, until the returned function is called. */
+  stallAt(text: string): () => void {
+    this.#stallText = text;
+    return () => {
+      const writes = this.#stalled ?? [];
+      this.#stalled = undefined;
+      for (const write of writes) write();
+    };
+  }
+
+  get isStalled(): boolean {
+    return this.#stalled !== undefined;
   }
 
   /** Works again for new connections. Resets the old ones. */
@@ -97,7 +116,13 @@ export class Relay {
         if (from === far) this.#onAnswer(bytes);
         else roundTrip = this.roundTrips + 1;
 
+        if (from === near && this.#stallText !== undefined && bytes.includes(this.#stallText)) {
+          this.#stallText = undefined;
+          this.#stalled = [];
+        }
+
         if (this.#silent) this.droppedBytes += bytes.length;
+        else if (this.#stalled !== undefined) this.#stalled.push(() => to.write(bytes));
         else if (from === far && this.delayMs > 0) this.#answerLater(near, bytes, roundTrip);
         else to.write(bytes);
       });

@@ -14,6 +14,7 @@ import { controlTime } from "../../support/fast-time.js";
 import { dropOnce, leastRole } from "../../support/postgres/outbox-faults.js";
 import { startPgBouncer } from "../../support/postgres/pgbouncer.js";
 import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
+import { Relay } from "../../support/relay.js";
 import { readStored } from "../../support/releases/releases.js";
 import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
@@ -379,20 +380,30 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     },
   );
 
-  it("with the least grants: one that returns takes nothing from the owner that has replaced it", async () => {
-    const database = await newDatabase();
-    const url = await asLeastRole(database);
-    const away = await start(url);
-    await setLogin(database, url, false);
-    const owner = await start(database.url, { pubsub: local() });
-    const silent = 'select from simurgh.rejected where payload @> \'{"state": "listed", "hasLeft": true}\'';
-    await until(async () => (await database.client.query(silent)).rowCount === 1, "nobody asks the owner");
+  it.each(["a stall", "an outage"])(
+    "with the least grants: one that returns after %s takes nothing from the owner that has replaced it",
+    async (fault) => {
+      const database = await newDatabase();
+      const url = await asLeastRole(database);
+      const { username, pathname, searchParams } = new URL(url);
+      const relay = await Relay.start(`${searchParams.get("host")}/.s.PGSQL.5432`);
+      const away = await start(`postgresql://${username}@${relay.address}${pathname}`);
 
-    await setLogin(database, url, true);
-    let count = 0;
-    await until(() => send(database, ++count).then(() => !away.endpoint.ready), "the node is refused");
-    await expectAll([owner], count);
-  });
+      const resume = fault === "a stall" ? relay.stallAt("insert into simurgh.rejected") : undefined;
+      await (resume ? until(() => relay.isStalled, "the renewal stalls") : setLogin(database, url, false));
+      // It looks rarely, so the first message is still there when the other one returns.
+      const outbox = postgres({ url: database.url, pollMs: 500 });
+      const owner = await start(database.url, { pubsub: local(), outbox });
+      const silent = 'select from simurgh.rejected where payload @> \'{"state": "listed", "hasLeft": true}\'';
+      await until(async () => (await database.client.query(silent)).rowCount === 1, "nobody asks the owner");
+
+      let count = 1;
+      await send(database, count);
+      await (resume ? resume() : setLogin(database, url, true));
+      await until(() => send(database, ++count).then(() => !away.endpoint.ready), "the node is refused");
+      await expectAll([owner], count);
+    },
+  );
 
   it("with the least grants: one that can't write its row is refused", async () => {
     const database = await newDatabase();

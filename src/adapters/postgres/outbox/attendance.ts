@@ -150,7 +150,10 @@ export class Attendance {
       (one) =>
         one.copies > 0 && (one.id === readerId || (!strangers.includes(one) && one.silentS <= presentS)),
     );
-    const wouldTakeAway = this.#sole.hasRival(spare, this.tables.isListed);
+    // After a stall, the reader that has replaced this one may have stopped answering.
+    const { isListed } = this.tables;
+    const wouldTakeAway =
+      this.#sole.hasRival(spare, isListed) || this.#sole.wasReplaced(spare, isListed, this.#awayS);
     const mustWait = wouldOvertake || wouldTakeAway || this.#host.clock.monotonic() < this.#holdsUntilMs;
     const room = this.#host.batchMax - Math.max(0, ...strangers.map(({ copies }) => copies));
 
