@@ -161,7 +161,7 @@ export class EndpointAuth implements Subscriber {
   /** Never rejects. */
   async stop(): Promise<void> {
     // A script may stop right after a sign-out, which then still has to hold or fail.
-    if (this.signOuts.undecidedCount > 0) await this.signOuts.peerGaps.heardEnough();
+    if (this.signOuts.undecidedCount > 0) await this.signOuts.peerGaps.heard();
 
     this.#state = "stopped";
     for (const cancel of this.#cancels.splice(0)) cancel();

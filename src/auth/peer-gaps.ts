@@ -32,7 +32,6 @@ export class PeerGaps implements Subscriber {
   readonly #ownGaps: () => Gaps | undefined;
   /** `atMs`: when the node was last heard, or lost. Monotonic. */
   readonly #byNode = new Map<string, { readonly gaps: Gaps | undefined; atMs: number }>();
-  readonly #hurry = new AbortController();
   #state: "idle" | "started" | "stopped" = "idle";
   /** Monotonic. */
   #askedAtMs = Number.POSITIVE_INFINITY;
@@ -71,21 +70,14 @@ export class PeerGaps implements Subscriber {
     return this.#heard;
   }
 
-  /** Like `heard`, for a stop. Only a worker, which knows nothing of its own, waits then. */
-  heardEnough(): Promise<void> {
-    if (this.#ownGaps() !== undefined) this.#hurry.abort();
-    return this.heard();
-  }
-
   async #listen(): Promise<void> {
     if (this.#state !== "started") return;
 
-    const { signal } = this.#hurry;
     const pastSteps = Math.max(this.#clock.monotonic() - this.#askedAtMs, 0) / LISTEN.stepMs;
 
-    for (let step = pastSteps; step < LISTEN.stepsMax && !signal.aborted; step++) {
+    for (let step = pastSteps; step < LISTEN.stepsMax; step++) {
       if (step >= LISTEN.stepsMin && (this.knowsEntrances || this.#pubsub.nodes().length === 0)) return;
-      await pause(this.#clock, LISTEN.stepMs, signal);
+      await pause(this.#clock, LISTEN.stepMs);
     }
   }
 

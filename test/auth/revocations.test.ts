@@ -23,9 +23,11 @@ const routes = users.channel(
 );
 type Node = Awaited<ReturnType<typeof startNodeOn>>;
 
-const running: { readonly core: FakeNode["core"] }[] = [];
+const running: { readonly core: FakeNode["core"]; readonly clock: FakeClock }[] = [];
 afterEach(async () => {
-  for (const { core } of running.splice(0)) await core.stop();
+  // A stop waits for a sign-out from the node's first second.
+  for (const { core, clock } of running.splice(0))
+    await Promise.all([core.stop(), clock.advance(1_200, turn)]);
 });
 
 async function startCluster(names: readonly string[], entriesMax = 1_000) {

@@ -200,8 +200,9 @@ describe("a stored revocation", () => {
   });
 
   it("is stored by a stop that follows at once", async () => {
-    const { start } = await setUp();
+    const { pass, start } = await setUp();
     const { core } = await start(withRooms);
+    await pass(1_000);
     core.revoke({ user: "ada" });
     await core.stop();
 
@@ -406,7 +407,7 @@ describe("while the store is down", () => {
 
     control.fault = "unreachable";
     first.core.revoke({ user: "ada" });
-    await pass(100);
+    await pass(1_200);
     await first.core.stop();
     expect(first.logger.at("warn")).toContain("stopped with revocations that are not stored");
 

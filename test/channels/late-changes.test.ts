@@ -46,7 +46,10 @@ async function start(socketsPerUserMax = 10): Promise<void> {
   );
 }
 
-afterEach(() => node.core.stop());
+/** A stop waits for a sign-out from the node's first second. */
+const stop = () => Promise.all([node.core.stop(), node.clock.advance(1_200, turn)]);
+
+afterEach(stop);
 
 const token = (claims: Claims = {}) =>
   jsonToken({ sub: "ada", jti: "t1", iat: node.clock.now() / 1_000 - 5, permissions: ALL, ...claims });
@@ -88,7 +91,7 @@ describe("a long-poll session", () => {
       await node.clock.advance(200, turn);
       await reply;
       expect(node.core.counters.connections, `after ${moment} microtasks`).toBe(0);
-      await node.core.stop();
+      await stop();
     }
   });
 });

@@ -429,13 +429,20 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     expect(await node.entrances.websocket(ofNobody)).toBe(200);
   });
 
-  it("for a worker that stops at once", async () => {
-    const { caller } = await startCluster({});
-    const [result] = await Promise.allSettled([
-      caller.endpoint.revokeAndWait(socketId),
-      caller.endpoint.stop(),
-    ]);
+  it.each<[string, Revocation, EndpointOptions["sockets"]]>([
+    ["a worker", socketId, {}],
+    ["a worker", user, {}],
+    ["a new node", socketId, { "/socket": withId }],
+    ["a new node", user, { "/socket": plain }],
+  ])("for %s that stops at once, for %j", async (_where, revocation, sockets) => {
+    const { node, startNode } = await startCluster({});
+    const ofNobody = jsonToken({ user_id: 42, iat: nowS() - 5 });
+    await node.entrances.websocket(ofNobody);
+
+    const { endpoint } = await startNode({ sockets });
+    const [result] = await Promise.allSettled([endpoint.revokeAndWait(revocation), endpoint.stop()]);
     expect(result).toMatchObject({ reason: { code: "revocation_incomplete" } });
+    expect(await node.entrances.websocket(ofNobody)).toBe(200);
   });
 
   it("for a socket id on a worker that reaches no node", async () => {
